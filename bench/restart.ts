@@ -47,7 +47,7 @@ const peer = await Peer.open({
   seed: 1,
   requestId: () => randomUUID(),
   hash: hash128,
-  report: () => undefined,
+  logger: () => undefined,
   onFatal: (error) => {
     throw error;
   },

@@ -32,7 +32,7 @@ function areAlike(a: Message, b: Message): boolean {
 }
 
 /** Whether the older of two alike messages subsumes the newer, as after a duplicated or reordered append. */
-function saysMore(older: Message, newer: Message): boolean {
+function subsumes(older: Message, newer: Message): boolean {
   if (older.kind !== 'appendResponse' || newer.kind !== 'appendResponse') return false;
   if (older.term !== newer.term) return false;
   if (older.outcome.kind !== 'accepted' || newer.outcome.kind !== 'accepted') return false;
@@ -93,7 +93,7 @@ export class Durability {
     );
     const older = this.#held[like];
     if (older === undefined) this.#held.push({ operation, message });
-    else if (!saysMore(older.message, message)) this.#held[like] = { operation, message };
+    else if (!subsumes(older.message, message)) this.#held[like] = { operation, message };
     return true;
   }
 

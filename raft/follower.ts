@@ -19,7 +19,7 @@ type AppendOutcome = Extract<Message, { kind: 'appendResponse' }>['outcome'];
 export function replyToLeader(
   message: AppendRequest | HeartbeatRequest,
   { self, log, disk }: Pick<Shared, 'self' | 'log' | 'disk'>,
-): { readonly answer: Message; readonly basis: Basis } | undefined {
+): { readonly response: Message; readonly basis: Basis } | undefined {
   const full = disk.isFull;
   if (message.kind === 'heartbeatRequest' && !disk.isImpaired) acceptCommit(log, disk, message.commit);
   const { from: to, term } = message;
@@ -27,18 +27,18 @@ export function replyToLeader(
   if (message.kind === 'appendRequest') {
     if (full && isNews(log, message)) return undefined;
     const { outcome, basis } = acceptAppend(log, message);
-    return { answer: { kind: 'appendResponse', from: self, to, term, impairment, outcome }, basis };
+    return { response: { kind: 'appendResponse', from: self, to, term, impairment, outcome }, basis };
   }
   const { round } = message;
   return {
-    answer: { kind: 'heartbeatResponse', from: self, to, term, impairment, round, full },
+    response: { kind: 'heartbeatResponse', from: self, to, term, impairment, round, full },
     basis: 'term',
   };
 }
 
 /** Whether accepting the request needs disk space: its entries match the log, and some of them are new. */
 function isNews(log: Log, request: AppendRequest): boolean {
-  const { previousIndex, previousTerm, entries } = behindBase(log, request);
+  const { previousIndex, previousTerm, entries } = afterBase(log, request);
   const follows = log.termAt(previousIndex) === previousTerm;
   return follows && entries.some((entry) => log.termAt(entry.index) !== entry.term);
 }
@@ -64,7 +64,7 @@ function acceptAppend(
 }
 
 function mergeAppend(log: Log, request: AppendRequest): AppendOutcome {
-  const { previousIndex, previousTerm, entries } = behindBase(log, request);
+  const { previousIndex, previousTerm, entries } = afterBase(log, request);
   if (log.termAt(previousIndex) !== previousTerm) return rejection(log, request);
   log.merge(entries);
   const match = asIndex(previousIndex + entries.length);
@@ -74,7 +74,7 @@ function mergeAppend(log: Log, request: AppendRequest): AppendOutcome {
 }
 
 /** Skips compacted entries: they are committed, and so identical in every leader's log. */
-function behindBase(log: Log, request: AppendRequest): AppendRequest {
+function afterBase(log: Log, request: AppendRequest): AppendRequest {
   if (request.previousIndex >= log.base) return request;
   const previousTerm = log.termAt(log.base);
   assert(previousTerm !== undefined, 'the term of the base stays known');

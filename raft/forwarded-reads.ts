@@ -59,7 +59,7 @@ export class ForwardedReads {
   }
 
   /** The leader's response; `undefined` is a rejection. */
-  onAnswer(requestId: RequestId, index: LogIndex | undefined): void {
+  onResponse(requestId: RequestId, index: LogIndex | undefined): void {
     const asked = this.#asked.get(requestId);
     if (asked === undefined) return;
     this.#asked.delete(requestId);
@@ -67,20 +67,20 @@ export class ForwardedReads {
     if (index === undefined) return this.#refuse(asked.reads);
     this.#pace.onNeeded(index);
     for (const read of asked.reads)
-      this.#shared.outbox.handleRead({ kind: 'confirmed', requestId: read, index });
+      this.#shared.outbox.replyToRead({ kind: 'confirmed', requestId: read, index });
   }
 
   /** Rejects reads that timed out (F2). */
   expire(now: number): void {
     for (const [requestId, asked] of this.#asked) {
       if (now - asked.askedMs < this.#shared.config.electionMaxMs) break; // oldest first
-      this.onAnswer(requestId, undefined);
+      this.onResponse(requestId, undefined);
     }
   }
 
   /** The peer that was asked is no longer the leader. */
   refuseAll(): void {
-    for (const requestId of this.#asked.keys()) this.onAnswer(requestId, undefined);
+    for (const requestId of this.#asked.keys()) this.onResponse(requestId, undefined);
     this.#count -= this.#waiting.length;
     this.#refuse(this.#waiting);
     this.#waiting = [];
@@ -88,6 +88,6 @@ export class ForwardedReads {
 
   #refuse(reads: readonly RequestId[]): void {
     for (const requestId of reads)
-      this.#shared.outbox.handleRead({ kind: 'refused', requestId, reason: 'NO_LEADER' });
+      this.#shared.outbox.replyToRead({ kind: 'refused', requestId, reason: 'NO_LEADER' });
   }
 }

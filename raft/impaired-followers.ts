@@ -31,7 +31,14 @@
 
 import type { Replication } from './replication.ts';
 import type { Shared } from './shared.ts';
-import { type Impairment, type LogIndex, type Message, sound, type StoreId, type Term } from './types.ts';
+import {
+  type Impairment,
+  type LogIndex,
+  type Message,
+  unimpaired,
+  type StoreId,
+  type Term,
+} from './types.ts';
 
 /** The disk state that a follower reported last. */
 interface Statement {
@@ -56,7 +63,7 @@ export class ImpairedFollowers {
 
   /** X1. */
   counts(storeId: StoreId): boolean {
-    return this.#impairmentOf(storeId) === sound;
+    return this.#impairmentOf(storeId) === unimpaired;
   }
 
   /**
@@ -73,7 +80,7 @@ export class ImpairedFollowers {
     const last = this.#statements.get(from);
     if (round <= (last?.round ?? 0) || impairment === this.#impairmentOf(from)) return false; // X3
     this.#statements.set(from, { impairment, round: roundNow, mendedAt: undefined });
-    return impairment !== sound;
+    return impairment !== unimpaired;
   }
 
   /** A heartbeat is due (X2). `append` is absent while nothing may be appended (X4). */
@@ -82,7 +89,7 @@ export class ImpairedFollowers {
     let appended: LogIndex | undefined;
     for (const to of replication.followers) {
       const statement = this.#statements.get(to);
-      if (statement === undefined || statement.impairment === sound) continue;
+      if (statement === undefined || statement.impairment === unimpaired) continue;
       const { impairment, mendedAt: index } = statement;
       if (index === undefined) {
         appended ??= append?.();
@@ -94,6 +101,6 @@ export class ImpairedFollowers {
   }
 
   #impairmentOf(storeId: StoreId): Impairment {
-    return this.#statements.get(storeId)?.impairment ?? sound;
+    return this.#statements.get(storeId)?.impairment ?? unimpaired;
   }
 }

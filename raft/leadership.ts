@@ -28,7 +28,7 @@ import {
   type Input,
   type LogIndex,
   type Message,
-  sound,
+  unimpaired,
   type StoreId,
   type Term,
 } from './types.ts';
@@ -152,11 +152,11 @@ export class Leadership {
 
   changeMembers(input: Extract<Input, { kind: 'changeMembers' }>): void {
     const { requestId } = input;
-    const judged = this.#members.judge(input, this.#isNoopCommitted);
-    this.#shared.outbox.responseChange(
-      typeof judged === 'string'
-        ? { kind: 'refused', requestId, reason: judged }
-        : { kind: 'appended', requestId, index: judged.index, term: this.#term },
+    const verdict = this.#members.tryAppend(input, this.#isNoopCommitted);
+    this.#shared.outbox.replyToChange(
+      typeof verdict === 'string'
+        ? { kind: 'refused', requestId, reason: verdict }
+        : { kind: 'appended', requestId, index: verdict.index, term: this.#term },
     );
   }
 
@@ -187,7 +187,7 @@ export class Leadership {
     if (!this.serves(message.from)) return;
     const isNews = this.#impaired.onHeartbeatResponse(message, this.#rounds.current);
     if (isNews) this.#replication.onImpaired(message.from);
-    if (message.impairment === sound) this.#rounds.onAnswer(message.from, message.round);
+    if (message.impairment === unimpaired) this.#rounds.onResponse(message.from, message.round);
     this.#replication.onHeartbeatResponse(message);
     this.#maybeCommit(); // its match index may count again
     this.#isDirty = true;
@@ -307,7 +307,7 @@ export class Leadership {
   }
 
   #heartbeat(to: StoreId): void {
-    const commit = this.#replication.tellCommit(to);
+    const commit = this.#replication.takeCommitToSend(to);
     const [from, round] = [this.#shared.self, this.#rounds.current];
     this.#shared.outbox.send({ kind: 'heartbeatRequest', from, to, term: this.#term, round, commit });
   }

@@ -48,16 +48,16 @@ export class MemberChanges {
   }
 
   /** Appends the requested configuration. Returns its entry, or the reason for the refusal. */
-  judge({ change, basedOn, time, note }: ChangeMembers, isNoopCommitted: boolean): Entry | ChangeRefusal {
+  tryAppend({ change, basedOn, time, note }: ChangeMembers, isNoopCommitted: boolean): Entry | ChangeRefusal {
     const { log } = this.#shared;
     const { current } = log.configurations;
     if (!isNoopCommitted) return 'NO_OP_NOT_COMMITTED';
     if (this.#isHeldUp()) return 'TRANSFERRING';
     if (current.index > log.commit || isJoint(current)) return 'CHANGE_IN_PROGRESS';
     if (basedOn !== current.index) return 'CONFIGURATION_MOVED';
-    const judged = validateChange(current, change, this.#facts);
-    if (judged.kind === 'refused') return judged.reason;
-    const payload = { kind: 'configuration', membership: judged.membership } as const;
+    const verdict = validateChange(current, change, this.#facts);
+    if (verdict.kind === 'refused') return verdict.reason;
+    const payload = { kind: 'configuration', membership: verdict.membership } as const;
     return this.#append(note === undefined ? payload : { ...payload, note }, time);
   }
 
@@ -80,8 +80,8 @@ export class MemberChanges {
     const { log } = this.#shared;
     const { current } = log.configurations;
     if (current.index > log.commit || isJoint(current)) return;
-    const judged = nextToPromote(current, this.#facts);
-    if (judged?.kind === 'allowed') this.#appendDue(judged.membership);
+    const verdict = nextToPromote(current, this.#facts);
+    if (verdict?.kind === 'allowed') this.#appendDue(verdict.membership);
   }
 
   /** Appends a configuration that no user asked for. */

@@ -23,10 +23,10 @@ export class Outbox {
   #reads: ReadOutcome[] = [];
 
   get isEmpty(): boolean {
-    const answers =
+    const outcomes =
       this.#proposals.length + this.#changes.length + this.#transfers.length + this.#reads.length;
     const work = this.#messages.length + this.#loads.length + this.#snapshots.length + this.#discard.length;
-    return answers + work === 0;
+    return outcomes + work === 0;
   }
 
   send(message: Message): void {
@@ -49,15 +49,15 @@ export class Outbox {
     this.#proposals.push(outcome);
   }
 
-  responseChange(outcome: ChangeOutcome): void {
+  replyToChange(outcome: ChangeOutcome): void {
     this.#changes.push(outcome);
   }
 
-  handleTransfer(outcome: TransferOutcome): void {
+  replyToTransfer(outcome: TransferOutcome): void {
     this.#transfers.push(outcome);
   }
 
-  handleRead(outcome: ReadOutcome): void {
+  replyToRead(outcome: ReadOutcome): void {
     this.#reads.push(outcome);
   }
 

@@ -23,7 +23,7 @@
 import { assert } from '../src/lib/assert.ts';
 import type { Prng } from '../src/lib/prng.ts';
 import type { Log } from './log.ts';
-import { asImpairment, type Impairment, type Message, sound } from './types.ts';
+import { asImpairment, type Impairment, type Message, unimpaired } from './types.ts';
 
 export class OwnDisk {
   readonly #prng: Prng;
@@ -37,7 +37,7 @@ export class OwnDisk {
   /** `impaired`: as it was restored. */
   constructor({ impaired, prng }: { readonly impaired: boolean; readonly prng: Prng }) {
     this.#prng = prng;
-    this.#impairment = impaired ? this.#again() : sound;
+    this.#impairment = impaired ? this.#drawImpairment() : unimpaired;
   }
 
   /** Sent in every response to a leader. */
@@ -46,7 +46,7 @@ export class OwnDisk {
   }
 
   get isImpaired(): boolean {
-    return this.#impairment !== sound;
+    return this.#impairment !== unimpaired;
   }
 
   get isFull(): boolean {
@@ -69,7 +69,7 @@ export class OwnDisk {
   /** Acknowledged entries are missing (Y7). */
   onLoss(): void {
     assert(!this.isImpaired, 'an impaired peer takes no commit index from a heartbeat');
-    this.#impairment = this.#again();
+    this.#impairment = this.#drawImpairment();
   }
 
   /** Handles `mended` from the leader of this peer's term (Y2). */
@@ -99,7 +99,7 @@ export class OwnDisk {
     this.#hangs = false;
     if (this.#repair !== 'written') return;
     this.#repair = 'no';
-    this.#impairment = sound;
+    this.#impairment = unimpaired;
   }
 
   onStalled(): void {
@@ -115,7 +115,7 @@ export class OwnDisk {
   }
 
   /** A number that no other run has used. */
-  #again(): Impairment {
+  #drawImpairment(): Impairment {
     return asImpairment(this.#prng.int({ from: 1, to: 2 ** 31 }));
   }
 }

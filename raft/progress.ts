@@ -64,12 +64,12 @@ class Inflight {
     return this.#sent.length === 0;
   }
 
-  get hasRoom(): boolean {
+  get hasCapacity(): boolean {
     return this.#sent.length < this.#options.messagesMax && this.#bytes < this.#options.bytesMax;
   }
 
   add(message: { readonly lastIndex: LogIndex; readonly bytes: number }): void {
-    assert(this.hasRoom, 'P3: the window has room');
+    assert(this.hasCapacity, 'P3: the window has room');
     this.#sent.push(message);
     this.#bytes += message.bytes;
   }
@@ -116,34 +116,34 @@ export function onSnapshotSent(
 /** The follower holds everything up to `match`. */
 export function onAccepted(
   progress: Progress,
-  answer: { readonly match: LogIndex; readonly now: number; readonly window: InflightOptions },
+  response: { readonly match: LogIndex; readonly now: number; readonly window: InflightOptions },
 ): Progress {
-  if (answer.match < progress.match) return progress; // superseded by a later response
-  if (progress.kind === 'snapshot' && answer.match < progress.next - 1) {
-    progress.match = answer.match; // P4
+  if (response.match < progress.match) return progress; // superseded by a later response
+  if (progress.kind === 'snapshot' && response.match < progress.next - 1) {
+    progress.match = response.match; // P4
     return progress;
   }
   if (progress.kind !== 'replicate') {
-    const next = asIndex(answer.match + 1);
-    const inflight = new Inflight(answer.window);
-    return { kind: 'replicate', match: answer.match, next, inflight, movedMs: answer.now };
+    const next = asIndex(response.match + 1);
+    const inflight = new Inflight(response.window);
+    return { kind: 'replicate', match: response.match, next, inflight, movedMs: response.now };
   }
-  if (answer.match > progress.match) progress.movedMs = answer.now;
-  progress.match = answer.match;
-  progress.next = asIndex(Math.max(progress.next, answer.match + 1));
-  progress.inflight.freeUpTo(answer.match);
+  if (response.match > progress.match) progress.movedMs = response.now;
+  progress.match = response.match;
+  progress.next = asIndex(Math.max(progress.next, response.match + 1));
+  progress.inflight.freeUpTo(response.match);
   return progress;
 }
 
 /** The follower has no entry `rejected` with the given term; the logs can match at most up to `agreeMax`. */
 export function onRejected(
   progress: Progress,
-  answer: { readonly rejected: LogIndex; readonly agreeMax: LogIndex },
+  response: { readonly rejected: LogIndex; readonly agreeMax: LogIndex },
 ): Progress {
   if (progress.kind === 'snapshot') return progress; // response to a probe from before the snapshot
-  if (answer.rejected <= progress.match) return progress; // from before the match was known
-  if (progress.kind === 'probe' && answer.rejected !== progress.next - 1) return progress; // response to an earlier probe
-  const next = Math.max(progress.match + 1, Math.min(answer.rejected, answer.agreeMax + 1));
+  if (response.rejected <= progress.match) return progress; // from before the match was known
+  if (progress.kind === 'probe' && response.rejected !== progress.next - 1) return progress; // response to an earlier probe
+  const next = Math.max(progress.match + 1, Math.min(response.rejected, response.agreeMax + 1));
   return probeFrom({ match: progress.match, next: asIndex(next) });
 }
 

@@ -21,7 +21,7 @@ interface Batch {
   readonly readers: readonly Reader[];
 }
 
-type Answer =
+type ReadResult =
   | { readonly kind: 'confirmed'; readonly index: LogIndex }
   | { readonly kind: 'refused'; readonly reason: 'NO_LEADER' | 'BUSY' };
 
@@ -41,7 +41,7 @@ export class Reads {
   /** Waits for a round; refused at once when too many do (G2). */
   add(reader: Reader): void {
     if (this.#count >= this.#shared.config.readsMax) {
-      return this.#answer(reader, { kind: 'refused', reason: 'BUSY' });
+      return this.#respond(reader, { kind: 'refused', reason: 'BUSY' });
     }
     this.#count += 1;
     this.#waiting.push(reader);
@@ -71,24 +71,24 @@ export class Reads {
     if (confirmed.length > 0) this.#batches = this.#batches.slice(confirmed.length);
     for (const { readers, index } of confirmed) {
       this.#count -= readers.length;
-      for (const reader of readers) this.#answer(reader, { kind: 'confirmed', index });
+      for (const reader of readers) this.#respond(reader, { kind: 'confirmed', index });
     }
   }
 
   /** Rejects local reads when the leader steps down. A follower rejects its own when its leader changes. */
   end(): void {
     for (const reader of [...this.#batches.flatMap((batch) => batch.readers), ...this.#waiting]) {
-      if (reader.kind === 'local') this.#answer(reader, { kind: 'refused', reason: 'NO_LEADER' });
+      if (reader.kind === 'local') this.#respond(reader, { kind: 'refused', reason: 'NO_LEADER' });
     }
   }
 
-  #answer(reader: Reader, answer: Answer): void {
+  #respond(reader: Reader, response: ReadResult): void {
     const { self, outbox } = this.#shared;
     const { requestId } = reader;
     if (reader.kind === 'local') {
-      outbox.handleRead({ ...answer, requestId });
+      outbox.replyToRead({ ...response, requestId });
     } else {
-      const index = answer.kind === 'confirmed' ? answer.index : undefined;
+      const index = response.kind === 'confirmed' ? response.index : undefined;
       const to = reader.storeId;
       this.#awaited = index ?? this.#awaited;
       outbox.send({ kind: 'readResponse', from: self, to, term: this.#term, requestId, index });

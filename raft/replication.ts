@@ -67,7 +67,7 @@ export class Replication {
       this.#followers.set(storeId, {
         storeId,
         progress: probeFrom({ match: asIndex(0), next }),
-        toldCommit: asIndex(0),
+        sentCommit: asIndex(0),
         noticesLeft: this.#shared.config.promptCommitsMax,
         wasNeeded: true,
         appendsLeft: this.#shared.config.promptCommitsMax,
@@ -139,10 +139,10 @@ export class Replication {
   }
 
   /** The commit index for a heartbeat to `follower`; records it as sent. */
-  tellCommit(follower: StoreId): LogIndex {
+  takeCommitToSend(follower: StoreId): LogIndex {
     const told = this.#of(follower);
-    told.toldCommit = asIndex(Math.min(this.#shared.log.commit, told.progress.match));
-    return told.toldCommit;
+    told.sentCommit = asIndex(Math.min(this.#shared.log.commit, told.progress.match));
+    return told.sentCommit;
   }
 
   /**
@@ -153,10 +153,10 @@ export class Replication {
     const { log } = this.#shared;
     const uninformed: StoreId[] = [];
     for (const follower of this.#followers.values()) {
-      const { progress, toldCommit } = follower;
+      const { progress, sentCommit } = follower;
       if (progress.kind !== 'replicate' || !progress.inflight.isEmpty) continue;
-      if (toldCommit >= Math.min(log.commit, progress.match)) continue;
-      if (follower.noticesLeft <= 0 && toldCommit >= awaited) continue;
+      if (sentCommit >= Math.min(log.commit, progress.match)) continue;
+      if (follower.noticesLeft <= 0 && sentCommit >= awaited) continue;
       follower.noticesLeft -= 1;
       uninformed.push(follower.storeId);
     }
@@ -170,8 +170,8 @@ export class Replication {
     follower.lastHeardMs = timer.now;
     if (outcome.kind === 'accepted') {
       assert(outcome.match <= log.lastIndex, 'nobody holds more of this term than its leader');
-      const answer = { match: outcome.match, now: timer.now, window: this.#window };
-      follower.progress = onAccepted(follower.progress, answer);
+      const response = { match: outcome.match, now: timer.now, window: this.#window };
+      follower.progress = onAccepted(follower.progress, response);
     } else {
       const agreeMax = log.highestWithTermAtMost({ index: outcome.hintIndex, term: outcome.hintTerm });
       follower.progress = onRejected(follower.progress, { rejected: outcome.rejected, agreeMax });
@@ -250,12 +250,12 @@ export class Replication {
   }
 
   /** S1: a removed member has been sent the commit of its removal, does not respond, or needs a snapshot. */
-  #isGone({ leftAt, toldCommit, lastHeardMs, progress }: Follower): boolean {
+  #isGone({ leftAt, sentCommit, lastHeardMs, progress }: Follower): boolean {
     if (leftAt === undefined) return false;
     if (progress.kind === 'snapshot') return true;
     const { timer, config } = this.#shared;
     return (
-      toldCommit >= leftAt || timer.now - (lastHeardMs ?? Number.NEGATIVE_INFINITY) >= config.electionMaxMs
+      sentCommit >= leftAt || timer.now - (lastHeardMs ?? Number.NEGATIVE_INFINITY) >= config.electionMaxMs
     );
   }
 

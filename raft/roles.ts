@@ -76,7 +76,7 @@ export class Roles {
 
   changeMembers(input: Extract<Input, { kind: 'changeMembers' }>): void {
     if (this.#role.kind === 'leader') return this.#role.leadership.changeMembers(input);
-    this.#shared.outbox.responseChange({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
+    this.#shared.outbox.replyToChange({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
   }
 
   read(requestId: RequestId): void {
@@ -84,12 +84,16 @@ export class Roles {
     if (this.#role.kind === 'leader') return this.#role.leadership.read({ kind: 'local', requestId });
     const isAsked = this.leader !== undefined && this.#forwardedReads.tryAdd(requestId);
     const reason = this.leader === undefined ? 'NO_LEADER' : 'BUSY';
-    if (!isAsked) outbox.handleRead({ kind: 'refused', requestId, reason });
+    if (!isAsked) outbox.replyToRead({ kind: 'refused', requestId, reason });
   }
 
   transfer(input: Extract<Input, { kind: 'transfer' }>): void {
     if (this.#role.kind === 'leader') return this.#role.leadership.transfer(input);
-    this.#shared.outbox.handleTransfer({ kind: 'refused', requestId: input.requestId, reason: 'NOT_LEADER' });
+    this.#shared.outbox.replyToTransfer({
+      kind: 'refused',
+      requestId: input.requestId,
+      reason: 'NOT_LEADER',
+    });
   }
 
   /** U2: only the death of the leader that this peer follows matters. */
@@ -120,7 +124,7 @@ export class Roles {
     if (term > this.term) this.#becomeFollower(term, undefined); // M1
     if (!this.#shared.snapshots.receive(snapshot, this.#role.kind === 'leader')) return;
     if (this.#role.kind !== 'follower') this.#becomeFollower(this.term, undefined);
-    if (this.leader !== undefined) this.#answer(replyInstalled(this.leader, this.#shared), 'log');
+    if (this.leader !== undefined) this.#respond(replyInstalled(this.leader, this.#shared), 'log');
   }
 
   /** `released`: messages whose basis is now durable. Those of an older term are dropped. */
@@ -160,8 +164,8 @@ export class Roles {
       case 'appendRequest':
       case 'heartbeatRequest': {
         this.#follow(message.from);
-        const answered = replyToLeader(message, this.#shared);
-        if (answered !== undefined) this.#answer(answered.answer, answered.basis); // R4
+        const responded = replyToLeader(message, this.#shared);
+        if (responded !== undefined) this.#respond(responded.response, responded.basis); // R4
         return;
       }
       case 'appendResponse':
@@ -179,7 +183,7 @@ export class Roles {
       case 'readRequest':
         return this.#onReadRequest(message);
       case 'readResponse':
-        if (message.from === this.leader) this.#forwardedReads.onAnswer(message.requestId, message.index);
+        if (message.from === this.leader) this.#forwardedReads.onResponse(message.requestId, message.index);
         return;
       default:
         return unreachable(message);
@@ -193,22 +197,22 @@ export class Roles {
     if (!isStale && this.#isSticky && !this.#succession.excuses(message, this.term)) return; // M1
     if (!preVote && message.term > this.term) this.#becomeFollower(message.term, undefined);
     if (preVote) {
-      const judged = decidePreVote(message, this.#shared, this.#role.kind === 'preCandidate');
-      if (judged === 'givesWay') {
+      const verdict = decidePreVote(message, this.#shared, this.#role.kind === 'preCandidate');
+      if (verdict === 'givesWay') {
         this.#becomeFollower(this.term, undefined);
         timer.restart();
       }
-      const granted = judged !== 'refused';
+      const granted = verdict !== 'refused';
       const term = granted ? message.term : this.term;
-      const answer: Message = { kind: 'voteResponse', from: self, to: from, term, preVote, granted };
-      return granted ? this.#shared.outbox.send(answer) : this.#answer(answer, 'term');
+      const response: Message = { kind: 'voteResponse', from: self, to: from, term, preVote, granted };
+      return granted ? this.#shared.outbox.send(response) : this.#respond(response, 'term');
     }
     const granted = !isStale && deservesVote(message, this.#shared);
     if (granted) {
       if (durability.hardState.vote === undefined) durability.hardState = { term: this.term, vote: from };
       timer.restart();
     }
-    this.#answer({ kind: 'voteResponse', from: self, to: from, term: this.term, preVote, granted }, 'term'); // R1
+    this.#respond({ kind: 'voteResponse', from: self, to: from, term: this.term, preVote, granted }, 'term'); // R1
   }
 
   #onVoteResponse(message: Extract<Message, { kind: 'voteResponse' }>): void {
@@ -228,8 +232,8 @@ export class Roles {
   }
 
   #replyToStale(message: Exclude<Message, VoteRequest>): void {
-    const answer = staleResponse(message, this.term, this.#shared);
-    if (answer !== undefined) this.#answer(answer, 'term'); // M2
+    const response = staleResponse(message, this.term, this.#shared);
+    if (response !== undefined) this.#respond(response, 'term'); // M2
   }
 
   get #isSticky(): boolean {
@@ -301,7 +305,7 @@ export class Roles {
   }
 
   /** M3. */
-  #answer(message: Message, basis: Basis): void {
+  #respond(message: Message, basis: Basis): void {
     if (!this.#shared.durability.hold(message, basis)) this.#shared.outbox.send(message);
   }
 }

@@ -8,7 +8,7 @@ import { assert } from '../src/lib/assert.ts';
 import type { Quorum } from './quorum.ts';
 import type { StoreId } from './types.ts';
 
-interface Answered {
+interface RoundResponse {
   round: number;
   sentMs: number;
 }
@@ -20,7 +20,7 @@ export class Rounds {
   #current = 0;
   /** First round and time of each stretch of rounds sent between two ticks, oldest first. */
   #stretches: { readonly firstRound: number; readonly sentMs: number }[] = [];
-  readonly #answered = new Map<StoreId, Answered>();
+  readonly #responded = new Map<StoreId, RoundResponse>();
 
   /** `counts`: whether a voter's responses currently count. */
   constructor(options: {
@@ -51,12 +51,12 @@ export class Rounds {
     if (keep > 0) this.#stretches = this.#stretches.slice(keep);
   }
 
-  onAnswer(from: StoreId, round: number): void {
+  onResponse(from: StoreId, round: number): void {
     assert(round <= this.#current, 'only a round that was sent is answered');
-    if (round <= (this.#answered.get(from)?.round ?? 0)) return;
+    if (round <= (this.#responded.get(from)?.round ?? 0)) return;
     const stretch = this.#stretches.findLast((candidate) => candidate.firstRound <= round);
     if (stretch === undefined) return; // too old to matter
-    this.#answered.set(from, { round, sentMs: stretch.sentMs });
+    this.#responded.set(from, { round, sentMs: stretch.sentMs });
   }
 
   /** The latest round that a quorum has confirmed; the leader confirms its own immediately. */
@@ -73,7 +73,7 @@ export class Rounds {
     );
   }
 
-  #responseOf(voter: StoreId): Answered | undefined {
-    return this.#counts(voter) ? this.#answered.get(voter) : undefined;
+  #responseOf(voter: StoreId): RoundResponse | undefined {
+    return this.#counts(voter) ? this.#responded.get(voter) : undefined;
   }
 }

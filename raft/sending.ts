@@ -18,7 +18,7 @@ export interface Follower {
   readonly storeId: StoreId;
   progress: Progress;
   /** The highest commit index that it was sent. */
-  toldCommit: LogIndex;
+  sentCommit: LogIndex;
   /** Commit notices left until the next tick. */
   noticesLeft: number;
   /** It had the last committed entry at the time of the commit. */
@@ -80,7 +80,7 @@ export class Sending {
 
   #replicate(follower: Follower, progress: Replicate): void {
     if (follower.full) return;
-    while (progress.next <= this.#shared.log.lastIndex && progress.inflight.hasRoom) {
+    while (progress.next <= this.#shared.log.lastIndex && progress.inflight.hasCapacity) {
       const entries = this.#entriesFor(follower);
       if (entries === undefined) return;
       this.#send(follower, entries);
@@ -114,7 +114,7 @@ export class Sending {
     const previousIndex = asIndex(follower.progress.next - 1);
     const previousTerm = present(log.termAt(previousIndex), 'a follower is sent what the log holds');
     const last = previousIndex + entries.length;
-    follower.toldCommit = asIndex(Math.max(follower.toldCommit, Math.min(log.commit, last)));
+    follower.sentCommit = asIndex(Math.max(follower.sentCommit, Math.min(log.commit, last)));
     outbox.send({
       kind: 'appendRequest',
       from: self,

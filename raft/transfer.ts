@@ -126,15 +126,15 @@ export class Transfer {
   /** The term is over. */
   end(): void {
     const requestId = this.#attempt?.requestId;
-    if (requestId !== undefined) this.#shared.outbox.handleTransfer({ kind: 'ended', requestId });
+    if (requestId !== undefined) this.#shared.outbox.replyToTransfer({ kind: 'ended', requestId });
   }
 
   /** T4. */
   #maybeLeave(): void {
     const { disk, quorum, self } = this.#shared;
     if (!disk.isFull && !disk.isDistrusted) return;
-    const hasRoom = (voter: StoreId): boolean => (voter === self ? !disk.isFull : this.#isFit(voter));
-    if (quorum.reached((voter) => (hasRoom(voter) ? 1 : 0)) === 0) return;
+    const hasCapacity = (voter: StoreId): boolean => (voter === self ? !disk.isFull : this.#isFit(voter));
+    if (quorum.reached((voter) => (hasCapacity(voter) ? 1 : 0)) === 0) return;
     const target = this.#successor;
     if (target === undefined || !this.#holdsAll(target)) return;
     this.#begin({ to: target, requestId: undefined, diskHangs: false });
@@ -170,6 +170,6 @@ export class Transfer {
   }
 
   #refuse(requestId: RequestId, reason: Refusal): void {
-    this.#shared.outbox.handleTransfer({ kind: 'refused', requestId, reason });
+    this.#shared.outbox.replyToTransfer({ kind: 'refused', requestId, reason });
   }
 }

@@ -129,7 +129,7 @@ export interface HardState {
 
 /** Non-zero if a disk lost entries that it may have acknowledged; the number identifies the reporting run. */
 export type Impairment = Brand<number, 'Impairment'>;
-export const sound = 0 as Impairment;
+export const unimpaired = 0 as Impairment;
 
 interface Addressed {
   readonly from: StoreId;

@@ -21,7 +21,7 @@ function setUp(linked: readonly StoreId[] = [storeB, storeC]) {
       if (message.kind === 'alarms') sent.push({ to, alarms: message.alarms });
       return true;
     },
-    report: (_fields, message) => reports.push(message),
+    logger: (_fields, message) => reports.push(message),
   });
   return { alarms, clock, sent, reports };
 }
@@ -58,13 +58,13 @@ test('whoever is linked later hears of what stands, and of nothing when nothing 
 
 test('an alarm stands whoever raised it, until it is over', () => {
   const { alarms } = setUp();
-  expect(alarms.stands('disk-full')).toBe(false);
+  expect(alarms.isActive('disk-full')).toBe(false);
   alarms.set('disk-full', a, 'own');
   alarms.onMessage(storeB, [{ peer: b, kind: 'corruption', message: 'theirs', sinceMs: 1 }]);
-  expect([alarms.stands('disk-full'), alarms.stands('corruption')]).toEqual([true, true]);
+  expect([alarms.isActive('disk-full'), alarms.isActive('corruption')]).toEqual([true, true]);
   alarms.set('disk-full', a, undefined);
   alarms.onLinkDown(storeB);
-  expect([alarms.stands('disk-full'), alarms.stands('corruption')]).toEqual([false, false]);
+  expect([alarms.isActive('disk-full'), alarms.isActive('corruption')]).toEqual([false, false]);
 });
 
 test('what others raise is shown beside the own alarms while they are linked; of one kind about one peer there is one', () => {
@@ -106,7 +106,7 @@ test('what a link did not take is told again, until it does or falls', () => {
       if (takes && message.kind === 'alarms') sent.push(message.alarms.length);
       return takes;
     },
-    report: () => {},
+    logger: () => {},
   });
   alarms.set('disk-full', a, 'make room');
   clock.advance(2_000);

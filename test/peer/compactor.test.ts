@@ -98,7 +98,7 @@ function setUp() {
     bounds,
     log,
     clock: new FakeClock(),
-    tell: (base) => told.push(base),
+    notify: (base) => told.push(base),
     onFatal: (error) => fatal.push(error),
   });
   return { compactor, log, done, cuts, told, fatal };

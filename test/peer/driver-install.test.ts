@@ -66,7 +66,7 @@ function setUp() {
       install: () => act('state'),
       onInstalled: () => {
         done.push('installed');
-        driver.tell({ kind: 'snapshotReceived', term: asTerm(3), snapshot });
+        driver.notify({ kind: 'snapshotReceived', term: asTerm(3), snapshot });
       },
       discard: ignore,
       onProposal: ignore,
@@ -140,9 +140,9 @@ test('what a peer tells its own core is taken, however much waits', () => {
   const { driver, clock, steps } = setUp();
   for (let i = 0; i < peerLimits.inputsMax; i += 1) driver.tryPush({ kind: 'tick', now: 0 });
   expect(driver.tryPush({ kind: 'tick', now: 0 })).toBe(false);
-  driver.tell({ kind: 'diskFull', full: true });
-  driver.tell({ kind: 'snapshotReceived', term: asTerm(3), snapshot });
-  driver.tell({ kind: 'compacted', base: asIndex(1) });
+  driver.notify({ kind: 'diskFull', full: true });
+  driver.notify({ kind: 'snapshotReceived', term: asTerm(3), snapshot });
+  driver.notify({ kind: 'compacted', base: asIndex(1) });
   clock.settle();
   expect(steps.slice(-3)).toEqual(['diskFull', 'snapshotReceived', 'compacted']);
 });

@@ -77,7 +77,7 @@ test('what is queued alone, and taken late, brings the time with it', () => {
   driver.start();
   clock.settle();
   const step = vi.spyOn(raft, 'step');
-  driver.tell({ kind: 'peerLost', storeId: asStoreId('b') });
+  driver.notify({ kind: 'peerLost', storeId: asStoreId('b') });
   clock.sleptMs = 3_000;
   clock.settle();
   expect(step.mock.calls.map(([input]) => input.kind)).toEqual(['peerLost', 'tick']);

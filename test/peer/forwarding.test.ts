@@ -57,7 +57,7 @@ test('a write that was queued is unknown once the link goes down, and what comes
   submit();
   expect(sent).toMatchObject([{ kind: 'forward', term: 3, data }]);
   requests.onLinkDown(leader);
-  requests.onAnswer(leader, 2 ** 32 + 1, { kind: 'refused', reason: 'NOT_LEADER' });
+  requests.onResponse(leader, 2 ** 32 + 1, { kind: 'refused', reason: 'NOT_LEADER' });
   await turn();
   expect(settled).toEqual([{ kind: 'unknown' }]);
 });
@@ -77,7 +77,7 @@ test('the answer of the leader is how the write ended', async () => {
   for (const [answer, settlement] of answers) {
     const { requests, settled, submit } = setUp();
     submit();
-    requests.onAnswer(leader, 2 ** 32 + 1, answer);
+    requests.onResponse(leader, 2 ** 32 + 1, answer);
     await turn();
     expect(settled).toEqual([settlement]);
   }

@@ -35,7 +35,7 @@ export function openPeer(
     seed: 1,
     requestId: () => 'id',
     hash: () => 'c1',
-    report: () => undefined,
+    logger: () => undefined,
     onFatal: (error) => {
       throw error;
     },

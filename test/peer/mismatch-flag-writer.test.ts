@@ -26,7 +26,7 @@ function setUp() {
         if (disk.failure !== undefined) throw disk.failure;
       },
     },
-    report: (_fields, message) => reported.push(message),
+    logger: (_fields, message) => reported.push(message),
     onFatal: (error) => fatal.push(error),
   });
   return { clock, writer, asked, fatal, reported, disk };

@@ -45,9 +45,9 @@ test('only the peer that was asked can answer a request, and only once', async (
   const { requests, sent, outcomes, ask } = setUp();
   ask();
   expect(sent).toMatchObject([{ requestId: firstId }]);
-  requests.onAnswer(other, firstId, { kind: 'done', value: 0 });
-  requests.onAnswer(leader, firstId, { kind: 'done', value: 1 });
-  requests.onAnswer(leader, firstId, { kind: 'unknown' });
+  requests.onResponse(other, firstId, { kind: 'done', value: 0 });
+  requests.onResponse(leader, firstId, { kind: 'done', value: 1 });
+  requests.onResponse(leader, firstId, { kind: 'unknown' });
   await turn();
   expect(outcomes).toEqual([{ kind: 'answered', answer: { kind: 'done', value: 1 } }]);
 });
@@ -55,7 +55,7 @@ test('only the peer that was asked can answer a request, and only once', async (
 test('an answer to a request of an earlier run settles no request of this one', async () => {
   const { requests, outcomes, ask } = setUp();
   ask();
-  requests.onAnswer(leader, 1 * 2 ** 32 + 1, { kind: 'done', value: 0 });
+  requests.onResponse(leader, 1 * 2 ** 32 + 1, { kind: 'done', value: 0 });
   await turn();
   expect(outcomes).toEqual([]);
 });

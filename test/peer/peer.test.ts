@@ -31,15 +31,15 @@ test('a peer that is up to date refuses a write above the level of the cluster',
 });
 
 test('a bug in the state machine is logged, as its answer promises', async () => {
-  const report = vi.fn<PeerOptions['report']>();
-  const peer = await start({ report });
+  const logger = vi.fn<PeerOptions['logger']>();
+  const peer = await start({ logger });
   await vi.waitFor(() => peer.readBarrier(), 60_000);
   const bug = vi.spyOn(Overlay.prototype, 'put').mockImplementation(() => {
     throw new Error('boom');
   });
   onTestFinished(() => bug.mockRestore());
   const { index } = await peer.propose({ kind: 'setting.put', name: 'a', data: '' }, undefined, 60_000);
-  expect(report).toHaveBeenCalledWith(
+  expect(logger).toHaveBeenCalledWith(
     { index, error: expect.stringContaining('boom') },
     'a command could not be applied',
   );

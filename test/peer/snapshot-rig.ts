@@ -91,7 +91,7 @@ export class Follower {
         return true;
       },
       onReceived: (theirs, snapshot) => this.received.push({ term: theirs, snapshot }),
-      report: () => undefined,
+      logger: () => undefined,
       onFatal: (error) => this.fatal.push(error),
     });
   }
@@ -112,7 +112,7 @@ export class SnapshotRig {
       clock: this.clock,
       send: (to, message) => this.#send(to, message),
       onSent: (to, index) => void this.sent.push({ to, index }),
-      report: () => undefined,
+      logger: () => undefined,
     });
   }
 

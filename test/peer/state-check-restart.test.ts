@@ -82,8 +82,8 @@ test('peers that stand where they were compared already have nothing more to say
   const peers = new Peers(['a', 'b', 'c']);
   peers.apply(every, { a: 'x', b: 'x', c: 'x' });
   const said = peers.said;
-  peers.of('a').onTold(memberOf('b').storeId, asIndex(every), 'x');
-  peers.of('a').onTold(memberOf('b').storeId, asIndex(every - 1), 'x');
+  peers.of('a').onHash(memberOf('b').storeId, asIndex(every), 'x');
+  peers.of('a').onHash(memberOf('b').storeId, asIndex(every - 1), 'x');
   expect(peers.said).toBe(said);
 });
 

@@ -63,7 +63,7 @@ export class Peers {
             if (message === undefined) alarms.delete(peer);
             else alarms.set(peer, message);
           },
-          stands: (kind) => this.#heardBy(name).some((alarm) => alarm.kind === kind),
+          isActive: (kind) => this.#heardBy(name).some((alarm) => alarm.kind === kind),
         },
         mismatchFlag: { isSet: isFlagged },
         onStanding: ({ kind }) => standings.push(kind),
@@ -109,7 +109,7 @@ export class Peers {
     const other = this.#others(from).find((name) => memberOf(name).storeId === to);
     this.said += 1;
     if (other === undefined || message.kind !== 'stateHash') return false;
-    this.of(other).onTold(memberOf(from).storeId, message.index, message.hash);
+    this.of(other).onHash(memberOf(from).storeId, message.index, message.hash);
     return true;
   }
 }

@@ -152,7 +152,7 @@ test('an alarm about a peer that is a member no more is over, and what strangers
   peers.apply(every, { a: 'x', b: 'x', c: 'y' });
   const voters = ['a', 'b'].map(memberOf);
   peers.configuration = { ...peers.configuration, voters };
-  peers.of('a').onTold(memberOf('stranger').storeId, asIndex(2 * every), 'y');
+  peers.of('a').onHash(memberOf('stranger').storeId, asIndex(2 * every), 'y');
   peers.apply(2 * every, { a: 'z', b: 'z' });
   expect(peers.alarmed()).toMatchObject({ a: [], b: [] });
 });

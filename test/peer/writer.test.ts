@@ -64,7 +64,7 @@ test('a write that the leader does not know is refused at once, and says what to
     busy: () => new OrionError('BUSY', 'too many wait'),
   });
   const written = writer.write(new Uint8Array([1]));
-  forwards.onAnswer(leader, 1, { kind: 'refused', reason: 'UNKNOWN_COMMAND' });
+  forwards.onResponse(leader, 1, { kind: 'refused', reason: 'UNKNOWN_COMMAND' });
   await expect(written).rejects.toMatchObject({
     code: 'CONFLICT',
     message: expect.stringContaining('upgrade every peer'),
@@ -104,7 +104,7 @@ function follower() {
   };
   const answer = (position: number, given: ForwardReply): void => {
     const question = present(sent[position], 'it was asked');
-    forwards.onAnswer(question.to, question.requestId, given);
+    forwards.onResponse(question.to, question.requestId, given);
   };
   return { clock, sent, forwards, leadership, life, ends, write, lead, answer };
 }

@@ -2,7 +2,7 @@
 // does is told in the stories disk-full-*.
 
 import { describe, expect, test } from 'vitest';
-import { asIndex, asTerm, sound } from '../../raft/types.ts';
+import { asIndex, asTerm, unimpaired } from '../../raft/types.ts';
 import { append, heartbeat, peer, request, unstick } from './alone.ts';
 import { campaign, command, grantOf, leader, store, type TestNode } from './node.ts';
 
@@ -109,7 +109,7 @@ describe('a leader and followers without room (S5)', () => {
       to: a,
       term,
       round,
-      impairment: sound,
+      impairment: unimpaired,
       full: isFull,
     });
   };
@@ -135,7 +135,14 @@ describe('a leader and followers without room (S5)', () => {
       hintIndex: asIndex(0),
       hintTerm: asTerm(0),
     } as const;
-    node.receive({ kind: 'appendResponse', from: b, to: a, term: asTerm(2), impairment: sound, outcome });
+    node.receive({
+      kind: 'appendResponse',
+      from: b,
+      to: a,
+      term: asTerm(2),
+      impairment: unimpaired,
+      outcome,
+    });
     expect(sentToB(node)).toEqual([0]);
     node.tick(100);
     answer(node, 3, false);
@@ -149,7 +156,7 @@ describe('a leader and followers without room (S5)', () => {
       from: b,
       to: a,
       term: asTerm(2),
-      impairment: sound,
+      impairment: unimpaired,
       outcome: accepted,
     });
     expect(sentToB(node)).toEqual([2]);

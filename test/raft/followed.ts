@@ -1,6 +1,6 @@
 // A leader under test, peer a, whose followers answer what they are asked for, when and as a test says.
 
-import { type Impairment, type Message, sound, type StoreId } from '../../raft/types.ts';
+import { type Impairment, type Message, unimpaired, type StoreId } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { acceptOf, ackOf, leader, store, type TestNode } from './node.ts';
 
@@ -37,7 +37,7 @@ export class Followed {
 
   /** These acknowledge every append that is under way to them. */
   answer(...from: readonly StoreId[]): void {
-    this.answerAs(sound, ...from);
+    this.answerAs(unimpaired, ...from);
   }
 
   answerAs(impairment: Impairment, ...from: readonly StoreId[]): void {
@@ -55,7 +55,7 @@ export class Followed {
   beat(...from: readonly StoreId[]): void {
     this.node.tick(this.node.config.heartbeatMs);
     this.#collect();
-    for (const storeId of from) this.hear(storeId, sound);
+    for (const storeId of from) this.hear(storeId, unimpaired);
     this.answer(...from);
   }
 

@@ -1,7 +1,7 @@
 // Followers whose disks lost entries count for nothing: X1 of raft/impaired-followers.ts.
 
 import { describe, expect, test } from 'vitest';
-import { asImpairment, asRequestId, sound } from '../../raft/types.ts';
+import { asImpairment, asRequestId, unimpaired } from '../../raft/types.ts';
 import { Followed } from './followed.ts';
 import { promote, reasonsOf, remove } from './members.ts';
 import { member, store } from './node.ts';
@@ -78,7 +78,7 @@ describe('whoever is impaired counts for nothing', () => {
     const first = followed.round;
     followed.node.read(1);
     followed.beat();
-    followed.hear(c, sound, first); // mended; what it says anew counts from the next round on
+    followed.hear(c, unimpaired, first); // mended; what it says anew counts from the next round on
     followed.hear(c, lostAgain);
     expect(followed.node.reads).toEqual([]);
   });
@@ -88,7 +88,7 @@ describe('whoever is impaired counts for nothing', () => {
     followed.hear(c, lost);
     followed.node.propose('x');
     followed.answerAs(lost, c);
-    followed.hear(b, sound);
+    followed.hear(b, unimpaired);
     followed.node.step({ kind: 'transfer', requestId: asRequestId(1), to: c });
     expect(followed.node.transfers).toEqual([]);
     followed.node.take();
@@ -119,7 +119,7 @@ describe('whoever is impaired counts for nothing', () => {
 
   test('not as one of the voters that a change would leave (J4)', () => {
     const followed = new Followed();
-    followed.hear(b, sound);
+    followed.hear(b, unimpaired);
     followed.hear(c, lost);
     followed.node.change(remove('b'));
     followed.node.take();
@@ -131,7 +131,7 @@ describe('whoever is impaired counts for nothing', () => {
 
   test('not in either set of voters of a joint configuration (§4.3)', () => {
     const followed = new Followed(['a', 'b', 'c', 'd']);
-    for (const storeId of [b, c, d]) followed.hear(storeId, sound);
+    for (const storeId of [b, c, d]) followed.hear(storeId, unimpaired);
     followed.node.change(remove('d'));
     followed.node.settle();
     const joint = followed.lastIndex;
@@ -140,8 +140,8 @@ describe('whoever is impaired counts for nothing', () => {
     followed.answer();
     expect(followed.commit).toBe(joint - 1);
     followed.beat();
-    followed.hear(b, sound);
-    followed.hear(d, sound);
+    followed.hear(b, unimpaired);
+    followed.hear(d, unimpaired);
     followed.beat(b, d); // b and c would do for the new voters; a, b and d do for the old
     followed.beat(b, d);
     expect(followed.commit).toBeGreaterThanOrEqual(joint);

@@ -1,7 +1,7 @@
 // How followers whose disks lost entries come to count again for their leader: X2–X4 of raft/impaired-followers.ts.
 
 import { describe, expect, test } from 'vitest';
-import { asImpairment, asIndex, asRequestId, sound } from '../../raft/types.ts';
+import { asImpairment, asIndex, asRequestId, unimpaired } from '../../raft/types.ts';
 import { Followed } from './followed.ts';
 import { remove } from './members.ts';
 import { store } from './node.ts';
@@ -82,7 +82,7 @@ describe('X2 the no-op behind which it counts again', () => {
     followed.answerAs(lost, c);
     expect(followed.commit).toBe(followed.lastIndex - 1);
     followed.beat();
-    followed.hear(c, sound);
+    followed.hear(c, unimpaired);
     expect(followed.commit).toBe(followed.lastIndex);
   });
 
@@ -102,7 +102,7 @@ describe('X2 the no-op behind which it counts again', () => {
     followed.answerAs(lost, c);
     expect(followed.node.status.role).toBe('leader');
     followed.beat();
-    followed.hear(c, sound);
+    followed.hear(c, unimpaired);
     expect(followed.node.status.role).toBe('follower');
   });
 });
@@ -121,8 +121,8 @@ describe('X3 late answers change nothing', () => {
     const before = followed.round;
     followed.beat();
     followed.hear(c, lost);
-    followed.hear(c, sound, before);
-    followed.hear(c, sound); // the round that was under way when it said so proves nothing either
+    followed.hear(c, unimpaired, before);
+    followed.hear(c, unimpaired); // the round that was under way when it said so proves nothing either
     expect(refusalOf(followed)).toBe('UNFIT_TARGET');
   });
 
@@ -141,7 +141,7 @@ describe('X3 late answers change nothing', () => {
     followed.beat();
     const impaired = followed.round;
     followed.beat();
-    followed.hear(c, sound);
+    followed.hear(c, unimpaired);
     followed.hear(c, lost, impaired);
     expect(refusalOf(followed)).toBeUndefined();
   });
@@ -174,7 +174,7 @@ describe('X4 nothing is appended for it', () => {
 
   test('behind the removal of this leader (K5)', () => {
     const followed = new Followed(['a', 'b', 'c', 'd']);
-    for (const storeId of [b, c, d]) followed.hear(storeId, sound);
+    for (const storeId of [b, c, d]) followed.hear(storeId, unimpaired);
     followed.node.change(remove('a'));
     followed.answer(b, c, d);
     const before = followed.lastIndex;

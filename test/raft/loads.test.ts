@@ -1,7 +1,7 @@
 // Entries that left memory: read from disk again, for followers and for the state.
 
 import { describe, expect, test } from 'vitest';
-import { asIndex, asTerm, type Message, sound } from '../../raft/types.ts';
+import { asIndex, asTerm, type Message, unimpaired } from '../../raft/types.ts';
 import { command, leader, TestNode } from './node.ts';
 import { a, b, c, names, rejected as rejectedAt } from './three.ts';
 
@@ -94,7 +94,7 @@ describe('for a follower', () => {
     expect(node.takeSent('appendRequest')).toEqual([]);
     node.receive({
       kind: 'appendResponse',
-      impairment: sound,
+      impairment: unimpaired,
       from: c,
       to: a,
       term: asTerm(2),

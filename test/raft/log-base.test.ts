@@ -1,7 +1,7 @@
 // A log that was cut short: what is said and asked for at its beginning, and to whom a snapshot is sent (§5.1; R9).
 
 import { describe, expect, test } from 'vitest';
-import { asIndex, asTerm, sound } from '../../raft/types.ts';
+import { asIndex, asTerm, unimpaired } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { acceptOf, ackOf, command, leader, TestNode } from './node.ts';
 import { a, accepted, append, b, c, follower, names, received, snapshotOf } from './snapshot-values.ts';
@@ -47,7 +47,7 @@ describe('a log that begins behind a base', () => {
         from: c,
         to: a,
         term: asTerm(3),
-        impairment: sound,
+        impairment: unimpaired,
         outcome,
       });
       node.settle();
@@ -111,7 +111,14 @@ test('a second attempt asks for as much as was cut off by then', () => {
     node.takeSent();
     const where = { rejected: asIndex(4), hintIndex: asIndex(1), hintTerm: asTerm(1) };
     const outcome = { kind: 'rejected', ...where } as const;
-    node.receive({ kind: 'appendResponse', from: to, to: a, term: asTerm(2), impairment: sound, outcome });
+    node.receive({
+      kind: 'appendResponse',
+      from: to,
+      to: a,
+      term: asTerm(2),
+      impairment: unimpaired,
+      outcome,
+    });
     node.settle();
   }
   expect(node.snapshots).toEqual([

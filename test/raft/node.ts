@@ -24,7 +24,7 @@ import {
   type ReadOutcome,
   type Ready,
   type Snapshot,
-  sound,
+  unimpaired,
   type StoreId,
 } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
@@ -290,10 +290,10 @@ export function grantOf(request: Extract<Message, { kind: 'voteRequest' }>, gran
 export function acceptOf(request: Extract<Message, { kind: 'appendRequest' }>): Message {
   const { from, to, term, previousIndex, entries } = request;
   const outcome = { kind: 'accepted', match: asIndex(previousIndex + entries.length) } as const;
-  return { kind: 'appendResponse', impairment: sound, from: to, to: from, term, outcome };
+  return { kind: 'appendResponse', impairment: unimpaired, from: to, to: from, term, outcome };
 }
 
 export function ackOf(request: Extract<Message, { kind: 'heartbeatRequest' }>): Message {
   const { from, to, term, round } = request;
-  return { kind: 'heartbeatResponse', impairment: sound, full: false, from: to, to: from, term, round };
+  return { kind: 'heartbeatResponse', impairment: unimpaired, full: false, from: to, to: from, term, round };
 }

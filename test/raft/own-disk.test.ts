@@ -1,7 +1,7 @@
 // What a peer does whose own disk lost entries: Y1–Y3 of raft/own-disk.ts.
 
 import { describe, expect, test } from 'vitest';
-import { asImpairment, asIndex, asTerm, type Message, sound } from '../../raft/types.ts';
+import { asImpairment, asIndex, asTerm, type Message, unimpaired } from '../../raft/types.ts';
 import { present } from '../../src/lib/assert.ts';
 import { append, heartbeat, peer, request, unstick } from './alone.ts';
 import { campaign, command, grantOf, store, type TestNode } from './node.ts';
@@ -57,7 +57,7 @@ describe('Y1 an impaired peer', () => {
   test('says so in each answer to a leader, also to one of the past', () => {
     const node = impaired();
     const impairment = impairmentOf(node);
-    expect(impairment).not.toBe(sound);
+    expect(impairment).not.toBe(unimpaired);
     node.receive(append(2, 3, [command(4, 2)]));
     node.receive(append(2, 9, []));
     node.receive({ ...heartbeat(0), term: asTerm(1) });
@@ -94,7 +94,7 @@ describe('Y2 an impaired peer is mended', () => {
     expect(node.takeSent()).toMatchObject([{ kind: 'heartbeatResponse', impairment }]);
     node.persist();
     expect(node.status.impaired).toBe(false);
-    expect(impairmentOf(node)).toBe(sound);
+    expect(impairmentOf(node)).toBe(unimpaired);
     node.restart();
     expect(node.status.impaired).toBe(false);
   });
@@ -148,7 +148,7 @@ describe('Y2 an impaired peer is mended', () => {
 
   test('and a sound peer takes no notice', () => {
     const node = peer();
-    node.receive(mended(sound, 3));
+    node.receive(mended(unimpaired, 3));
     expect(node.raft.hasReady()).toBe(false);
   });
 });
@@ -170,7 +170,7 @@ describe('Y7 a peer whose disk forgot the end of its log', () => {
     node.receive(heartbeat(4));
     node.settle();
     expect(node.status).toMatchObject({ impaired: true, commit: 0, lastIndex: 3 });
-    expect(present(node.takeSent('heartbeatResponse').at(-1), 'it answers').impairment).not.toBe(sound);
+    expect(present(node.takeSent('heartbeatResponse').at(-1), 'it answers').impairment).not.toBe(unimpaired);
     node.pass(1_000);
     node.receive(request(false));
     node.settle();

@@ -1,7 +1,7 @@
 // Sentences of the dissertation about peers that disturb: pre-vote (§9.6), stickiness (§4.2.3), strangers.
 
 import { describe, expect, test } from 'vitest';
-import { asIndex, asTerm, sound } from '../../raft/types.ts';
+import { asIndex, asTerm, unimpaired } from '../../raft/types.ts';
 import { TestNetwork } from './network.ts';
 import { campaign, config, leader, store, TestNode } from './node.ts';
 import { a, b, c, free, heartbeat, names, voteRequest } from './three.ts';
@@ -144,7 +144,7 @@ describe('strangers', () => {
     const accepted = { kind: 'accepted', match: asIndex(2) } as const;
     node.receive({
       kind: 'appendResponse',
-      impairment: sound,
+      impairment: unimpaired,
       from: stranger,
       to: a,
       term: asTerm(2),
@@ -152,7 +152,7 @@ describe('strangers', () => {
     });
     node.receive({
       kind: 'heartbeatResponse',
-      impairment: sound,
+      impairment: unimpaired,
       full: false,
       from: stranger,
       to: a,

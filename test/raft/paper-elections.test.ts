@@ -1,7 +1,7 @@
 // Sentences of the paper about terms and elections (§5.1, §5.2, §5.4.1; dissertation §4.2.3, §6.2, §9.6), each as a test.
 
 import { describe, expect, test } from 'vitest';
-import { asIndex, asTerm, type Message, sound } from '../../raft/types.ts';
+import { asIndex, asTerm, type Message, unimpaired } from '../../raft/types.ts';
 import { campaign, config, grantOf, leader, TestNode } from './node.ts';
 import { a, b, c, free, heartbeat, names, voteRequest } from './three.ts';
 
@@ -48,7 +48,7 @@ describe('§5.1 terms', () => {
     const outcome = { kind: 'accepted', match: asIndex(0) } as const;
     node.receive({
       kind: 'appendResponse',
-      impairment: sound,
+      impairment: unimpaired,
       from: b,
       to: a,
       term: asTerm(term + 1),

@@ -67,7 +67,7 @@ class Twins {
     ok(progress.match < progress.next, 'next stays above match');
     if (progress.kind !== 'replicate') return;
     equal(progress.inflight.isEmpty, this.#underWay.length === 0);
-    equal(progress.inflight.hasRoom, this.#underWay.length < 3 && this.#underWay.length * 40 < 100);
+    equal(progress.inflight.hasCapacity, this.#underWay.length < 3 && this.#underWay.length * 40 < 100);
   }
 
   #send(): void {
@@ -77,7 +77,7 @@ class Twins {
       progress.sentInRound = this.#round;
     } else if (progress.kind === 'snapshot') {
       if (progress.state === 'due') progress.state = 'sending';
-    } else if (progress.inflight.hasRoom) {
+    } else if (progress.inflight.hasCapacity) {
       this.#underWay.push(progress.next);
       progress.inflight.add({ lastIndex: progress.next, bytes: 40 });
       progress.next = asIndex(progress.next + 1);

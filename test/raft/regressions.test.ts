@@ -13,7 +13,7 @@ import {
   type Entry,
   type Genesis,
   noBase,
-  sound,
+  unimpaired,
   type StoreId,
 } from '../../raft/types.ts';
 import { addVoter, network, votersOf } from './members.ts';
@@ -75,7 +75,7 @@ test('a late heartbeat of an older term is answered without its round', () => {
     },
   });
   expect(core.takeReady().messages).toEqual([
-    { kind: 'heartbeatResponse', impairment: sound, full: false, from: a, to: b, term: 5, round: 0 },
+    { kind: 'heartbeatResponse', impairment: unimpaired, full: false, from: a, to: b, term: 5, round: 0 },
   ]);
 });
 
@@ -127,7 +127,7 @@ test('after a hand-over that was given up, a learner that lags is not made a vot
   pass(800);
   node.receive({
     kind: 'appendResponse',
-    impairment: sound,
+    impairment: unimpaired,
     from: store('d'),
     to: node.id,
     term: node.status.term,

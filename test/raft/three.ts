@@ -1,6 +1,6 @@
 // Peers a, b and c of the paper's tests: what the others say to a, and the states from which a test begins.
 
-import { asIndex, asTerm, type Entry, type Message, sound } from '../../raft/types.ts';
+import { asIndex, asTerm, type Entry, type Message, unimpaired } from '../../raft/types.ts';
 import { acceptOf, leader, store, TestNode, timedOut, type NodeOptions } from './node.ts';
 
 export const names = ['a', 'b', 'c'];
@@ -30,7 +30,7 @@ export function append(
 
 export function accepted(from: typeof b, term: number, match: number): Message {
   const outcome = { kind: 'accepted', match: asIndex(match) } as const;
-  return { kind: 'appendResponse', impairment: sound, from, to: a, term: asTerm(term), outcome };
+  return { kind: 'appendResponse', impairment: unimpaired, from, to: a, term: asTerm(term), outcome };
 }
 
 export function rejected(
@@ -42,7 +42,7 @@ export function rejected(
   const where = { rejected: asIndex(at), hintIndex: asIndex(hint.index), hintTerm: asTerm(hint.term) };
   return {
     kind: 'appendResponse',
-    impairment: sound,
+    impairment: unimpaired,
     from,
     to: a,
     term: asTerm(term),

@@ -51,7 +51,7 @@ const renewalOf = (
     credentials: peer.credentials,
     addresses: () => addresses,
     clock: { ...systemClock, wallMs: nowMs },
-    report: () => {},
+    log: () => {},
     issue: issueHere,
   });
 

@@ -30,7 +30,7 @@ async function rotate(cluster: LabCluster, finish = false): Promise<string> {
     credentials: peer.credentials,
     addresses: () => ['127.0.0.1'],
     clock: systemClock,
-    report: () => {},
+    log: () => {},
     issue: issueHere,
   });
   await registrar.rotate({ finish }, origin);

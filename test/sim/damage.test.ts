@@ -7,7 +7,7 @@ import {
   type Configuration,
   type Message,
   type Snapshot,
-  sound,
+  unimpaired,
 } from '../../raft/types.ts';
 import { CommittedDurable } from './invariants/committed-durable.ts';
 import { Electable } from './invariants/electable.ts';
@@ -201,13 +201,13 @@ testInvariants([
     title: 'an impaired peer says so',
     invariant: () => new Impaired(),
     good: [...forgotten, heartbeatResponse(5)],
-    bad: [...forgotten, heartbeatResponse(sound)],
+    bad: [...forgotten, heartbeatResponse(unimpaired)],
     broken: /b is impaired, and does not say so/,
   },
   {
     title: 'a peer is mended once it holds what was committed',
     invariant: () => new Impaired(),
-    good: [...forgotten, ...written(b, { entries: [second] }), mended(b), heartbeatResponse(sound)],
+    good: [...forgotten, ...written(b, { entries: [second] }), mended(b), heartbeatResponse(unimpaired)],
     bad: [...forgotten, mended(b)],
     broken: /b is mended with 1, while 2 was committed/,
   },

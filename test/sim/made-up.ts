@@ -11,7 +11,7 @@ import {
   type EntryPayload,
   type HardState,
   type Message,
-  sound,
+  unimpaired,
 } from '../../raft/types.ts';
 import { assert } from '../../src/lib/assert.ts';
 import { Checker } from './checker.ts';
@@ -139,7 +139,7 @@ export const vote = (from: Name, to: Name, term: number): Observation =>
 export const accepted = (from: Name, to: Name, term: number, match: number): Observation =>
   sent({
     kind: 'appendResponse',
-    impairment: sound,
+    impairment: unimpaired,
     from,
     to,
     term: asTerm(term),

@@ -11,7 +11,7 @@ import {
   type ReadOutcome,
   type Ready,
   type RequestId,
-  sound,
+  unimpaired,
   type StoreId,
 } from '../../raft/types.ts';
 import { allInvariants } from './checker.ts';
@@ -101,7 +101,10 @@ function hastyFollower(options: RaftOptions): Core {
     const outcome = { kind: 'accepted', match } as const;
     return {
       ...ready,
-      messages: [...ready.messages, { kind: 'appendResponse', impairment: sound, from, to, term, outcome }],
+      messages: [
+        ...ready.messages,
+        { kind: 'appendResponse', impairment: unimpaired, from, to, term, outcome },
+      ],
     };
   });
 }

@@ -10,7 +10,7 @@ import {
   type Input,
   type Message,
   type Ready,
-  sound,
+  unimpaired,
 } from '../../raft/types.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import { type Core, effectsOf } from './core.ts';
@@ -77,7 +77,7 @@ describe('the network', () => {
 
   const heartbeat = (round: number, from = a, to = b): Message => ({
     kind: 'heartbeatResponse',
-    impairment: sound,
+    impairment: unimpaired,
     full: false,
     from,
     to,

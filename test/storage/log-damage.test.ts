@@ -14,7 +14,7 @@ const corrupt = { code: 'LOG_CORRUPT', message: expect.stringContaining('start t
 /** A damaged log opens, says what it lost, keeps what cannot be read for people, and is sound but not trusted from then on. */
 async function openImpaired(disk: SimDisk): Promise<LogStore> {
   const told: object[] = [];
-  const first = await openOn(disk, 1, { report: (fields) => told.push(fields) });
+  const first = await openOn(disk, 1, { logger: (fields) => told.push(fields) });
   expect(told).toEqual([
     {
       file: expect.stringMatching(/\.log$/) as unknown,
@@ -25,7 +25,7 @@ async function openImpaired(disk: SimDisk): Promise<LogStore> {
   expect(disk.paths().some(isAside)).toBe(true);
   expect(first.restored.impaired).toBe(true);
   await first.close();
-  const again = await openOn(disk, 1, { report: (fields) => told.push(fields) });
+  const again = await openOn(disk, 1, { logger: (fields) => told.push(fields) });
   expect(told).toHaveLength(1);
   expect({ ...again.restored, tail: [] }).toEqual({ ...first.restored, tail: [] });
   return again;

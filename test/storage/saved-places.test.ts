@@ -43,8 +43,8 @@ test('a damaged file counts as empty, and says so', async () => {
   const file = await disk.openToWrite(`${directory}/addresses`);
   await file.write(Buffer.from('rubbish'), 0);
   const told: string[] = [];
-  const report = (_fields: object, message: string): void => void told.push(message);
-  const saved = await openSavedPlaces({ directory, disk, report });
+  const logger = (_fields: object, message: string): void => void told.push(message);
+  const saved = await openSavedPlaces({ directory, disk, logger });
   expect([saved.places, told]).toEqual([[], ['the last addresses of other peers cannot be read']]);
   saved.save([place('b')]);
   await saved.close();
@@ -55,8 +55,8 @@ test('a disk that fails is reported, and the next change is written all the same
   const disk = new MoodyDisk();
   await disk.makeDirectory(directory);
   const told: string[] = [];
-  const report = (_fields: object, message: string): void => void told.push(message);
-  const saved = await openSavedPlaces({ directory, disk, report });
+  const logger = (_fields: object, message: string): void => void told.push(message);
+  const saved = await openSavedPlaces({ directory, disk, logger });
   saved.save([place('b')]);
   await saved.close();
   expect(told).toEqual(['the addresses of other peers cannot be saved']);

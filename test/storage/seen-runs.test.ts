@@ -79,8 +79,8 @@ test.each(fates)(
       );
       disk.reboot(fate);
       const reports: string[] = [];
-      const report = (_: object, message: string): void => void reports.push(message);
-      const again = await openSeenRuns({ directory, disk, report });
+      const logger = (_: object, message: string): void => void reports.push(message);
+      const again = await openSeenRuns({ directory, disk, logger });
       expect(reports).toEqual([]);
       if (isOver) expect(again.last(a)).toEqual(run(4));
       expect([3, 4]).toContain(again.last(a)?.incarnation);
@@ -106,7 +106,7 @@ test('any flipped bit is noticed: it begins empty, says so, and is written anew'
     const runs = await openSeenRuns({
       directory,
       disk: rotten,
-      report: (fields) => void reports.push(fields),
+      logger: (fields) => void reports.push(fields),
     });
     expect(runs.last(a), `bit ${bit}`).toBeUndefined();
     expect(reports).toEqual([{ path }]);

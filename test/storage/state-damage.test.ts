@@ -54,7 +54,7 @@ const contentOf = (rows: ReadonlyMap<RowKey, Row>): string[] =>
 /** What is served after a start: the last flush, an earlier one, or nothing and said so. Anything else fails. */
 async function served(directory: string, { flushed }: Sound): Promise<'last' | 'earlier' | 'set aside'> {
   const reports: string[] = [];
-  const store = await openStateStore({ directory, report: (_, message) => reports.push(message) });
+  const store = await openStateStore({ directory, logger: (_, message) => reports.push(message) });
   const { snapshot, rows, discarded } = await store.load();
   const index = snapshot?.index ?? 0;
   expect(contentOf(rows)).toEqual(contentOf(present(flushed.get(index), 'a flush')));

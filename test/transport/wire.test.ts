@@ -11,7 +11,7 @@ import {
   asTerm,
   type Message,
   type Snapshot,
-  sound,
+  unimpaired,
 } from '../../raft/types.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { PeerMessage } from '../../src/server/peer/ports.ts';
@@ -89,7 +89,7 @@ const raftMessages: readonly Message[] = [
   {
     ...addressed,
     kind: 'appendResponse',
-    impairment: sound,
+    impairment: unimpaired,
     outcome: { kind: 'accepted', match: asIndex(3) },
   },
   {
@@ -99,7 +99,7 @@ const raftMessages: readonly Message[] = [
     outcome: { kind: 'rejected', rejected: asIndex(9), hintIndex: asIndex(5), hintTerm: asTerm(2) },
   },
   { ...addressed, kind: 'heartbeatRequest', round: 8, commit: asIndex(2) },
-  { ...addressed, kind: 'heartbeatResponse', round: 8, impairment: sound, full: true },
+  { ...addressed, kind: 'heartbeatResponse', round: 8, impairment: unimpaired, full: true },
   { ...addressed, kind: 'mended', impairment: asImpairment(7), index: asIndex(9) },
   { ...addressed, kind: 'readRequest', requestId: asRequestId(1) },
   { ...addressed, kind: 'readResponse', requestId: asRequestId(1), index: asIndex(4) },

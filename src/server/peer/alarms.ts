@@ -12,8 +12,8 @@ import type { Log } from '../../lib/log.ts';
 import { peerLimits } from './limits.ts';
 import type { Alarm, PeerMessage } from './ports.ts';
 
-/** What a peer finds wrong with itself, in words for people. */
-export const ownTroubles = {
+/** Messages of the alarms that a peer raises about itself. */
+export const ownAlarmMessages = {
   corruption:
     'Its disk lost entries that it may have acknowledged: it neither votes nor counts towards a quorum until the leader has repaired ' +
     'its log. Check the disk.',
@@ -24,83 +24,84 @@ export const ownTroubles = {
 
 export interface AlarmsOptions {
   readonly clock: Clock;
-  /** Whom there are links to. */
+  /** The peers that this peer has links to. */
   readonly linked: () => readonly StoreId[];
   readonly send: (to: StoreId, message: PeerMessage) => boolean;
-  readonly report: Log;
+  readonly logger: Log;
 }
 
 export class Alarms {
   readonly #options: AlarmsOptions;
   /** Raised here, by kind and peer. */
   readonly #own = new Map<string, Alarm>();
-  readonly #heard = new Map<StoreId, readonly Alarm[]>();
-  /** Whose link took nothing; each cancels its next try. */
-  readonly #untold = new Map<StoreId, () => void>();
+  readonly #received = new Map<StoreId, readonly Alarm[]>();
+  /** Peers whose link rejected the last send, each with a function that cancels the retry. */
+  readonly #retries = new Map<StoreId, () => void>();
 
   constructor(options: AlarmsOptions) {
     this.#options = options;
   }
 
-  /** Raises it, with what happened and what to do; without a message takes it back. */
+  /** Raises an alarm whose message says what happened and what to do. Without a message, clears it. */
   set(kind: Alarm['kind'], peer: PeerId, message: string | undefined): void {
     const key = keyOf({ kind, peer });
     const before = this.#own.get(key);
     if (before?.message === message) return;
-    const { clock, report } = this.#options;
+    const { clock, logger } = this.#options;
     if (message === undefined) {
       this.#own.delete(key);
-      report({ alarm: kind, peer }, 'alarm cleared');
+      logger({ alarm: kind, peer }, 'alarm cleared');
     } else {
       const sinceMs = before?.sinceMs ?? Math.floor(clock.wallMs());
       this.#own.set(key, { kind, peer, message: message.slice(0, limits.linkTextCharsMax), sinceMs });
-      report({ alarm: kind, peer, what: message }, 'alarm raised');
+      logger({ alarm: kind, peer, what: message }, 'alarm raised');
     }
-    for (const storeId of this.#options.linked()) this.#tell(storeId);
+    for (const storeId of this.#options.linked()) this.#send(storeId);
   }
 
   onLinkUp(storeId: StoreId): void {
-    this.#tell(storeId);
+    this.#send(storeId);
   }
 
   /** A2. */
-  #tell(storeId: StoreId): void {
+  #send(storeId: StoreId): void {
     this.#cancelRetry(storeId);
     const { send, clock, linked } = this.#options;
     if (send(storeId, { kind: 'alarms', alarms: [...this.#own.values()] })) return;
     const again = (): void => {
-      this.#untold.delete(storeId);
-      if (linked().includes(storeId)) this.#tell(storeId);
+      this.#retries.delete(storeId);
+      if (linked().includes(storeId)) this.#send(storeId);
     };
-    this.#untold.set(storeId, clock.after(peerLimits.alarmRetryMs, again));
+    this.#retries.set(storeId, clock.after(peerLimits.alarmRetryMs, again));
   }
 
   onMessage(from: StoreId, alarms: readonly Alarm[]): void {
-    this.#heard.set(from, alarms);
+    this.#received.set(from, alarms);
   }
 
   /** A3. */
   onLinkDown(storeId: StoreId): void {
-    this.#heard.delete(storeId);
+    this.#received.delete(storeId);
     this.#cancelRetry(storeId);
   }
 
   #cancelRetry(storeId: StoreId): void {
-    this.#untold.get(storeId)?.();
-    this.#untold.delete(storeId);
+    this.#retries.get(storeId)?.();
+    this.#retries.delete(storeId);
   }
 
-  /** Whether one of that kind stands about any peer. Asked at each entry. */
-  stands(kind: Alarm['kind']): boolean {
+  /** Whether an alarm of that kind is active for any peer. Called for each entry. */
+  isActive(kind: Alarm['kind']): boolean {
     for (const alarm of this.#own.values()) if (alarm.kind === kind) return true;
-    for (const alarms of this.#heard.values()) if (alarms.some((alarm) => alarm.kind === kind)) return true;
+    for (const alarms of this.#received.values())
+      if (alarms.some((alarm) => alarm.kind === kind)) return true;
     return false;
   }
 
-  /** One of a kind about each peer, the own ones first choice, in the order of peers. */
+  /** One alarm per kind and peer, preferring local ones, sorted by peer. */
   list(): readonly Alarm[] {
     const all = new Map<string, Alarm>();
-    for (const alarm of [...[...this.#heard.values()].flat(), ...this.#own.values()]) {
+    for (const alarm of [...[...this.#received.values()].flat(), ...this.#own.values()]) {
       all.set(keyOf(alarm), alarm);
     }
     return [...all.keys()].toSorted().flatMap((key) => all.get(key) ?? []);

@@ -30,9 +30,9 @@ import type { CommandCodec, FlushPoint, StateStore } from './ports.ts';
 export interface ApplierEvents {
   onApplied(entry: Entry, result: EntryResult | undefined): void;
   onChanges(index: number, changes: readonly RowChange[]): void;
-  /** A restart finds everything up to `index` in the state. */
+  /** Everything up to `index` is durable in the state. */
   onFlushed(index: LogIndex): void;
-  /** Called once, with what to do about it (W6). */
+  /** Called once; the error says what to do (W6). */
   onUnreadable(error: OrionError): void;
   onFatal(error: unknown): void;
 }
@@ -44,17 +44,17 @@ export class Applier {
   readonly #clock: Clock;
   readonly #events: ApplierEvents;
   readonly #unflushedRowsMax: number;
-  /** Up to where the state has applied the log; undefined before genesis. */
+  /** The last applied entry; undefined before genesis. */
   #point: FlushPoint | undefined;
   #bytesSinceFlush = 0;
   #appliedBytes = 0;
   #flushing: Promise<void> | undefined;
   #installing: Promise<void> | undefined;
-  /** Of a flush that is under way, or that found the disk full. */
+  /** The rows of a flush that is in flight, or that found the disk full. */
   #unflushed: ReadonlyMap<RowKey, Row | undefined> = new Map();
-  /** When that flush was first begun. */
+  /** When the first attempt of that flush started. */
   #flushingSinceMs: number | undefined;
-  /** Of the commands applied since the last flush that ended was begun. */
+  /** Bytes of the commands applied since the start of the last completed flush. */
   #unflushedBytes = 0;
   #foundFull = false;
   #cancelTimer: (() => void) | undefined;
@@ -83,7 +83,7 @@ export class Applier {
     assert(this.state.appliedIndex === (this.#point?.index ?? 0), 'the state is as its store has loaded it');
   }
 
-  /** True when so much waits for its flush, or for so long, that no new command should be taken (W4). */
+  /** True when the flush backlog is too large or too old to accept new commands (W4). */
   get lagging(): boolean {
     const waitedMs = this.#clock.monotonicMs() - (this.#flushingSinceMs ?? Number.POSITIVE_INFINITY);
     return (
@@ -93,7 +93,7 @@ export class Applier {
     );
   }
 
-  /** Of the commands applied in this run. */
+  /** Bytes of the commands applied in this run. */
   get appliedBytes(): number {
     return this.#appliedBytes;
   }
@@ -135,7 +135,7 @@ export class Applier {
     return this.#installing;
   }
 
-  /** Resolves once a restart would find all that is applied now: true, or false when the disk is full. */
+  /** Resolves with true once everything applied so far is durable, or with false if the disk is full. */
   async flush(): Promise<boolean> {
     while ((this.#installing ?? this.#flushing) !== undefined) await (this.#installing ?? this.#flushing);
     if (this.#dirtyCount === 0 && this.#store.snapshot !== undefined) return true;
@@ -144,9 +144,9 @@ export class Applier {
     return !this.#failed && !this.#foundFull;
   }
 
-  /** Waits for the flush under way and makes one more, so that a planned restart has nothing to apply again. */
+  /** Waits for the flush in flight and runs one more, so that a planned restart has nothing to replay. */
   async stop(): Promise<void> {
-    this.#stopped = true; // W2: the flush under way starts no other one when it ends.
+    this.#stopped = true; // W2: the flush in flight starts no other one.
     this.#cancelTimer?.();
     this.#cancelTimer = undefined;
     await this.#installing;
@@ -168,7 +168,7 @@ export class Applier {
     this.#onWritten(this.#unflushedBytes);
   }
 
-  /** Lets everything else that waits have its turn. */
+  /** Yields to the event loop. */
   #turn(): Promise<void> {
     return new Promise((resolve) => this.#clock.soon(resolve));
   }
@@ -193,7 +193,7 @@ export class Applier {
     }
   }
 
-  /** Who the peers are is in the log alone: the state counts the entry, and remembers who asked for it. */
+  /** Membership lives only in the log: the state counts the entry, and records its requester. */
   #changeOf({
     membership,
     note,
@@ -254,7 +254,7 @@ export class Applier {
     this.#events.onFlushed(snapshot.index);
   }
 
-  /** What was to be flushed is on disk, or was replaced: commands of so many bytes wait no longer. */
+  /** The pending rows were flushed or replaced: `bytes` of commands leave the backlog. */
   #onWritten(bytes: number): void {
     this.#unflushed = new Map();
     this.#unflushedBytes -= bytes;
@@ -262,7 +262,7 @@ export class Applier {
   }
 }
 
-/** `entry` was applied behind `point`. */
+/** The flush point after applying `entry`. */
 function pointAfter(point: FlushPoint | undefined, { index, term, time, payload }: Entry): FlushPoint {
   switch (payload.kind) {
     case 'genesis':

@@ -8,7 +8,7 @@ import type { PeerOptions } from './peer-options.ts';
 import { noLeader } from './refusals.ts';
 import { chunksOf } from './snapshots/ports.ts';
 
-/** Holds at least what the peer has applied when it is asked. Throws `NO_LEADER` before genesis, `BUSY` on a full disk. */
+/** Includes at least everything applied so far. Throws `NO_LEADER` before genesis, `BUSY` on a full disk. */
 export async function openBackup(
   { clusterName, version, clock, stateStore }: PeerOptions,
   life: Lifecycle,

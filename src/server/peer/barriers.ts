@@ -76,7 +76,7 @@ export class Barriers {
     }
   }
 
-  /** The state has moved, maybe by a whole snapshot: whoever waited for no more than this goes on. */
+  /** The state has advanced, possibly by a whole snapshot: releases the reads that it satisfies. */
   onApplied(): void {
     if (this.#applying.size === 0) return;
     const applied = this.#appliedIndex();

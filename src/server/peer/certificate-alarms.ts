@@ -23,18 +23,18 @@ export function certificateAlarms(
     return sinceMs > nowMs ? [] : [{ peer, kind: 'certificate', message, sinceMs: Math.max(0, sinceMs) }];
   };
   const ofMachines = security.credentials().flatMap(({ role, name, expires }) => {
-    const remedy = role === 'peer' ? `orion cluster remove ${name}` : `orion node remove ${name}`;
-    const message = `The certificate of the ${role} "${name}" expires on ${dayOf(expires)}: start the ${role} to renew it, or remove it with \`${remedy}\`.`;
+    const hint = role === 'peer' ? `orion cluster remove ${name}` : `orion node remove ${name}`;
+    const message = `The certificate of the ${role} "${name}" expires on ${dayOf(expires)}: start the ${role} to renew it, or remove it with \`${hint}\`.`;
     return alarmOf(name, expires, message);
   });
   const ofRoutes = [...certificates].flatMap(({ metadata: { name }, spec, status }) => {
     const { notBefore, notAfter, unusedSince } = status;
     if (notBefore === undefined || notAfter === undefined || unusedSince !== undefined) return [];
-    const remedy =
+    const hint =
       spec.issuer === 'file'
         ? `replace it with \`orion cert set ${name}\``
         : `it is not being renewed, and \`orion describe certificate ${name}\` shows why`;
-    const message = `The certificate "${name}" for ${spec.hosts.join(', ')} expires on ${dayOf(notAfter)}: ${remedy}.`;
+    const message = `The certificate "${name}" for ${spec.hosts.join(', ')} expires on ${dayOf(notAfter)}: ${hint}.`;
     const beforeMs = Math.min(monthMs, (Date.parse(notAfter) - Date.parse(notBefore)) / 3);
     return alarmOf('cluster', notAfter, message, beforeMs);
   });

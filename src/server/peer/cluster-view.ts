@@ -19,7 +19,7 @@ export interface ClusterFacts {
   };
   readonly version: string;
   readonly level: NonNullable<ClusterView['level']>;
-  /** From the file; what the log says takes precedence once there is one. */
+  /** From cluster.toml; the log takes precedence once there is one. */
   readonly founders: readonly { readonly peerId: PeerId; readonly api: string; readonly raft: string }[];
   readonly clusterId: string | undefined;
   readonly status: RaftStatus | undefined;
@@ -29,7 +29,7 @@ export interface ClusterFacts {
   readonly log: Pick<LogStore, 'base' | 'stats'>;
   readonly alarms: ClusterView['alarms'];
   readonly nowMs: number;
-  /** A voter counts as present when it was heard within this time, in milliseconds. */
+  /** A voter counts as present if it sent a message within this time, in milliseconds. */
   readonly presentMs: number;
 }
 
@@ -73,7 +73,7 @@ function memberView(facts: ClusterFacts, status: RaftStatus, member: Member): Pe
   const isSelf = member.storeId === self.storeId;
   const link = links.identity(member.storeId);
   const leads = status.role === 'leader';
-  // A follower hears its leader; what it last heard of the others tells nothing about them.
+  // A follower is in contact only with its leader; its last contact with other peers means nothing.
   const hears = leads || member.storeId === status.leader;
   const isLearner = status.configuration.learners.some((learner) => learner.storeId === member.storeId);
   const { api, raft } = isSelf ? self : facts.addresses.current(member);
@@ -98,7 +98,7 @@ function roleOf(status: RaftStatus, storeId: StoreId, isSelf: boolean, linked: b
   return status.leader === storeId ? 'leader' : 'follower';
 }
 
-/** Before genesis: who is in the file, and whose disk has been heard of. */
+/** Before genesis: the founders in cluster.toml, with the store ids known so far. */
 function founderViews(facts: ClusterFacts): PeerView[] {
   const { self, links, nowMs } = facts;
   return facts.founders.map((founder) => {

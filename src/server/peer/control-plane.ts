@@ -30,11 +30,11 @@ export interface DryRun {
 export interface Freshness {
   readonly index: number;
   readonly leader: string | undefined;
-  /** Milliseconds since a leader was last heard; 0 on the leader, undefined if never. */
+  /** Milliseconds since the last contact with a leader; 0 on the leader, undefined if never. */
   readonly lastContactMs: number | undefined;
 }
 
-/** A state on its way out. To be closed. */
+/** A stream of the state. The caller must close it. */
 export interface BackupSource {
   readonly header: BackupHeader;
   readonly chunks: AsyncIterable<BackupChunk>;
@@ -43,29 +43,32 @@ export interface BackupSource {
 
 export interface ControlPlane {
   readonly view: View;
-  /** Of the cluster: raised by each recovery. */
+  /** The cluster's epoch, raised by each recovery. */
   readonly epoch: number;
 
   /**
-   * Has a user's command applied, by way of the leader, within `withinMs` (default `limits.requestMs`): once, however often `origin.operation`
-   * comes. Throws `NO_LEADER`, `NO_QUORUM` or `BUSY` when it is certain that it was not and will not be applied;
-   * `OUTCOME_UNKNOWN` when it may have been. A command without an origin stays out of the audit, and must be safe to apply twice.
+   * Applies a user's command through the leader within `withinMs` (default `limits.requestMs`), at most once
+   * per `origin.operation`. Throws `NO_LEADER`, `NO_QUORUM` or `BUSY` if it certainly was not and will not be
+   * applied, `OUTCOME_UNKNOWN` if it may have been. A command without an origin is not audited, and must be
+   * idempotent.
    */
   propose(body: CommandBody, origin: Origin | undefined, withinMs?: number): Promise<Applied>;
 
   /**
-   * What `propose` would answer and change, judged on this peer's state once that is linearizable; nothing is written.
-   * Throws as `readBarrier` does.
+   * The result and changes that `propose` would produce, evaluated on this peer's state after a read barrier.
+   * Nothing is written. Throws like `readBarrier`.
    */
   dryRun(body: CommandBody, withinMs?: number, role?: Origin['role']): Promise<DryRun>;
 
   /**
-   * Has a controller's command applied by this peer as the leader of `term`; never forwarded. Throws as `propose`
-   * does, at the latest when this peer stops leading that term.
+   * Applies a controller's command as the leader of `term`; it is never forwarded. Throws like `propose`, at
+   * the latest when this peer steps down.
    */
   proposeAsLeader(term: number, body: CommandBody): Promise<Applied>;
 
-  /** Throws `NO_LEADER` while this peer's state differs from the others', so that nobody may read it, however stale. */
+  /**
+   * Throws `NO_LEADER` while this peer's state differs from the others'; even stale reads are refused then.
+   */
   assertReadable(): void;
 
   /**
@@ -75,23 +78,24 @@ export interface ControlPlane {
   readBarrier(): Promise<void>;
 
   /**
-   * Has the leader change who belongs to the cluster: an operation of `origin` once it is committed. Throws `NOT_FOUND`, `ALREADY_MEMBER`, `REMOVED`, `LAGGING`,
-   * `LAST_VOTER`, `QUORUM_AT_RISK`, `CHANGE_IN_PROGRESS`, `CONFLICT`, `NO_LEADER`, `NO_QUORUM` or `BUSY`, with nothing
-   * changed; `OUTCOME_UNKNOWN` when it may still come true.
+   * Changes the membership through the leader; once committed, it is an operation of `origin`. Throws
+   * `NOT_FOUND`, `ALREADY_MEMBER`, `REMOVED`, `LAGGING`, `LAST_VOTER`, `QUORUM_AT_RISK`,
+   * `CHANGE_IN_PROGRESS`, `CONFLICT`, `NO_LEADER`, `NO_QUORUM` or `BUSY` with nothing changed, or
+   * `OUTCOME_UNKNOWN` if it may still be applied.
    */
   changeMembers(request: MemberRequest, origin: Origin): Promise<MembersResponse>;
 
   /**
-   * Has the leader hand over to the voter called `to`, or to the one that holds most; resolves once another leads. Throws
-   * `NOT_FOUND`, `LAGGING`, `CHANGE_IN_PROGRESS`, `CONFLICT`, `NO_LEADER` or `NO_QUORUM`, with nothing changed;
-   * `OUTCOME_UNKNOWN` when it may still come true. Written down afterwards as an operation of `origin`, by way of who leads
-   * then: it may be missing, if this peer or that leader dies at once.
+   * Transfers leadership to the voter named `to`, or to the most up-to-date one; resolves once another peer
+   * leads. Throws `NOT_FOUND`, `LAGGING`, `CHANGE_IN_PROGRESS`, `CONFLICT`, `NO_LEADER` or `NO_QUORUM` with
+   * nothing changed, or `OUTCOME_UNKNOWN` if it may still happen. It is then recorded through the new leader
+   * as an operation of `origin`; that record may be lost if this peer or the new leader dies immediately.
    */
   transferLeadership(to: string | undefined, origin: Origin): Promise<TransferResponse>;
 
   /**
-   * The state as it is on disk now, with at least what this peer has applied when it is asked, to be read at leisure.
-   * Throws `NO_LEADER` before this peer has a state, `BUSY` when too many are open.
+   * A point-in-time view of the state on disk, with at least everything applied so far. Throws `NO_LEADER`
+   * before this peer has a state, `BUSY` if too many are open.
    */
   openBackup(): Promise<BackupSource>;
 
@@ -100,12 +104,12 @@ export interface ControlPlane {
    * `limits.requestMs`.
    */
   stats(): Promise<LeaderStats>;
-  /** Whoever knows what nodes use offers it here, to be read when somebody looks at this peer as the leader. */
+  /** Registers the source of node usage, which is read when this peer serves stats as the leader. */
   offerNodeStats(read: () => LeaderStats['nodes']): void;
 
   freshness(): Freshness;
   cluster(): ClusterView;
-  /** Why this peer cannot serve yet, in sentences; empty when it is ready. */
+  /** The reasons why this peer cannot serve yet; empty when it is ready. */
   notReady(): readonly string[];
 
   /** URL of the leader's API, when one is known and it is not this peer. */
@@ -114,23 +118,23 @@ export interface ControlPlane {
   peerApis(): readonly string[];
 
   /**
-   * The term in which this peer may decide for the cluster (own no-op applied, quorum held); undefined while it may
-   * not. Ask again after every await.
+   * The term in which this peer may control the cluster (own no-op applied, quorum held), or undefined. Check
+   * again after every await.
    */
   controlTerm(): number | undefined;
   /**
-   * Called at once and on every change, with the term that this peer leads and may decide in, or undefined. A term is not
-   * interrupted while `controlTerm` lacks its proof for a moment. The answer unsubscribes.
+   * Calls `listener` immediately and on every change, with the term in which this peer leads and may control,
+   * or undefined. A brief lapse of the lease does not interrupt a term. Returns a function that unsubscribes.
    */
   onControlTerm(listener: (term: number | undefined) => void): () => void;
   /**
-   * Called after each entry that changed objects or messages of queues, in order, with the index applied. `changes` has only the
-   * objects. The answer unsubscribes.
+   * Calls `listener` in order, with the applied index, after each entry that changed objects or queue
+   * messages. `changes` has only the objects. Returns a function that unsubscribes.
    */
   onChanges(listener: (index: number, changes: readonly RowChange[]) => void): () => void;
   /**
-   * Called when another state has taken the place of the one in `view`, as of `index`: whoever follows changes looks at
-   * everything anew. Never while this peer may control. The answer unsubscribes.
+   * Calls `listener` when a snapshot at `index` has replaced the state in `view`, so that it can
+   * resynchronise. Never while this peer may control. Returns a function that unsubscribes.
    */
   onReset(listener: (index: number) => void): () => void;
 }

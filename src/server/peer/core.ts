@@ -11,7 +11,7 @@ import type { Log } from '../../lib/log.ts';
 import type { LeaderRequest } from '../../protocol/api/api.ts';
 import type { State } from '../state/state.ts';
 import type { RowChange } from '../state/view.ts';
-import { type Alarms, ownTroubles } from './alarms.ts';
+import { type Alarms, ownAlarmMessages } from './alarms.ts';
 import { Applier } from './applier.ts';
 import { Barriers } from './barriers.ts';
 import { Driver } from './driver.ts';
@@ -58,12 +58,15 @@ export interface CoreOptions {
   readonly onChanges: (index: number, changes: readonly RowChange[]) => void;
   /** A snapshot replaced the state; its last entry is `index`. */
   readonly onReset: (index: number) => void;
-  /** Called with false when this peer may not serve or decide by its state, and with true when it may again. */
+  /**
+   * Called with false when this peer must not serve or control from its state, and with true when it may
+   * again.
+   */
   readonly onTrusted: (isTrusted: boolean) => void;
   readonly onStall: (ms: number) => void;
   /** Carries out a request that only the leader can; this peer leads. */
   readonly onCall: (request: LeaderRequest) => Promise<CallReply>;
-  readonly report: Log;
+  readonly logger: Log;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -138,7 +141,7 @@ export class Core implements WriteParts {
       events: {
         onApplied: (entry, result) => {
           if (result?.kind === 'refused' && result.code === 'INTERNAL') {
-            options.report({ index: entry.index, error: result.message }, 'a command could not be applied');
+            options.logger({ index: entry.index, error: result.message }, 'a command could not be applied');
           }
           this.proposals.onApplied(entry, result);
           this.members.onApplied(entry);
@@ -157,16 +160,16 @@ export class Core implements WriteParts {
       status: () => this.#driver.status(),
       isFull: () => this.#isFull,
       send,
-      onSent: (storeId, index) => this.#driver.tell({ kind: 'snapshotSent', storeId, index }),
-      onReceived: (term, snapshot) => this.#driver.tell({ kind: 'snapshotReceived', term, snapshot }),
-      report: options.report,
+      onSent: (storeId, index) => this.#driver.notify({ kind: 'snapshotSent', storeId, index }),
+      onReceived: (term, snapshot) => this.#driver.notify({ kind: 'snapshotReceived', term, snapshot }),
+      logger: options.logger,
       onFatal,
     });
     this.#compactor = new Compactor({
       bounds: options.compaction,
       log,
       clock,
-      tell: (base) => this.#driver.tell({ kind: 'compacted', base }),
+      notify: (base) => this.#driver.notify({ kind: 'compacted', base }),
       onFatal,
     });
     this.#mismatchFlagWriter = new MismatchFlagWriter(options);
@@ -205,17 +208,17 @@ export class Core implements WriteParts {
     this.stateCheck.start();
   }
 
-  /** The disk has no room for entries, or has room again. */
+  /** The disk is full, or has space again. */
   onSpace(full: boolean): void {
     this.#isFull = full;
-    this.#driver.tell({ kind: 'diskFull', full });
+    this.#driver.notify({ kind: 'diskFull', full });
     this.snapshots.onSpace(full);
     this.#raise('disk-full', full);
   }
 
   /** Which learners may become voters; undefined: any. */
   setPromotable(learners: readonly StoreId[] | undefined): void {
-    this.#driver.tell({ kind: 'promotable', learners });
+    this.#driver.notify({ kind: 'promotable', learners });
   }
 
   /** Stops sending, writing and applying. Pending requests end with an unknown outcome. */
@@ -231,7 +234,9 @@ export class Core implements WriteParts {
     this.#mismatchFlagWriter.stop();
   }
 
-  /** Halts, and flushes the state. A write to the log in progress, which may wait for room, ends by itself. */
+  /**
+   * Halts, and flushes the state. A log write in flight, which may be waiting for space, finishes on its own.
+   */
   async stop(): Promise<void> {
     this.halt();
     await this.snapshots.stop();
@@ -239,7 +244,7 @@ export class Core implements WriteParts {
     await this.#compactor.stop();
   }
 
-  /** Where a user's write can go now; `isUp` says whether a store has a live link. */
+  /** Where a user's write can go now; `isUp` returns whether a store has a live link. */
   route(isUp: (storeId: StoreId) => boolean): Route {
     const { role, leader, term } = this.#status;
     if (role === 'leader') return { kind: 'here' };
@@ -249,7 +254,7 @@ export class Core implements WriteParts {
 
   /** The process of that store is dead. */
   onPeerLost(storeId: StoreId): void {
-    this.#driver.tell({ kind: 'peerLost', storeId });
+    this.#driver.notify({ kind: 'peerLost', storeId });
   }
 
   onMessage(from: StoreId, message: PeerMessage): void {
@@ -259,19 +264,19 @@ export class Core implements WriteParts {
           this.#driver.tryPush({ kind: 'receive', message: message.message });
         return;
       case 'forward':
-        void this.#answer(from, message.requestId, message.term, message.data);
+        void this.#handleForward(from, message.requestId, message.term, message.data);
         return;
       case 'forwardAnswer':
-        this.forwards.onAnswer(from, message.requestId, message.answer);
+        this.forwards.onResponse(from, message.requestId, message.answer);
         return;
       case 'call':
         void this.#handleCall(from, message.requestId, message.term, message.request);
         return;
       case 'callAnswer':
-        this.calls.onAnswer(from, message.requestId, message.answer);
+        this.calls.onResponse(from, message.requestId, message.answer);
         return;
       case 'stateHash':
-        this.stateCheck.onTold(from, message.index, message.hash);
+        this.stateCheck.onHash(from, message.index, message.hash);
         return;
       case 'alarms':
         this.#options.alarms.onMessage(from, message.alarms);
@@ -288,7 +293,7 @@ export class Core implements WriteParts {
     this.stateCheck.onLinkUp(storeId);
   }
 
-  /** The link to `storeId` is down: requests to that peer get no answer any more. */
+  /** The link to `storeId` is down: pending requests to that peer will get no response. */
   onLinkDown(storeId: StoreId): void {
     this.forwards.onLinkDown(storeId);
     this.calls.onLinkDown(storeId);
@@ -299,8 +304,8 @@ export class Core implements WriteParts {
   #onStatus(status: RaftStatus): void {
     const { leader, term } = this.#status;
     this.#status = status;
-    const isLedAnew = status.leader !== undefined && (status.leader !== leader || status.term !== term);
-    if (isLedAnew) this.forwards.abandon(); // the new leader can tell how they ended, the old one maybe never
+    const hasNewLeader = status.leader !== undefined && (status.leader !== leader || status.term !== term);
+    if (hasNewLeader) this.forwards.abandon(); // the new leader knows their outcomes; the old one may never
     this.#raise('corruption', status.impaired);
     this.snapshots.onStatus(status);
     if (this.stateCheck.standing.kind === 'differs') this.snapshots.onDiffers();
@@ -310,9 +315,9 @@ export class Core implements WriteParts {
 
   /** In the order of R10: the state first, then the log, which the driver writes when this has resolved. */
   async #install(snapshot: Snapshot): Promise<void> {
-    const { clusterId, onReset, report } = this.#options;
+    const { clusterId, onReset, logger } = this.#options;
     await this.applier.install(snapshot, clusterId);
-    report({ index: snapshot.index }, 'snapshot installed');
+    logger({ index: snapshot.index }, 'snapshot installed');
     this.proposals.onJump(snapshot);
     this.members.onJump(snapshot);
     this.barriers.onApplied();
@@ -322,31 +327,31 @@ export class Core implements WriteParts {
 
   #onStanding(standing: Standing): void {
     const differs = standing.kind === 'differs';
-    this.#tellTrust();
+    this.#updateTrust();
     if (standing.kind !== 'undecided') this.#mismatchFlagWriter.write(differs);
   }
 
   /**
-   * This build cannot apply an entry, so that the state of this peer stays behind while its log is sound. The peer votes and
-   * acknowledges, but neither serves nor leads, like a peer whose state differs.
+   * This build cannot apply an entry, so the state falls behind while the log stays intact. The peer votes
+   * and acknowledges, but neither serves nor leads, like a peer whose state differs.
    */
   #onOutdated(error: OrionError): void {
     const { alarms, self } = this.#options;
     this.#outdated = new OrionError('NO_LEADER', `${error.message} Ask another peer meanwhile.`);
     alarms.set('outdated', self.peerId, error.message);
-    this.#tellTrust();
+    this.#updateTrust();
   }
 
-  #tellTrust(): void {
+  #updateTrust(): void {
     const { standing } = this.stateCheck;
     const isOutdated = this.#outdated !== undefined;
-    this.#driver.tell({ kind: 'distrusted', distrusted: isOutdated || standing.kind === 'differs' });
+    this.#driver.notify({ kind: 'distrusted', distrusted: isOutdated || standing.kind === 'differs' });
     this.#options.onTrusted(!isOutdated && standing.kind === 'trusted');
   }
 
-  #raise(kind: keyof typeof ownTroubles, stands: boolean): void {
+  #raise(kind: keyof typeof ownAlarmMessages, isActive: boolean): void {
     const { alarms, self } = this.#options;
-    alarms.set(kind, self.peerId, stands ? ownTroubles[kind] : undefined);
+    alarms.set(kind, self.peerId, isActive ? ownAlarmMessages[kind] : undefined);
   }
 
   async #handleCall(from: StoreId, requestId: number, term: Term, request: LeaderRequest): Promise<void> {
@@ -355,7 +360,7 @@ export class Core implements WriteParts {
     this.#options.transport.send(from, { kind: 'callAnswer', requestId, answer });
   }
 
-  async #answer(from: StoreId, requestId: number, term: Term, data: Uint8Array): Promise<void> {
+  async #handleForward(from: StoreId, requestId: number, term: Term, data: Uint8Array): Promise<void> {
     const { codec, transport } = this.#options;
     const isTrusted = this.#outdated === undefined && this.stateCheck.standing.kind === 'trusted';
     const mayWrite = this.#status.role === 'leader' && isTrusted;

@@ -50,7 +50,7 @@ import { limits } from '../../lib/limits.ts';
 import { peerLimits } from './limits.ts';
 import type { LogStore } from './ports.ts';
 
-/** What a peer tells its own core of itself. */
+/** Inputs about this peer itself. */
 type OwnInput = Extract<
   Input,
   {
@@ -65,30 +65,33 @@ type OwnInput = Extract<
   }
 >;
 
-/** What the driver tells the rest of the peer, always from inside the loop. */
+/** Events for the rest of the peer, always called from inside the loop. */
 export interface DriverEvents {
   send(message: Message): void;
   /** False: this build cannot read the entry, nor apply any after it. */
   apply(entry: Entry): boolean;
-  /** Stream it; this peer leads `term`. */
+  /** Stream a snapshot; this peer leads `term`. */
   sendSnapshot(request: SnapshotRequest, term: Term): void;
-  /** Switch the state to what is staged. */
+  /** Switch to the staged state. */
   install(snapshot: Snapshot): Promise<void>;
-  /** The log begins behind it, durably, and the core hears of that before anything that comes from now on. */
+  /** The log durably restarts after the snapshot; the core learns of that before any later input. */
   onInstalled(): void;
-  /** What is staged is of no use. */
+  /** Delete the staged state. */
   discard(): void;
   onProposal(outcome: ProposalOutcome): void;
   onTransfer(outcome: TransferOutcome): void;
   onChange(outcome: ChangeOutcome): void;
   onRead(outcome: ReadOutcome): void;
-  /** After each batch: the core as it is now. */
+  /** Called after each batch. */
   onStatus(status: RaftStatus): void;
-  /** The write in flight takes longer than `peerLimits.diskStallMs`; or, having done so, has ended. */
+  /** The write in flight has exceeded `peerLimits.diskStallMs`, or such a write has finished. */
   onDiskStalled(stalls: boolean): void;
-  /** The process stood still for `ms` milliseconds, at least `peerLimits.stallMs`: long enough to matter in an election. */
+  /**
+   * The process was paused for `ms` milliseconds, at least `peerLimits.stallMs`: enough to affect an
+   * election.
+   */
   onStall(ms: number): void;
-  /** The peer cannot go on: its disk failed, or an invariant broke. Called once. */
+  /** The peer cannot continue: its disk failed, or an invariant was violated. Called once. */
   onFatal(error: unknown): void;
 }
 
@@ -109,18 +112,18 @@ export class Driver {
   #inputs: Input[] = [];
   #scheduled = false;
   #stopped = false;
-  /** Ticks since the write in flight was begun; absent when there is none. */
+  /** Ticks since the write in flight started; undefined if there is none. */
   #writingTicks: number | undefined;
-  /** Ticks since the switch of the state that is under way was begun. */
+  /** Ticks since the current snapshot installation started. */
   #installingTicks: number | undefined;
-  /** What is being written may wait for room on the disk: it does not hang, and the core knows. */
+  /** The write in flight may be waiting for space. That is not a stall, and the core has been notified. */
   #isFull = false;
   #cancelTick: () => void = () => undefined;
   #tickDueMs = Number.POSITIVE_INFINITY;
   /** When there was last more to do than heartbeats (D7). */
   #busyMs = 0;
-  /** The last time that the core was told. */
-  #toldMs = Number.NEGATIVE_INFINITY;
+  /** The time of the last tick passed to the core. */
+  #lastTickMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: { raft: Raft; log: LogStore; clock: Clock; events: DriverEvents }) {
     this.#raft = options.raft;
@@ -134,7 +137,7 @@ export class Driver {
     this.#tick();
   }
 
-  /** Nothing more is sent, written or applied. A write under way ends by itself. */
+  /** Nothing more is sent, written or applied. A write in flight finishes on its own. */
   stop(): void {
     this.#stopped = true;
     this.#cancelTick();
@@ -153,7 +156,7 @@ export class Driver {
   }
 
   /** D5. */
-  tell(input: OwnInput): void {
+  notify(input: OwnInput): void {
     if (input.kind === 'diskFull') this.#isFull = input.full;
     this.#push(input);
   }
@@ -201,8 +204,8 @@ export class Driver {
 
   #step(input: Input): void {
     if (input.kind !== 'tick') return this.#raft.step(input);
-    this.#toldMs = this.#clock.monotonicMs();
-    this.#raft.step({ kind: 'tick', now: this.#toldMs });
+    this.#lastTickMs = this.#clock.monotonicMs();
+    this.#raft.step({ kind: 'tick', now: this.#lastTickMs });
   }
 
   /** D3. */
@@ -232,8 +235,8 @@ export class Driver {
       const inputs = this.#inputs;
       this.#inputs = [];
       for (const input of inputs) this.#step(input);
-      const isOverdue = this.#clock.monotonicMs() - this.#toldMs > limits.tickMs;
-      if (isOverdue) this.#step({ kind: 'tick', now: this.#toldMs }); // D4
+      const isOverdue = this.#clock.monotonicMs() - this.#lastTickMs > limits.tickMs;
+      if (isOverdue) this.#step({ kind: 'tick', now: this.#lastTickMs }); // D4
       let applied = 0;
       const endMs = this.#clock.monotonicMs() + peerLimits.applyTurnMs;
       const hasTime = (): boolean =>

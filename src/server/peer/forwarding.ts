@@ -50,7 +50,7 @@ function settlementOf(answer: ForwardReply): Settlement {
   }
 }
 
-/** The leader's side: one forwarded write, proposed if `leadsTerm` still is the term it was meant for. */
+/** The leader's side: proposes a forwarded write if it is addressed to `leadsTerm`. */
 export async function handleForward(options: {
   proposals: Proposals;
   codec: CommandCodec;

@@ -9,9 +9,9 @@ import { countQuorum } from './quorum.ts';
 import { transferTargetOf } from './transfer-target.ts';
 
 /**
- * Resolves once another peer leads, this peer knows it, and the outcomes of its own proposals are known; at the latest after
- * `peerLimits.handOverMs`, and at once if the others have no quorum. After a transfer it waits for a moment more: followers that do not
- * know the new leader yet still send their writes here, and get a definite refusal.
+ * Resolves once this peer knows the new leader and the outcomes of its own proposals; at the latest after
+ * `peerLimits.handOverMs`, and immediately if the others have no quorum. After a transfer it lingers briefly,
+ * so that followers that still forward writes here get a definite rejection.
  */
 export async function handOver(parts: {
   readonly core: Core;
@@ -22,16 +22,16 @@ export async function handOver(parts: {
   const { core, leadership, links, clock } = parts;
   if (core.status.role !== 'leader') return;
   const deadlineMs = clock.monotonicMs() + peerLimits.handOverMs;
-  let isAnswered = false;
+  let isSettled = false;
   const target = transferTargetOf(core.status, {
     differs: core.stateCheck.foundToDiffer,
     nowMs: clock.monotonicMs(),
   });
   void core.transfers.request(target, peerLimits.handOverMs).then(() => {
-    isAnswered = true;
+    isSettled = true;
   });
   const isDone = (): boolean =>
-    isAnswered && core.status.leader !== undefined && core.proposals.pendingCount === 0;
+    isSettled && core.status.leader !== undefined && core.proposals.pendingCount === 0;
   const isHopeless = (): boolean => {
     const { need, have } = countQuorum(
       core.status.configuration,

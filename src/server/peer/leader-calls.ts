@@ -1,9 +1,9 @@
-// Leader calls: requests that only the leader can carry out, sent to it from any peer.
-//
-// V1. At most one copy of a request is outstanding: a retry starts only after the last try certainly had no effect.
-// V2. Each try is meant for one term: a peer that does not lead that term refuses it.
-// V3. A call ends within `limits.requestMs`: done; refused for a reason; NO_LEADER or NO_QUORUM (without effect); or
-//     OUTCOME_UNKNOWN, which is never retried.
+// Requests that only the leader can carry out, sent to it from any peer.
+// V1. At most one copy of a request is outstanding: it is retried only if the last attempt certainly had no
+//     effect.
+// V2. Each attempt is addressed to one term: a peer that does not lead that term rejects it.
+// V3. A call ends within `limits.requestMs`: done; refused with a reason; NO_LEADER or NO_QUORUM (without
+//     effect); or OUTCOME_UNKNOWN, which is never retried.
 
 import type { StoreId, Term } from '../../../raft/types.ts';
 import { unreachable } from '../../lib/assert.ts';

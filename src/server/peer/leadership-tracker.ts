@@ -18,7 +18,7 @@ export class LeadershipTracker {
   #term: Term | undefined;
   #leader: StoreId | undefined;
   #controlTerm: Term | undefined;
-  /** The term that this peer leads, once it was allowed to decide in it, regardless of L4. */
+  /** The term that this peer leads, once it was allowed to control in it, regardless of L4. */
   #mayControlIn: Term | undefined;
   #untilMs = Number.NEGATIVE_INFINITY;
   #isTrusted = true;
@@ -57,26 +57,26 @@ export class LeadershipTracker {
     const leadsOn = status.role === 'leader' && status.term === this.#mayControlIn;
     this.#mayControlIn = status.mayControl || leadsOn ? status.term : undefined;
     this.#untilMs = status.controlUntilMs ?? Number.NEGATIVE_INFINITY;
-    this.#judge();
+    this.#updateControlTerm();
   }
 
   /** L4. */
   onTrusted(isTrusted: boolean): void {
     this.#isTrusted = isTrusted;
-    this.#judge();
+    this.#updateControlTerm();
   }
 
-  #judge(): void {
+  #updateControlTerm(): void {
     const controlTerm = this.#isTrusted && !this.#isStopped ? this.#mayControlIn : undefined; // L4
     if (controlTerm === this.#controlTerm) return;
     this.#controlTerm = controlTerm;
     for (const listener of this.#controlListeners) listener(controlTerm);
   }
 
-  /** From now on this peer decides nothing. */
+  /** Ends this peer's control permanently. */
   stop(): void {
     this.#isStopped = true;
-    this.#judge();
+    this.#updateControlTerm();
     this.wake();
   }
 

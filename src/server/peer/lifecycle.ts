@@ -31,7 +31,7 @@ import {
   refusalOf,
   supersededReason,
 } from './membership/admission.ts';
-import { Founding, isOfLeader, isPristine } from './membership/bootstrap.ts';
+import { Bootstrap, isOfLeader, isPristine } from './membership/bootstrap.ts';
 import { diskRollbackReason, noteRun, reportsDiskRollback, retire } from './membership/disk-rollback.ts';
 import { identityOf } from './membership/identity.ts';
 import { Readdressing } from './membership/readdressing.ts';
@@ -52,15 +52,15 @@ export class Lifecycle {
   readonly #options: PeerOptions;
   readonly #state: State;
   #self: Member;
-  readonly #founding: Founding;
+  readonly #bootstrap: Bootstrap;
   readonly #readdressing: Readdressing;
   readonly #events: LifecycleEvents;
   #phase: Phase = { kind: 'founding', reason: 'no other peer has connected yet' };
-  /** While genesis is being written: what is heard meanwhile is judged again after it. */
+  /** Set while genesis is being written; handshakes that arrive meanwhile are evaluated afterwards. */
   #writing: Promise<void> | undefined;
   #isDiskFull = false;
   #promotable: readonly StoreId[] | undefined;
-  /** Of a leader that sends to this store though it has no log yet. */
+  /** The genesis of a leader that sends to this store although it has no log yet. */
   #followed: Genesis | undefined;
 
   constructor(options: { peer: PeerOptions; state: State; events: LifecycleEvents }) {
@@ -75,7 +75,7 @@ export class Lifecycle {
       clock,
       linked: () => this.links.storeIds(),
       send: (to, message) => transport.send(to, message),
-      report: options.peer.report,
+      logger: options.peer.logger,
     });
     this.leadership = new LeadershipTracker(clock);
     this.addresses = new AddressBook(options.peer.savedPlaces);
@@ -93,9 +93,9 @@ export class Lifecycle {
       links: this.links,
       leadership: this.leadership,
       clock,
-      report: options.peer.report,
+      logger: options.peer.logger,
     });
-    this.#founding = new Founding({
+    this.#bootstrap = new Bootstrap({
       name: clusterName,
       founders: joins ? [] : founders.map((founder) => founder.peerId),
       self: this.self,
@@ -109,7 +109,7 @@ export class Lifecycle {
     return this.#self;
   }
 
-  /** This peer is reached elsewhere from now on: every other one is told. */
+  /** This peer's addresses have changed: announces them to all other peers. */
   moveTo({ api, raft }: Pick<Member, 'api' | 'raft'>): void {
     this.#self = { ...this.#self, api, raft };
     this.roster.onMoved(this.#self);
@@ -135,7 +135,7 @@ export class Lifecycle {
     return this.#phase.kind === 'running' ? this.#phase.genesis : undefined;
   }
 
-  /** The active one (src/model/level.ts). */
+  /** The active level (src/model/level.ts). */
   get level(): number {
     return this.#state.level;
   }
@@ -171,12 +171,12 @@ export class Lifecycle {
       },
     });
     this.roster.start();
-    void this.#maybeFound();
+    void this.#maybeBootstrap();
   }
 
   /**
-   * Transfers leadership if this peer leads, then stops deciding, sending and writing, in that order. Pending requests end with an
-   * unknown outcome.
+   * Transfers leadership if this peer leads, then stops controlling, sending and writing, in that order.
+   * Pending requests end with an unknown outcome.
    */
   async stop(): Promise<void> {
     const { core, leadership, links } = this;
@@ -185,13 +185,13 @@ export class Lifecycle {
     this.#phase = { kind: 'stopped' };
     this.leadership.stop();
     await this.#options.transport.stop();
-    this.#options.log.onSpace(undefined); // writes that wait for room fail now
+    this.#options.log.onSpace(undefined); // writes that wait for space fail now
     await this.#writing;
     if (phase.kind === 'running') await phase.core.stop();
   }
 
   #run(genesis: Genesis, restored: RestoredLog): void {
-    const { log, stateStore, mismatchFlag, codec, transport, clock, raftConfig, seed, compaction, report } =
+    const { log, stateStore, mismatchFlag, codec, transport, clock, raftConfig, seed, compaction, logger } =
       this.#options;
     const raft = new Raft({
       storeId: this.self.storeId,
@@ -221,8 +221,8 @@ export class Lifecycle {
       },
       ...this.#events,
       onTrusted: (isTrusted) => this.leadership.onTrusted(isTrusted),
-      onStall: (ms) => report({ ms }, 'this process was paused'),
-      report,
+      onStall: (ms) => logger({ ms }, 'this process was paused'),
+      logger,
       onFatal: (error) => void this.#fail(error),
     });
     const phase: Running = { kind: 'running', genesis, core, caughtUp: false };
@@ -234,10 +234,10 @@ export class Lifecycle {
     void catchUp(phase, this.leadership, () => this.#phase === phase);
   }
 
-  async #maybeFound(): Promise<void> {
+  async #maybeBootstrap(): Promise<void> {
     const isOver = this.#phase.kind === 'stopped' || this.#phase.kind === 'superseded';
     if (this.#writing !== undefined || isOver || !isPristine(this.core?.status)) return;
-    const decision = this.#founding.decide({ own: this.genesis, pristine: true, followed: this.#followed });
+    const decision = this.#bootstrap.decide({ own: this.genesis, pristine: true, followed: this.#followed });
     switch (decision.kind) {
       case 'settled':
         return;
@@ -246,9 +246,9 @@ export class Lifecycle {
       case 'foreign':
         return this.#wait({ kind: 'foreign', reason: decision.reason });
       case 'write':
-        return this.#found(this.#founding.make(decision.founders));
+        return this.#adoptGenesis(this.#bootstrap.make(decision.founders));
       case 'adopt':
-        return this.#found(decision.genesis);
+        return this.#adoptGenesis(decision.genesis);
       default:
         unreachable(decision);
     }
@@ -257,10 +257,10 @@ export class Lifecycle {
   #wait(phase: Phase & { kind: 'founding' | 'foreign' }): void {
     if (this.#phase.kind === phase.kind && this.#phase.reason === phase.reason) return;
     this.#phase = phase;
-    this.#options.report({ reason: phase.reason }, 'this peer is not a member of a cluster yet');
+    this.#options.logger({ reason: phase.reason }, 'this peer is not a member of a cluster yet');
   }
 
-  #found(genesis: Genesis, epoch = this.links.epochOf(genesis.clusterId)): Promise<void> {
+  #adoptGenesis(genesis: Genesis, epoch = this.links.epochOf(genesis.clusterId)): Promise<void> {
     this.#writing = this.#writeGenesis(genesis, epoch).finally(() => {
       if (this.#phase.kind !== 'superseded') this.#writing = undefined;
     });
@@ -273,11 +273,11 @@ export class Lifecycle {
       const phase: Phase = { kind: 'founding', reason: 'writing the genesis record' };
       this.#phase = phase;
       await replaced?.stop();
-      await this.#founding.write(genesis, replaced !== undefined);
+      await this.#bootstrap.write(genesis, replaced !== undefined);
       await this.#options.log.raiseEpoch(Math.max(epoch, this.#options.log.identity.epoch));
       if (this.#phase !== phase) return; // it stopped meanwhile
-      this.#options.report({ clusterId: genesis.clusterId }, 'genesis written');
-      this.#run(genesis, this.#founding.restored(genesis));
+      this.#options.logger({ clusterId: genesis.clusterId }, 'genesis written');
+      this.#run(genesis, this.#bootstrap.restored(genesis));
       this.#options.transport.reconnect();
     } catch (error) {
       await this.#fail(error);
@@ -303,14 +303,14 @@ export class Lifecycle {
   #onSuperseded(epoch: number): void {
     const phase = this.#phase;
     if (phase.kind !== 'running' || this.#writing !== undefined) return;
-    if (isPristine(phase.core.status)) return void this.#found(phase.genesis, epoch);
+    if (isPristine(phase.core.status)) return void this.#adoptGenesis(phase.genesis, epoch);
     this.#leave(supersededReason);
   }
 
   #onRefused(peer: PeerId | undefined, reason: string, identity: PeerIdentity | undefined): void {
     if (identity !== undefined) this.#refusal(identity);
     if (peer !== undefined) this.links.refused(peer, reason);
-    this.#options.report({ peer, reason }, 'peer link refused');
+    this.#options.logger({ peer, reason }, 'peer link refused');
     if (reportsDiskRollback(this.#options.log.identity.clusterId, reason, identity))
       this.#leave(diskRollbackReason); // E4
   }
@@ -320,7 +320,7 @@ export class Lifecycle {
     this.leadership.stop();
     if (this.core !== undefined) this.#writing = this.core.stop();
     this.#phase = { kind: 'superseded', reason };
-    this.#options.report({}, reason);
+    this.#options.logger({}, reason);
     this.#writing = retire(this.#options, this.#writing).catch((error: unknown) => this.#fail(error));
   }
 
@@ -331,7 +331,7 @@ export class Lifecycle {
     this.leadership.wake();
     this.alarms.onLinkUp(identity.storeId);
     this.core?.onLinkUp(identity.storeId);
-    void this.#maybeFound();
+    void this.#maybeBootstrap();
   }
 
   #noteAddresses(identity: PeerIdentity): void {
@@ -344,7 +344,7 @@ export class Lifecycle {
   }
 
   #onLost(peer: PeerRun): void {
-    this.#options.report({ peer: peer.peerId }, 'the process of a peer is dead');
+    this.#options.logger({ peer: peer.peerId }, 'the process of a peer is dead');
     this.core?.onPeerLost(peer.storeId);
   }
 
@@ -352,7 +352,7 @@ export class Lifecycle {
     if (!this.links.down(peer.storeId, peer.incarnation)) return;
     this.core?.onLinkDown(peer.storeId);
     this.alarms.onLinkDown(peer.storeId);
-    void this.#maybeFound();
+    void this.#maybeBootstrap();
   }
 
   #onMessage(from: StoreId, message: PeerMessage): void {
@@ -360,7 +360,7 @@ export class Lifecycle {
     const theirs = this.links.identity(from)?.genesis;
     if (genesis === undefined && theirs !== undefined && isOfLeader(message)) {
       this.#followed = theirs;
-      void this.#maybeFound();
+      void this.#maybeBootstrap();
     }
     if (genesis === undefined || theirs?.clusterId !== genesis.clusterId) return; // E1
     this.links.heard(from, this.#options.clock.monotonicMs());

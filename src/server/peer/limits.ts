@@ -6,51 +6,53 @@ import { MiB, limits, eventLimits } from '../../lib/limits.ts';
 export const peerLimits = {
   /** Commands that wait for their commit on one peer; the next is refused with BUSY. */
   proposalsMax: 4_096,
-  /** Changes of members that wait for their end on one leader; the next is refused with BUSY. */
+  /** Pending membership changes on one leader; the next is refused with BUSY. */
   memberChangesMax: 16,
-  /** Calls to the leader that wait for its answer on one follower; the next is refused. */
+  /** Pending calls to the leader on one follower; the next is refused. */
   callsMax: 64,
   /** Linearizable reads that wait for their confirmation on one peer; the next is refused with BUSY. */
   readsMax: 8_192,
   /** Inputs that wait for the Raft driver; a message beyond it is dropped (Raft resends). */
   inputsMax: 16_384,
-  /** Entries that are applied before everything else has its turn: a long backlog must not keep heartbeats waiting. */
+  /** Entries applied before yielding to the event loop: a long backlog must not delay heartbeats. */
   applyTurnEntries: 512,
-  /** How long entries are applied before that, in milliseconds, and up to a portion more. */
+  /** Time spent applying before yielding, in milliseconds; the last batch may exceed it. */
   applyTurnMs: 20,
-  /** With nothing but heartbeats for so long, the core ticks only with them, in milliseconds. */
+  /** After this long without traffic but heartbeats, the core ticks only with them, in milliseconds. */
   restAfterMs: 1_000,
-  /** A process that stands still for this long says so, in milliseconds: half of the shortest election time-out. */
+  /** A pause of the process that is logged, in milliseconds: half of the shortest election timeout. */
   stallMs: 250,
-  /** A write to the log that takes this long makes a leader hand over, in milliseconds. */
+  /** A log write that takes this long makes a leader transfer leadership, in milliseconds. */
   diskStallMs: 1_000,
-  /** A write to the log that takes this long ends the peer, in milliseconds: it may never end. */
+  /** A log write that takes this long stops the peer, in milliseconds: it may never finish. */
   diskGiveUpMs: 5_000,
-  /** A switch to a received state that takes this long ends the peer, in milliseconds: all rows are read meanwhile. */
+  /** A snapshot installation that takes this long stops the peer, in milliseconds. It reads all rows. */
   installGiveUpMs: 600_000,
   /** How long a leader that stops waits for another peer to take over, in milliseconds. */
   handOverMs: 1_000,
-  /** Between two checks for that, in milliseconds. */
+  /** Polling interval during that wait, in milliseconds. */
   handOverLookMs: 10,
   /** How long a former leader that stops still refuses forwarded requests, in milliseconds. */
   handOverLingerMs: 100,
-  /** Chunks of one snapshot on their way to one peer, sent and not yet taken. */
+  /** Unacknowledged chunks in flight per snapshot transfer. */
   snapshotWindowChunks: 8,
   /** Snapshots that a peer sends at once; a further one waits for its turn. */
   snapshotSendsMax: 2,
-  /** Bytes of snapshots that a peer sends in a second, to all together: the rest of its time is for writes. */
+  /** Total rate of outgoing snapshots, in bytes per second, to leave time for writes. */
   snapshotBytesPerSecond: 16 * MiB,
-  /** Between two tries to send alarms over a link whose queue is full, in milliseconds. */
+  /** Retry interval for alarms on a link whose queue is full, in milliseconds. */
   alarmRetryMs: 500,
-  /** Between two changes of the configuration that only bring addresses up to date, in milliseconds. */
+  /** Minimum interval between configuration changes that only update addresses, in milliseconds. */
   readdressPauseMs: 5_000,
-  /** At most as many of them as stand in this many bytes. */
+  /** Limit on the size of the newest entries that compaction keeps. */
   logKeepBytes: 16 * MiB,
-  /** A log of more bytes keeps nothing for followers that are too slow: they get a snapshot. */
+  /** A larger log retains nothing for slow followers: they get a snapshot. */
   logRetainBytesMax: 512 * MiB,
-  /** A follower that was silent for longer than this has nothing kept for it, in milliseconds. */
+  /** No entries are retained for a follower that has been silent for longer, in milliseconds. */
   logRetainHeardMs: 60_000,
-  /** Log bytes appended since the last state flush began that make the next one due: what a restart may have to apply again. */
+  /**
+   * Log bytes since the start of the last flush that trigger the next one. Bounds the replay after a restart.
+   */
   flushBytesMax: 8 * MiB,
   /** Rows changed but not flushed; past it, new commands are refused with BUSY. */
   unflushedRowsMax: 200_000,
@@ -58,7 +60,7 @@ export const peerLimits = {
   unflushedBytesMax: 64 * MiB,
   /** How long one flush may take before new commands are refused with BUSY, in milliseconds. */
   unflushedMs: 10_000,
-  /** Hashes of its state that are remembered of each peer. */
+  /** State hashes kept per peer. */
   stateHashesKept: 64,
 } as const;
 

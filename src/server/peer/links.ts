@@ -24,7 +24,7 @@ export class Links {
     this.#refusals.set(peerId, reason);
   }
 
-  /** Why there is no link to it, as far as it was said. */
+  /** The last reported reason why there is no link to it. */
   refusal(peerId: PeerId): string | undefined {
     return this.#refusals.get(peerId);
   }
@@ -51,13 +51,13 @@ export class Links {
     return [...this.#up.values()];
   }
 
-  /** The highest epoch in which a peer of that cluster says that it goes on. */
+  /** The highest epoch that a connected peer of that cluster reports. */
   epochOf(clusterId: ClusterId): number {
     const members = this.identities().filter(({ genesis }) => genesis?.clusterId === clusterId);
     return Math.max(0, ...members.map(({ epoch }) => epoch));
   }
 
-  /** Monotonic milliseconds; undefined when it was never heard in this run. */
+  /** Monotonic milliseconds; undefined if it has had no contact in this run. */
   lastHeardMs(storeId: StoreId): number | undefined {
     return this.#heardMs.get(storeId);
   }

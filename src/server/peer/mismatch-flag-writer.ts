@@ -13,7 +13,7 @@ import type { MismatchFlag } from './mismatch-flag.ts';
 interface MismatchFlagWriterOptions {
   readonly mismatchFlag: Pick<MismatchFlag, 'set'>;
   readonly clock: Clock;
-  readonly report: Log;
+  readonly logger: Log;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -54,7 +54,7 @@ export class MismatchFlagWriter {
           this.#options.onFatal(error);
           break;
         }
-        this.#options.report({ differs }, 'cannot persist the state mismatch flag yet');
+        this.#options.logger({ differs }, 'cannot persist the state mismatch flag yet');
         this.#wanted ??= differs;
         this.#cancelTimer = this.#options.clock.after(limits.flushRetryMs, () => void this.#write()); // N2
         break;

@@ -15,7 +15,9 @@ export interface PeerOptions {
   readonly clusterName: string;
   readonly founders: readonly { readonly peerId: PeerId; readonly api: string; readonly raft: string }[];
   readonly peerId: PeerId;
-  /** True: with an empty disk it waits to be added to a running cluster, and founds none. */
+  /**
+   * If true, a peer with an empty disk waits to be added to a running cluster instead of bootstrapping one.
+   */
   readonly joins: boolean;
   readonly version: string;
   /** The highest level that this build supports. */
@@ -38,7 +40,7 @@ export interface PeerOptions {
   readonly requestId: () => string;
   /** 128 bits in hex of a text. */
   readonly hash: (text: string) => string;
-  readonly report: Log;
-  /** The peer has stopped itself because it cannot go on; whoever runs it should end the process. */
+  readonly logger: Log;
+  /** The peer has stopped after a fatal error; the caller should exit the process. */
   readonly onFatal: (error: unknown) => void;
 }

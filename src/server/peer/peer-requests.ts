@@ -30,7 +30,7 @@ export class PeerRequests<Answer> {
   constructor(options: {
     clock: Clock;
     waitingMax: number;
-    /** Of this run: higher than that of any before. */
+    /** The number of this run, higher than all earlier ones. */
     incarnation: number;
     send: (to: StoreId, message: PeerMessage) => boolean;
   }) {
@@ -48,7 +48,7 @@ export class PeerRequests<Answer> {
   /** Settles at the latest after `withinMs` milliseconds. */
   ask(request: {
     to: StoreId;
-    /** Builds the message; its answer carries the same number. */
+    /** Builds the message; its response carries the same number. */
     message: (requestId: number) => PeerMessage;
     withinMs: number;
   }): Promise<PeerRequestOutcome<Answer>> {
@@ -60,7 +60,7 @@ export class PeerRequests<Answer> {
     }, withinMs);
   }
 
-  onAnswer(from: StoreId, requestId: number, answer: Answer): void {
+  onResponse(from: StoreId, requestId: number, answer: Answer): void {
     if (this.#asked.get(requestId) === from) this.#pending.settle(requestId, { kind: 'answered', answer }); // Q4
   }
 

@@ -30,35 +30,35 @@ export function statsOf(log: Pick<LogStore, 'stats'>, state: { readonly appliedI
 
 export class PeerStatsExchange {
   readonly #options: PeerStatsExchangeOptions;
-  readonly #heard = new Map<StoreId, PeerStats>();
+  readonly #received = new Map<StoreId, PeerStats>();
 
   constructor(options: PeerStatsExchangeOptions) {
     this.#options = options;
   }
 
-  /** The last stats of all linked peers, by peer id. Asks them for new ones. */
+  /** The last stats of all linked peers, by peer id. Also requests new ones. */
   look(): Record<string, PeerStats> {
     const { self, own, linked, members } = this.#options;
     const all: Record<string, PeerStats> = { [self]: own() };
     for (const storeId of linked()) {
-      this.#tell(storeId, true);
+      this.#send(storeId, true);
       const member = members().find((one) => one.storeId === storeId);
-      const heard = this.#heard.get(storeId);
+      const heard = this.#received.get(storeId);
       if (member !== undefined && heard !== undefined) all[member.peerId] = heard;
     }
     return all;
   }
 
   onMessage(from: StoreId, { figures, asks }: PeerStatsMessage): void {
-    this.#heard.set(from, figures);
-    if (asks) this.#tell(from, false);
+    this.#received.set(from, figures);
+    if (asks) this.#send(from, false);
   }
 
   onLinkDown(storeId: StoreId): void {
-    this.#heard.delete(storeId);
+    this.#received.delete(storeId);
   }
 
-  #tell(to: StoreId, asks: boolean): void {
+  #send(to: StoreId, asks: boolean): void {
     this.#options.send(to, { kind: 'figures', figures: this.#options.own(), asks });
   }
 }

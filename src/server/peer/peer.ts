@@ -73,7 +73,7 @@ export class Peer implements ControlPlane {
     const { clock } = options;
     const { links, roster, leadership } = life;
     const route = (): Route => {
-      assertServing(this.#life); // also between two tries: a peer may be removed while a request waits
+      assertServing(this.#life); // also between attempts: a peer may be removed while a request waits
       return life.core?.route((storeId) => links.identity(storeId) !== undefined) ?? { kind: 'nowhere' };
     };
     this.#leaderCalls = new LeaderCalls({
@@ -82,7 +82,7 @@ export class Peer implements ControlPlane {
       core: () => life.core,
       route,
       perform: async (core, request) => {
-        if (request.kind === 'stats') return this.#look(core);
+        if (request.kind === 'stats') return this.#collectStats(core);
         const self = life.self.peerId;
         if (request.kind === 'transfer')
           return transferLeadership(core, request, { self, clock, leadership });
@@ -119,7 +119,7 @@ export class Peer implements ControlPlane {
     return this.#life.stop();
   }
 
-  /** This peer is reached elsewhere from now on. */
+  /** This peer's addresses have changed. */
   moveTo(place: Pick<Member, 'api' | 'raft'>): void {
     this.#life.moveTo(place);
   }
@@ -129,7 +129,7 @@ export class Peer implements ControlPlane {
     this.#life.setPromotable(learners?.map(asStoreId));
   }
 
-  /** This peer lacks files of services, in words for people; or has all of them. */
+  /** Raises the alarm that this peer lacks service files, or clears it. */
   setLack(message: string | undefined): void {
     this.#life.alarms.set('archives', this.#life.self.peerId, message);
   }
@@ -150,7 +150,7 @@ export class Peer implements ControlPlane {
     assertWritable(this.#life);
     const needed = levelOf(body);
     if (needed <= this.#state.level) return this.#writer.write(this.#encode(body, origin), withinMs);
-    // A peer that joins or catches up may not have applied the rise of the level yet.
+    // A peer that is joining or catching up may not have applied the new level yet.
     const { clock } = this.#options;
     const deadlineMs = clock.monotonicMs() + withinMs;
     await this.readBarrier(withinMs);
@@ -202,7 +202,7 @@ export class Peer implements ControlPlane {
   }
 
   async transferLeadership(to: string | undefined, origin: Origin): Promise<TransferResponse> {
-    const { clock, report } = this.#options;
+    const { clock, logger } = this.#options;
     const deadlineMs = clock.monotonicMs() + limits.requestMs;
     const answer = (await this.#leaderCalls.call({ kind: 'transfer', to })) as TransferResponse;
     const { before, leader: after } = answer;
@@ -210,7 +210,7 @@ export class Peer implements ControlPlane {
       const cancelTimer = clock.after(Math.max(0, deadlineMs - clock.monotonicMs()), resolve); // E3
       this.propose({ kind: 'leadership.moved', before, after }, origin)
         .catch((error: unknown) =>
-          report({ before, after, error: messageOf(error) }, 'failed to record a leadership transfer'),
+          logger({ before, after, error: messageOf(error) }, 'failed to record a leadership transfer'),
         )
         .finally(() => (cancelTimer(), resolve()));
     });
@@ -309,7 +309,7 @@ export class Peer implements ControlPlane {
     return () => this.#changeListeners.delete(listener);
   }
 
-  #look(core: Core): LeaderStats {
+  #collectStats(core: Core): LeaderStats {
     const peers = core.peerStats.look();
     const { fsyncP99Ms, logBytes } = statsOf(this.#options.log, this.#state);
     const at = Math.floor(this.#options.clock.wallMs());
@@ -318,7 +318,7 @@ export class Peer implements ControlPlane {
 
   #encode(body: CommandBody, origin?: Origin): Uint8Array {
     if (this.#life.core?.applier.lagging === true) throw tooBusy(this.#life);
-    // In the order in which they are encoded, where the keys of the body are (CommandCodec).
+    // Builds the keys in encoding order, provided that those of the body are (CommandCodec).
     const asked = origin === undefined ? { requestId: this.#options.requestId() } : { origin };
     const command: Command = Object.assign({}, body, asked, { schema: commandSchemaVersion } as const);
     const data = this.#options.codec.encode(command);

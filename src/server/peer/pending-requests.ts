@@ -1,10 +1,11 @@
-// The table of pending requests, shared by proposals, member changes, leadership transfers and requests to other peers.
+// The table of pending requests, shared by proposals, member changes, leadership transfers and requests to
+// other peers.
 // Owns: the number and the deadline of each request. Does not own: its content.
-//
 // P1. At most `max` requests are pending; the next is refused, never queued.
-// P2. Each request settles exactly once: with its outcome, or with `late` when its time is up or its outcome can no longer be known.
+// P2. Each request settles exactly once: with its outcome, or with `late` on a timeout or when its outcome
+//     cannot be known.
 //
-// Each request has a timer of its own: one timer for all of them saved no processor time.
+// Each request has its own timer: a shared timer saves no CPU time.
 
 import type { Clock } from '../../lib/clock.ts';
 
@@ -27,7 +28,7 @@ export interface PendingRequestsOptions<Id extends number, Outcome> {
   readonly full: Outcome;
   /** P2. */
   readonly late: Outcome;
-  /** Numbers are above it. Default 0. */
+  /** Ids start above this one. Default 0. */
   readonly lastId?: number;
   /** Called before the promise of the request resolves. */
   readonly onSettled?: (id: Id, place: Place | undefined) => void;
@@ -75,7 +76,7 @@ export class PendingRequests<Id extends number, Outcome> {
     if (pending !== undefined) pending.place = place;
   }
 
-  /** The requests whose entries stand at `index` or before it. */
+  /** The requests whose entries are at or below `index`. */
   upTo(index: number): readonly (readonly [id: Id, place: Place])[] {
     return [...this.#pending].flatMap(([id, { place }]) =>
       place === undefined || place.index > index ? [] : [[id, place] as const],

@@ -9,7 +9,7 @@ export type Phase =
   | { readonly kind: 'founding'; readonly reason: string }
   | { readonly kind: 'foreign'; readonly reason: string }
   | Running
-  /** Its cluster goes on without it: in a higher epoch, or past an old copy of its disk. */
+  /** The cluster has moved on: to a higher epoch, or beyond this old copy of the disk. */
   | { readonly kind: 'superseded'; readonly reason: string }
   | { readonly kind: 'stopped' };
 
@@ -17,11 +17,11 @@ export interface Running {
   readonly kind: 'running';
   readonly genesis: Genesis;
   readonly core: Core;
-  /** One read was linearizable: everything committed when a leader was first heard is applied. */
+  /** A read barrier has passed: everything committed at the first contact with a leader is applied. */
   caughtUp: boolean;
 }
 
-/** Resolves once it has caught up, or once `isCurrent` says that it matters no more. */
+/** Resolves once the peer has caught up, or `isCurrent` returns false. */
 export async function catchUp(
   phase: Running,
   leadership: LeadershipTracker,

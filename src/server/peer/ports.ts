@@ -39,7 +39,7 @@ export interface StoreIdentity {
   readonly storeId: StoreId;
   /** Rises by one with every start: a higher one from the same store means that the earlier process is gone. */
   readonly incarnation: number;
-  /** Ids of the last runs, drawn at random: of this one, of the one numbered one less, and so on; '' where it is not known. */
+  /** Random ids of the last runs, newest first, starting with this one; '' where unknown. */
   readonly runs: readonly string[];
   readonly clusterId: ClusterId | undefined;
   /** Raised by a recovery; 0 in a cluster that never needed one. */
@@ -53,40 +53,43 @@ export interface RestoredLog {
   readonly hardState: HardState;
   /** Where the log begins. */
   readonly base: LogBase;
-  /** `base.index` when no entry stands behind it; 0 when there never was one. */
+  /** `base.index` if no entry follows it; 0 if there never was one. */
   readonly lastIndex: LogIndex;
-  /** From `base.index` on, or from 1 when nothing was cut off. */
+  /** From `base.index`, or from 1 if the log was never compacted. */
   readonly termRuns: readonly TermRun[];
   /** The newest entries, contiguous up to `lastIndex`, as many as fit the bytes asked for (all, when few). */
   readonly tail: readonly Entry[];
-  /** Kept when its entry is cut off. */
+  /** Survives the compaction of its entry. */
   readonly genesis: Genesis | undefined;
-  /** Of every configuration entry behind `base`, in order. */
+  /** From every configuration entry after `base`, in order. */
   readonly configurations: readonly Configuration[];
-  /** Entries that may have been acknowledged were lost from this disk; this is a sound prefix. Until `mended`. */
+  /**
+   * This disk lost entries that it may have acknowledged, and the log is an intact prefix. Set until
+   * `mended`.
+   */
   readonly impaired: boolean;
 }
 
 /**
- * The durable log. One `persist` is in flight at a time; each is all or nothing after a crash, but that a snapshot may be
- * installed without the entries that follow it in the same operation. Throws
+ * The durable log. One `persist` is in flight at a time. Each is atomic across a crash, except that a
+ * snapshot may be installed without the entries that follow it in the same operation. Throws
  * `DIRECTORY_LOCKED`, `FORMAT_TOO_NEW`, `LOG_CORRUPT` or `DISK_FAILED` when it is opened or used.
  */
 export interface LogStore {
   readonly identity: StoreIdentity;
   readonly restored: RestoredLog;
-  /** Everything up to here is cut off. */
+  /** Entries up to here are compacted. */
   readonly base: LogIndex;
   /** Resolves when the operation is durable. Never called while another is pending. */
   persist(operation: PersistOperation): Promise<void>;
   /**
-   * Removes entries up to `upTo` or fewer; {@link base} then tells the last one removed. The state durably holds their effects (R9).
-   * Never called while another call is pending; a `persist` may be.
+   * Removes entries up to `upTo`, or fewer; {@link base} is then the last one removed. Their effects must be
+   * durable in the state (R9). Never called while another compaction is pending; a `persist` may be.
    */
   compact(upTo: LogIndex): Promise<void>;
   /**
-   * Durable entries in `[from, to)`, at least one, stopping after about `bytesMax` bytes; none only if they are cut off,
-   * maybe while they are read.
+   * Durable entries in `[from, to)`, at least one, up to about `bytesMax` bytes. None only if they are
+   * compacted, possibly during the read.
    */
   read(range: {
     readonly from: LogIndex;
@@ -95,14 +98,18 @@ export interface LogStore {
   }): Promise<readonly Entry[]>;
   /** Durably records which cluster this store belongs to; refuses (`WRONG_CLUSTER`) to change it once past genesis. */
   joinCluster(clusterId: ClusterId): Promise<void>;
-  /** Durably raises the epoch in {@link identity}; it never falls. A retired disk that starts anew in a higher epoch is no longer retired. */
+  /**
+   * Durably raises the epoch in {@link identity}; it never decreases. A higher epoch also clears `retired`.
+   */
   raiseEpoch(epoch: number): Promise<void>;
-  /** Durably; a `persist` may be pending, for long where it waits for room. */
+  /**
+   * Durably marks this disk as retired. A `persist` may be pending, for a long time if it waits for space.
+   */
   retire(): Promise<void>;
   /**
-   * From now on `listener` hears that there is no room for entries (what is kept in reserve still takes term, vote and
-   * compaction), and that there is again; at once if there is none now. It takes the place of the listener before. Undefined:
-   * nobody listens any more, and what waits for room fails (`DISK_FAILED`).
+   * Calls `listener` when there is no space for entries (the reserve still covers term, vote and compaction),
+   * and when there is again; immediately if the disk is full now. Replaces the previous listener. With
+   * undefined, writes that wait for space fail (`DISK_FAILED`).
    */
   onSpace(listener: ((full: boolean) => void) | undefined): void;
   stats(): LogStats;
@@ -110,7 +117,7 @@ export interface LogStore {
 }
 
 export interface LogStats {
-  /** Of the segments on disk. */
+  /** Total size of the segments on disk. */
   readonly bytes: number;
   readonly segments: number;
   /** Bytes written since the start, into all files of the log. */
@@ -125,7 +132,7 @@ export interface LogStats {
 
 // ── State ────────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Up to where a state has applied the log; its store names the content (`hash`) itself. */
+/** The last entry that a state has applied. The store computes `hash` itself. */
 export type FlushPoint = Omit<Snapshot, 'hash'>;
 
 /** One write-behind flush: every row changed since the last one, and the resulting position and hash. */
@@ -141,19 +148,19 @@ export interface LoadedState {
   readonly rows: ReadonlyMap<RowKey, Row>;
   /** The stored state was damaged and was moved aside, so that the state is empty now. */
   readonly discarded: boolean;
-  /** `install` put it here, and nothing was flushed since: the log may still have to begin behind it. */
+  /** It was installed from a snapshot and not flushed since: the log may still have to be reset. */
   readonly installed: boolean;
 }
 
 /** The tables on disk: for restarts, and for peers that need a whole state. Reads are served from memory. */
 export interface StateStore extends SnapshotStore {
-  /** What a restart would load now: of the last flush that ended, or of what was loaded or installed after it. */
+  /** What a restart would load now: the last completed flush, or a state loaded or installed after it. */
   readonly snapshot: Snapshot | undefined;
   /** Everything as it was found on disk; the same until the first flush. */
   load(): Promise<LoadedState>;
   /**
-   * One synced batch, all or nothing; its index never falls. Never called while another is pending. When it rejects with
-   * `DISK_FULL` it may be called again, with its rows and newer ones; any other rejection is the last word of this disk.
+   * One atomic, synced batch; its index never decreases. Never called while another is pending. After
+   * `DISK_FULL` it may be retried with its rows and newer ones; any other rejection is final.
    */
   flush(flush: StateFlush): Promise<void>;
   close(): Promise<void>;
@@ -162,7 +169,7 @@ export interface StateStore extends SnapshotStore {
 /** Commands as bytes in the log. The same command gives the same bytes on every peer and in every run. */
 export interface CommandCodec {
   encode(command: Command): Uint8Array;
-  /** Throws on bytes that are no command of a known version: such a peer must stop, never skip. */
+  /** Throws on bytes that are not a command of a known version: the peer must stop applying, never skip. */
   decode(data: Uint8Array): Command;
 }
 
@@ -183,16 +190,16 @@ export interface PeerIdentity {
   readonly raft: string;
   /** Present once its log has one. */
   readonly genesis: Genesis | undefined;
-  /** True once it voted or acknowledged under that genesis: it will not drop it for another any more. */
+  /** True once it has voted or acknowledged under that genesis, and so will never replace it. */
   readonly settled: boolean;
   /** Raised by a recovery; 0 in a cluster that never needed one. */
   readonly epoch: number;
   readonly version: string;
-  /** The highest that its build supports (src/model/level.ts). */
+  /** The highest level that its build supports (src/model/level.ts). */
   readonly level: number;
 }
 
-/** Messages between peers: those of Raft, and requests to the leader with their answers. */
+/** Messages between peers: those of Raft, and requests to the leader with their responses. */
 export type PeerMessage =
   | { readonly kind: 'raft'; readonly message: Message }
   /** A command for the leader of `term`. Any other peer refuses it. */
@@ -208,21 +215,26 @@ export type PeerMessage =
   | { readonly kind: 'callAnswer'; readonly requestId: number; readonly answer: CallReply }
   | SnapshotSenderMessage
   | SnapshotReceiverMessage
-  /** The sender's state at `index`: one that `limits.stateHashEvery` divides, or any while states differ or are compared anew. */
+  /**
+   * The hash of the sender's state at `index`: a multiple of `limits.stateHashEvery`, or any index while
+   * states differ or are compared again.
+   */
   | { readonly kind: 'stateHash'; readonly index: LogIndex; readonly hash: string }
   /** All alarms that the sender raised, about itself and others. Sent whenever they change. */
   | { readonly kind: 'alarms'; readonly alarms: readonly Alarm[] }
   | PeerStatsMessage;
 
-/** Something wrong that people must see to, or that a peer gets over by itself in time. */
+/** A problem that needs an operator, or that a peer eventually recovers from by itself. */
 export interface Alarm {
   /** The peer concerned. */
   readonly peer: PeerId;
   /**
-   * `corruption`: entries were lost from its disk; it neither votes nor counts until it is mended. `disk-full`: it takes no
-   * new entries until there is room. `state-differs`: its state is not that of the others, and it does not serve.
-   * `disk-stalled`: a write to its log takes too long. `outdated`: its build cannot read an entry of the log.
-   * `archives`: it lacks files of services.
+   * - `corruption`: its disk lost entries; it neither votes nor counts until it is repaired.
+   * - `disk-full`: it accepts no new entries until there is space.
+   * - `state-differs`: its state differs from the others', and it does not serve.
+   * - `disk-stalled`: a write to its log takes too long.
+   * - `outdated`: its build cannot read a log entry.
+   * - `archives`: it lacks service files.
    */
   readonly kind: 'corruption' | 'disk-full' | 'state-differs' | 'disk-stalled' | 'outdated' | 'archives';
   /** What happened, and what to do. */
@@ -234,7 +246,7 @@ export interface Alarm {
 /** How a call to the leader ended. */
 export type CallReply =
   | { readonly kind: 'done'; readonly value: unknown }
-  /** Without effect, for a reason that the caller is told. */
+  /** Without effect; the reason is returned to the caller. */
   | { readonly kind: 'failed'; readonly code: ErrorCode; readonly message: string }
   /** Without effect: another peer may do it. */
   | { readonly kind: 'refused' }
@@ -258,13 +270,13 @@ export interface PeerRun {
 }
 
 interface TransportEvents {
-  /** All connections to a peer stand and the handshake was accepted by both sides. */
+  /** All connections to a peer are established, and both sides accepted the handshake. */
   onUp(identity: PeerIdentity): void;
   onDown(peer: PeerRun): void;
   /** The process behind a link is dead: its port is closed, or a later run connected. Called before `onUp` of that run. */
   onLost(peer: PeerRun): void;
   onMessage(from: StoreId, message: PeerMessage): void;
-  /** A peer was refused, or refused us; told once for each peer and reason, until the peer is accepted. */
+  /** A peer was refused, or refused this one. Called once per peer and reason, until the peer is accepted. */
   onRefused(peerId: PeerId | undefined, reason: string, identity?: PeerIdentity): void;
 }
 
@@ -278,21 +290,21 @@ export interface PeerAddress {
 }
 
 export interface Transport {
-  /** Starts listening and dialling. `self` is asked at each handshake, so that it is never stale. */
+  /** Starts listening and dialling. `self` is called at each handshake, so it is never stale. */
   start(options: {
     readonly self: () => PeerIdentity;
     readonly peers: readonly PeerAddress[];
-    /** Whether a peer that is not listed is let in. Default: none is. */
+    /** Whether an unlisted peer is admitted. Default: none is. */
     readonly isWelcome?: (identity: PeerIdentity) => boolean;
     /** A reason to refuse this peer, or undefined. */
     readonly refuse: (identity: PeerIdentity) => string | undefined;
     readonly events: TransportEvents;
   }): Promise<void>;
-  /** The peers from now on. Links to others are not ended, and not made again. */
+  /** Replaces the list of peers. Links to others are not closed, but are not dialled again. */
   setPeers(peers: readonly PeerAddress[]): void;
   /** Queued, or dropped and false: no link, or its queue is full. Raft messages are resent by Raft. */
   send(to: StoreId, message: PeerMessage): boolean;
-  /** Ends every connection, so that both sides repeat their handshakes with current values. */
+  /** Closes every connection, so that both sides repeat their handshakes with current values. */
   reconnect(): void;
   stop(): Promise<void>;
 }

@@ -113,7 +113,7 @@ export class Proposals {
   }
 }
 
-/** A command that came again was applied when it came first. */
+/** A duplicate command has the index and result of its first application. */
 function appliedOf(index: number, result: EntryResult): Applied {
   if (result.kind === 'repeated') return { index: result.index, result: result.result };
   return { index, result };

@@ -30,19 +30,19 @@ export function assertLevel(level: number, { level: at, peers }: Pick<ClusterVie
   const active = at?.active ?? firstLevel;
   if (active >= level) return;
   const behind = peers.filter((peer) => (peer.level ?? 0) < level);
-  const remedy =
+  const hint =
     behind.length === 0
       ? 'the level is about to be raised: try again'
       : `upgrade orion on ${behind.map(({ id }) => id).join(', ')}, or remove what will not come back`;
   throw new OrionError(
     'LEVEL_TOO_LOW',
-    `This needs feature level ${level}, and the cluster is at ${active}: ${remedy}.`,
+    `This needs feature level ${level}, and the cluster is at ${active}: ${hint}.`,
   );
 }
 
 /** Throws NO_QUORUM while nothing can be committed, or while the states of the peers differ without a majority for one of them. */
 export function assertWritable(life: Lifecycle): void {
-  const why = life.core?.stateCheck.refusesWrites ?? withoutRoom(life);
+  const why = life.core?.stateCheck.refusesWrites ?? fullDisksError(life);
   if (why !== undefined) throw why;
 }
 
@@ -79,14 +79,19 @@ export function noLeader({ phase, core, links, alarms, self }: Lifecycle): Orion
   return new OrionError('NO_LEADER', 'no leader was found in time: an election is in progress, try again');
 }
 
-/** The error for a request that this peer cannot accept now: full disks need another remedy than too many requests. */
+/**
+ * The error for a request that this peer cannot accept now: full disks need a different fix than overload.
+ */
 export function tooBusy(life: Lifecycle): OrionError {
-  return withoutRoom(life) ?? busy();
+  return fullDisksError(life) ?? busy();
 }
 
-/** Refuses writes while the disks of too many voters are full: a leader with room would append entries that never commit. */
-function withoutRoom({ core, alarms }: Lifecycle): OrionError | undefined {
-  if (core === undefined || !alarms.stands('disk-full')) return undefined;
+/**
+ * Refuses writes while too many voters have full disks: a leader with space would append entries that never
+ * commit.
+ */
+function fullDisksError({ core, alarms }: Lifecycle): OrionError | undefined {
+  if (core === undefined || !alarms.isActive('disk-full')) return undefined;
   const full = alarms.list().filter(({ kind }) => kind === 'disk-full');
   const names = full.map(({ peer }) => peer);
   const { need, have } = countQuorum(core.status.configuration, ({ peerId }) => !names.includes(peerId));
@@ -94,7 +99,7 @@ function withoutRoom({ core, alarms }: Lifecycle): OrionError | undefined {
   return new OrionError('NO_QUORUM', `the disks of ${names.join(', ')} are full: free up space on them`);
 }
 
-/** Why this peer cannot serve yet, or any more; empty when it can. `isLed`: a leader was heard lately. */
+/** Why this peer cannot serve; empty if it can. `isLed`: it had recent contact with a leader. */
 export function notReady(life: Lifecycle, isLed: boolean): readonly string[] {
   const { phase } = life;
   switch (phase.kind) {

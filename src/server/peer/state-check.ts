@@ -50,10 +50,10 @@ export class StateCheck {
   readonly #options: StateCheckOptions;
   readonly #comparison: StateComparison;
   #standing: Standing = { kind: 'trusted' };
-  /** Where the own state was last told. */
-  #toldIndex: LogIndex | undefined;
-  /** About whom alarms may stand. */
-  #judged: readonly PeerId[] = [];
+  /** The index of the last hash that this peer sent. */
+  #sentIndex: LogIndex | undefined;
+  /** The peers that may have an active alarm. */
+  #evaluated: readonly PeerId[] = [];
 
   constructor(options: StateCheckOptions) {
     this.#options = options;
@@ -63,19 +63,19 @@ export class StateCheck {
       clock,
       configuration,
       isLinked: (storeId) => linked().includes(storeId),
-      tell: (index, hash) => {
+      notify: (index, hash) => {
         for (const storeId of linked()) send(storeId, { kind: 'stateHash', index, hash });
       },
-      onChange: () => this.#judge(),
+      onChange: () => this.#evaluate(),
     });
   }
 
-  /** Of this peer's own state. */
+  /** The result for this peer's own state. */
   get standing(): Standing {
     return this.#standing;
   }
 
-  /** Of any peer's: whether it is known not to be that of a majority. */
+  /** Whether a peer's state is known to differ from the majority's. */
   readonly foundToDiffer = (storeId: StoreId): boolean =>
     this.#comparison.standingOf(storeId).kind === 'differs';
 
@@ -99,49 +99,51 @@ export class StateCheck {
     const { mismatchFlag, state } = this.#options;
     if (!mismatchFlag.isSet) return;
     this.#comparison.suspect(asIndex(state.appliedIndex));
-    this.#judge();
-    this.#tell();
+    this.#evaluate();
+    this.#sendHash();
   }
 
   /** The state here has applied one entry more. */
   onApplied(): void {
     const index = asIndex(this.#options.state.appliedIndex);
-    const isDue = index % limits.stateHashEvery === 0 || this.#options.alarms.stands('state-differs'); // S3
-    if (isDue || this.#comparison.isTold(index)) this.#tell(); // S5
+    const isDue = index % limits.stateHashEvery === 0 || this.#options.alarms.isActive('state-differs'); // S3
+    if (isDue || this.#comparison.hasHashAt(index)) this.#sendHash(); // S5
   }
 
-  onTold(from: StoreId, index: LogIndex, hash: string): void {
-    this.#comparison.onTold(from, index, hash);
-    const isNews = index === this.#options.state.appliedIndex && index !== this.#toldIndex;
-    if (isNews) this.#tell(); // S5
+  onHash(from: StoreId, index: LogIndex, hash: string): void {
+    this.#comparison.onHash(from, index, hash);
+    const isNews = index === this.#options.state.appliedIndex && index !== this.#sentIndex;
+    if (isNews) this.#sendHash(); // S5
   }
 
   onLinkUp(storeId: StoreId): void {
     if (this.#comparison.standingOf(storeId).kind === 'undecided') this.#comparison.forget(storeId); // S4
     const { newest } = this.#comparison;
     if (newest !== undefined) this.#options.send(storeId, { kind: 'stateHash', ...newest });
-    else if (this.#options.state.appliedIndex > 0) this.#tell(); // S5
+    else if (this.#options.state.appliedIndex > 0) this.#sendHash(); // S5
   }
 
   stop(): void {
     this.#comparison.stop();
   }
 
-  #tell(): void {
+  #sendHash(): void {
     const { state } = this.#options;
-    this.#toldIndex = asIndex(state.appliedIndex);
-    this.#comparison.onApplied(this.#toldIndex, state.hash());
+    this.#sentIndex = asIndex(state.appliedIndex);
+    this.#comparison.onApplied(this.#sentIndex, state.hash());
   }
 
-  #judge(): void {
+  #evaluate(): void {
     const { self, configuration, alarms, onStanding } = this.#options;
-    const messages = new Map<PeerId, string | undefined>(this.#judged.map((peerId) => [peerId, undefined]));
+    const messages = new Map<PeerId, string | undefined>(
+      this.#evaluated.map((peerId) => [peerId, undefined]),
+    );
     const members = membersOf(configuration());
     for (const member of members) {
       const message = messageOf(member, this.#comparison.standingOf(member.storeId));
       messages.set(member.peerId, messages.get(member.peerId) ?? message); // two disks have a name while one is replaced
     }
-    this.#judged = members.map(({ peerId }) => peerId);
+    this.#evaluated = members.map(({ peerId }) => peerId);
     for (const [peerId, message] of messages) alarms.set('state-differs', peerId, message);
     const before = this.#standing;
     this.#standing = this.#comparison.standingOf(self.storeId);

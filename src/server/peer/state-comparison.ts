@@ -28,7 +28,7 @@ export interface StateComparisonOptions {
   readonly clock: Clock;
   readonly configuration: () => Configuration;
   readonly isLinked: (storeId: StoreId) => boolean;
-  readonly tell: (index: LogIndex, hash: string) => void;
+  readonly notify: (index: LogIndex, hash: string) => void;
   /** Called after each received hash: results may have changed. */
   readonly onChange: () => void;
 }
@@ -36,7 +36,7 @@ export interface StateComparisonOptions {
 export class StateComparison {
   readonly #options: StateComparisonOptions;
   /** Received hashes, by peer. */
-  readonly #told = new Map<StoreId, Map<LogIndex, string>>();
+  readonly #hashes = new Map<StoreId, Map<LogIndex, string>>();
   /** The last result for each peer, and its index (G1). */
   readonly #found = new Map<StoreId, { readonly index: LogIndex; readonly differs: boolean }>();
   /** Indices with different hashes and no majority, each with its grace period (G3). */
@@ -48,48 +48,52 @@ export class StateComparison {
 
   /** The newest hash of this peer's own state. */
   get newest(): { readonly index: LogIndex; readonly hash: string } | undefined {
-    const last = [...(this.#told.get(this.#options.self) ?? [])].at(-1);
+    const last = [...(this.#hashes.get(this.#options.self) ?? [])].at(-1);
     return last === undefined ? undefined : { index: last[0], hash: last[1] };
   }
 
   /** Whether a hash of that index was received, from any peer. */
-  isTold(index: LogIndex): boolean {
-    for (const hashes of this.#told.values()) if (hashes.has(index)) return true;
+  hasHashAt(index: LogIndex): boolean {
+    for (const hashes of this.#hashes.values()) if (hashes.has(index)) return true;
     return false;
   }
 
   /** The state here has applied `index`, and has that hash. */
   onApplied(index: LogIndex, hash: string): void {
-    this.#options.tell(index, hash);
-    this.onTold(this.#options.self, index, hash);
+    this.#options.notify(index, hash);
+    this.onHash(this.#options.self, index, hash);
   }
 
-  onTold(from: StoreId, index: LogIndex, hash: string): void {
+  onHash(from: StoreId, index: LogIndex, hash: string): void {
     const members = new Set(membersOf(this.#options.configuration()).map(({ storeId }) => storeId));
     if (!members.has(from)) return;
-    for (const storeId of this.#told.keys()) if (!members.has(storeId)) this.#leave(storeId);
-    const hashes = this.#told.get(from) ?? new Map<LogIndex, string>();
-    this.#told.set(from, hashes);
+    for (const storeId of this.#hashes.keys()) if (!members.has(storeId)) this.#leave(storeId);
+    const hashes = this.#hashes.get(from) ?? new Map<LogIndex, string>();
+    this.#hashes.set(from, hashes);
     hashes.set(index, hash);
     if (hashes.size > peerLimits.stateHashesKept) hashes.delete(Math.min(...hashes.keys()) as LogIndex); // G4
     this.#compareAt(index);
     this.#options.onChange();
   }
 
-  /** An earlier run found that this peer's state differs. That stands until a comparison at `index` or later. */
+  /**
+   * An earlier run found that this peer's state differs. That holds until a comparison at `index` or later.
+   */
   suspect(index: LogIndex): void {
     this.#found.set(this.#options.self, { index, differs: true });
   }
 
   /** Drops the hashes of a peer, which may send them again. */
   forget(storeId: StoreId): void {
-    this.#told.delete(storeId);
+    this.#hashes.delete(storeId);
     this.#options.onChange();
   }
 
   standingOf(storeId: StoreId): Standing {
     const found = this.#found.get(storeId);
-    const later = [...(this.#told.get(storeId)?.keys() ?? [])].filter((index) => index > (found?.index ?? 0));
+    const later = [...(this.#hashes.get(storeId)?.keys() ?? [])].filter(
+      (index) => index > (found?.index ?? 0),
+    );
     const undecided = later.findLast((index) => this.#isUndecided(index));
     if (undecided !== undefined) return { kind: 'undecided', index: undecided };
     return found?.differs === true ? { kind: 'differs', index: found.index } : { kind: 'trusted' };
@@ -101,7 +105,7 @@ export class StateComparison {
   }
 
   #leave(storeId: StoreId): void {
-    this.#told.delete(storeId);
+    this.#hashes.delete(storeId);
     this.#found.delete(storeId);
   }
 
@@ -109,7 +113,7 @@ export class StateComparison {
   #compareAt(index: LogIndex): void {
     const right = this.#majorityAt(index);
     if (right === undefined) return this.#maybeGrace(index);
-    for (const [storeId, hashes] of this.#told) {
+    for (const [storeId, hashes] of this.#hashes) {
       const hash = hashes.get(index);
       if (hash === undefined || (this.#found.get(storeId)?.index ?? 0) > index) continue;
       this.#found.set(storeId, { index, differs: hash !== right });
@@ -118,7 +122,7 @@ export class StateComparison {
 
   /** The voters' hashes of an index. */
   #ballot(index: LogIndex): readonly (string | undefined)[] {
-    return this.#options.configuration().voters.map(({ storeId }) => this.#told.get(storeId)?.get(index));
+    return this.#options.configuration().voters.map(({ storeId }) => this.#hashes.get(storeId)?.get(index));
   }
 
   #majorityAt(index: LogIndex): string | undefined {
@@ -137,7 +141,7 @@ export class StateComparison {
     if (!this.#differsAt(index)) return false;
     const { self, isLinked, configuration } = this.#options;
     const isAwaited = ({ storeId }: Member): boolean =>
-      (storeId === self || isLinked(storeId)) && this.#told.get(storeId)?.has(index) !== true;
+      (storeId === self || isLinked(storeId)) && this.#hashes.get(storeId)?.has(index) !== true;
     return this.#graces.get(index)?.isOver === true || !configuration().voters.some(isAwaited);
   }
 

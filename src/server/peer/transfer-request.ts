@@ -15,7 +15,7 @@ import { unchanged, unknownMember } from './membership/members.ts';
 import { transferTargetOf } from './transfer-target.ts';
 import type { TransferSettlement } from './transfers.ts';
 
-/** Carries out a request on the leader. Throws an OrionError whose code says that nothing changed, or OUTCOME_UNKNOWN. */
+/** Runs on the leader. Throws an OrionError whose code means that nothing changed, or OUTCOME_UNKNOWN. */
 export async function transferLeadership(
   core: Core,
   { to }: TransferRequest,

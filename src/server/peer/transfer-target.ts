@@ -6,8 +6,8 @@ import type { RaftStatus } from '../../../raft/status.ts';
 import type { StoreId } from '../../../raft/types.ts';
 
 /**
- * The voter with the longest log among those that answered lately and whose state does not differ. Undefined if the core may choose,
- * or if there is no such voter.
+ * The most up-to-date voter among those that responded recently and whose state does not differ. Undefined if
+ * the core may choose, or if there is no such voter.
  */
 export function transferTargetOf(
   { configuration, leader, progress }: Pick<RaftStatus, 'configuration' | 'leader' | 'progress'>,

@@ -1,7 +1,6 @@
-// Pending leadership transfers: requests to the core that wait for its answer.
+// Pending leadership transfers: requests that wait for an outcome from the core.
 // Owns: the pending requests. Does not own: the choice of the new leader, and the transfer itself (the core).
-//
-// T1. Each settles exactly once: the core's answer, or `unknown` when the time is up, the queue is full or the peer stops.
+// T1. Each settles exactly once: with the core's outcome, or `unknown` on a timeout, a full queue or a stop.
 
 import type { TransferOutcome } from '../../../raft/transfer.ts';
 import type { Input, RequestId, StoreId } from '../../../raft/types.ts';
@@ -9,7 +8,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { peerLimits } from './limits.ts';
 import { PendingRequests } from './pending-requests.ts';
 
-/** `ended`: this peer leads no more. Any other answer but `unknown`: it leads on, or never did. */
+/** `ended`: this peer has stepped down. Any other value but `unknown`: it still leads, or never did. */
 export type TransferSettlement =
   | 'ended'
   | 'unknown'
@@ -29,7 +28,7 @@ export class Transfers {
     });
   }
 
-  /** Hands over to `to`, or to whoever has most. Settles at the latest after `withinMs` milliseconds. */
+  /** Transfers to `to`, or to the most up-to-date voter. Settles within `withinMs` milliseconds. */
   request(to: StoreId | undefined, withinMs: number): Promise<TransferSettlement> {
     return this.#pending.ask(
       (requestId) => (this.#push({ kind: 'transfer', requestId, to }) ? undefined : 'unknown'),

@@ -30,7 +30,7 @@ export interface ConversionOptions {
   /** Nobody may speak plain text any more. */
   readonly onLocked: () => void;
   readonly clock: Clock;
-  readonly report: Log;
+  readonly log: Log;
 }
 
 /** Between two looks while the cluster is not being locked, in milliseconds. */
@@ -65,7 +65,7 @@ export class Conversion {
   }
 
   async #look(): Promise<void> {
-    const { security, enrolment, renewal, onLocked, report } = this.#options;
+    const { security, enrolment, renewal, onLocked, log } = this.#options;
     const before = this.#mode;
     this.#mode = security.mode;
     if (this.#mode === 'locked' && before !== 'locked') onLocked();
@@ -73,7 +73,7 @@ export class Conversion {
     try {
       if (await enrolment.look()) await renewal.look(); // which tells the cluster
     } catch (error) {
-      report({ error: messageOf(error) }, 'this peer cannot install its credentials');
+      log({ error: messageOf(error) }, 'this peer cannot install its credentials');
     }
   }
 

@@ -47,7 +47,7 @@ export interface LockingOptions {
   readonly security: ClusterSecurity;
   readonly enrolment: Pick<Enrolment, 'offer'>;
   readonly wallMs: () => number;
-  readonly report: Log;
+  readonly log: Log;
   /** Default: in a process of its own. */
   readonly issue?: Issue | undefined;
 }
@@ -259,7 +259,7 @@ export class Locking {
     const problem = `${id} ${messageOf(error)}`;
     if (problem === this.#problem) return undefined;
     this.#problem = problem;
-    this.#options.report(
+    this.#options.log(
       { peer: id, api, error: messageOf(error) },
       'a peer did not provide keys for its certificate',
     );

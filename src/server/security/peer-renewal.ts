@@ -32,7 +32,7 @@ export interface PeerRenewalOptions {
   /** IP addresses of this machine, in an order that stays. */
   readonly addresses: () => readonly string[];
   readonly clock: Clock;
-  readonly report: Log;
+  readonly log: Log;
   /** Default: in a process of its own. */
   readonly issue?: Issue;
 }
@@ -62,19 +62,19 @@ export class PeerRenewal {
 
   /** Does what has to be done now. */
   async look(): Promise<void> {
-    const { credentials, report } = this.#options;
+    const { credentials, log } = this.#options;
     if (credentials.current === undefined) return;
     try {
       await this.#keepGood(credentials.current);
     } catch (error) {
       if (!isOrionError(error, 'UNREACHABLE', ...passingCodes)) {
-        report({ error: messageOf(error) }, 'the certificate of this peer cannot be renewed');
+        log({ error: messageOf(error) }, 'the certificate of this peer cannot be renewed');
       }
     }
   }
 
   async #keepGood(current: Credentials): Promise<void> {
-    const { controlPlane, security, credentials, addresses, clock, issue, peer, report } = this.#options;
+    const { controlPlane, security, credentials, addresses, clock, issue, peer, log } = this.#options;
     const { signer } = security;
     const { cluster } = controlPlane.view.security;
     if ((controlPlane.freshness().lastContactMs ?? Infinity) > limits.nodeDownMs) return this.#askOthers(); // R3
@@ -90,7 +90,7 @@ export class PeerRenewal {
       const subject = { identity, publicKey, addresses: addresses() };
       ({ certificate } = await certify(signer, subject, { nowMs: clock.wallMs(), issue }));
       leaf = new X509Certificate(certificate);
-      report({ expires: leaf.validTo }, 'peer certificate renewed');
+      log({ expires: leaf.validTo }, 'peer certificate renewed');
     }
     const next = withTrust(current, trustOf(cluster), certificate);
     if (next !== current) credentials.replace(next);

@@ -54,7 +54,7 @@ export function createPeerSecurity(options: {
   const { signToken, verifyToken } = tokensOf(security);
   const addresses = ownAddresses;
   const enrolment = new Enrolment({ peer: id, directory: dataDir, view, credentials, addresses, wallMs });
-  const locking = new Locking({ peer: id, controlPlane: peer, security, enrolment, wallMs, report: log });
+  const locking = new Locking({ peer: id, controlPlane: peer, security, enrolment, wallMs, log });
   const renewal = new PeerRenewal({
     peer: id,
     controlPlane: peer,
@@ -62,7 +62,7 @@ export function createPeerSecurity(options: {
     credentials,
     addresses,
     clock: systemClock,
-    report: log,
+    log,
   });
   return {
     security,
@@ -98,7 +98,7 @@ export function createPeerSecurity(options: {
       links,
       onLocked,
       clock: systemClock,
-      report: log,
+      log,
     }),
     controllers: [
       new FirstProposal({

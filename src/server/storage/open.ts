@@ -36,7 +36,7 @@ interface StorageOptions {
   readonly directory: string;
   readonly peerId: PeerId;
   /** Told what was lost from this disk. */
-  readonly report?: Log;
+  readonly logger?: Log;
 }
 
 /**
@@ -51,7 +51,7 @@ export async function openStorageWhenSpaceIsFree(
     readonly onWait: (reason: string) => Promise<() => Promise<void>>;
   },
 ): Promise<Storage> {
-  const { directory, report, signal, onWait } = options;
+  const { directory, logger, signal, onWait } = options;
   let onOver: (() => Promise<void>) | undefined;
   try {
     for (;;) {
@@ -62,7 +62,7 @@ export async function openStorageWhenSpaceIsFree(
         const full = diskFull(`opening ${directory}`, causeOf(error));
         if (signal.aborted) throw full;
         onOver ??= await onWait(full.message);
-        report?.(
+        logger?.(
           { directory, needs: storageLimits.diskFullBytes, error: messageOf(causeOf(error)) },
           waiting,
         );
@@ -96,7 +96,7 @@ async function roomAt(options: {
  * `DIRECTORY_LOCKED`, `FORMAT_TOO_NEW`, `LOG_CORRUPT`, `CONFIG_INVALID` or `DISK_FAILED`.
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {
-  const { directory, peerId, report } = options;
+  const { directory, peerId, logger } = options;
   await onDisk(`creating ${directory}`, () => nodeDisk.makeDirectory(directory));
   const lock = await lockDirectory(directory);
   const opened: { close(): Promise<void> }[] = [{ close: () => lock.release() }];
@@ -104,8 +104,8 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
     for (let part = opened.pop(); part !== undefined; part = opened.pop()) await part.close();
   };
   try {
-    const reporting = report === undefined ? {} : { report };
-    const state = await openStateStore({ directory: join(directory, 'state'), ...reporting });
+    const logging = logger === undefined ? {} : { logger };
+    const state = await openStateStore({ directory: join(directory, 'state'), ...logging });
     opened.push(state);
     const log = await openSegmentLog({
       directory,
@@ -115,12 +115,12 @@ export async function openStorage(options: StorageOptions): Promise<Storage> {
       tailBytes: limits.logTailBytesMax,
       clock: systemClock,
       state: await state.load(),
-      ...reporting,
+      ...logging,
     });
     opened.push(log);
-    const seenRuns = await openSeenRuns({ directory, disk: nodeDisk, ...reporting });
+    const seenRuns = await openSeenRuns({ directory, disk: nodeDisk, ...logging });
     opened.push(seenRuns);
-    const savedPlaces = await openSavedPlaces({ directory, disk: nodeDisk, ...reporting });
+    const savedPlaces = await openSavedPlaces({ directory, disk: nodeDisk, ...logging });
     opened.push(savedPlaces);
     const mismatchFlag = await openMismatchFlag({ directory: join(directory, 'state'), disk: nodeDisk });
     opened.push(mismatchFlag);

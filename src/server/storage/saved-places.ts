@@ -19,7 +19,7 @@ interface Options {
   /** The data directory; it exists. */
   readonly directory: string;
   readonly disk: Disk;
-  readonly report?: Log;
+  readonly logger?: Log;
 }
 
 export interface OpenSavedPlaces extends SavedPlaces {
@@ -33,7 +33,7 @@ export async function openSavedPlaces(options: Options): Promise<OpenSavedPlaces
     const bytes = await readWhole(options.disk, path);
     return new SavedPlacesFile(options, bytes === undefined ? [] : placesIn(bytes));
   } catch (error) {
-    options.report?.({ path, error: messageOf(error) }, 'the last addresses of other peers cannot be read'); // N1
+    options.logger?.({ path, error: messageOf(error) }, 'the last addresses of other peers cannot be read'); // N1
     return new SavedPlacesFile(options, []);
   }
 }
@@ -61,7 +61,7 @@ class SavedPlacesFile implements OpenSavedPlaces {
   }
 
   async #write(): Promise<void> {
-    const { directory, disk, report } = this.#options;
+    const { directory, disk, logger } = this.#options;
     this.#isWriting = true;
     while (this.#next !== undefined) {
       const places = this.#next;
@@ -69,7 +69,7 @@ class SavedPlacesFile implements OpenSavedPlaces {
       try {
         await replaceWhole(disk, { directory, name: fileName, bytes: frame(magic, { format, places }) });
       } catch (error) {
-        report?.({ directory, error: messageOf(error) }, 'the addresses of other peers cannot be saved'); // N1
+        logger?.({ directory, error: messageOf(error) }, 'the addresses of other peers cannot be saved'); // N1
       }
     }
     this.#isWriting = false;

@@ -25,7 +25,7 @@ interface Options {
   readonly directory: string;
   readonly disk: Disk;
   /** Told when the file was damaged. */
-  readonly report?: Log;
+  readonly logger?: Log;
 }
 
 export interface OpenSeenRuns extends SeenRuns {
@@ -40,7 +40,7 @@ export async function openSeenRuns(options: Options): Promise<OpenSeenRuns> {
   if (bytes === undefined) return new SeenRunsFile(options, []);
   const found = unframe(magic, bytes) as { readonly format: number; readonly runs: Runs } | undefined;
   if (found === undefined) {
-    options.report?.({ path }, 'cannot read the recorded runs of other peers; starting with none');
+    options.logger?.({ path }, 'cannot read the recorded runs of other peers; starting with none');
     return new SeenRunsFile(options, []);
   }
   if (found.format > format) throw formatTooNew(path, found.format, format);

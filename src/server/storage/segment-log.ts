@@ -42,7 +42,7 @@ export interface SegmentLogOptions {
   /** The state beside the log, which is brought in line with it; undefined: there is none to judge by. */
   readonly state?: StatePosition | undefined;
   /** Told what was lost. */
-  readonly report?: Log;
+  readonly logger?: Log;
   /** Default {@link limits.segmentBytesMax}. */
   readonly segmentBytesMax?: number;
 }
@@ -52,7 +52,7 @@ export interface SegmentLogOptions {
  * `FORMAT_TOO_NEW`, `CONFIG_INVALID` (the directory of another peer) or `DISK_FAILED`.
  */
 export async function openSegmentLog(options: SegmentLogOptions): Promise<LogStore> {
-  const { peerId, random, clock, report } = options;
+  const { peerId, random, clock, logger } = options;
   const disk = new Meter(options.disk);
   const directory = join(options.directory, 'log');
   const names = await onDisk(`opening ${directory}`, async () => {
@@ -65,7 +65,7 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
   const record = baseFile.record ?? firstRecord(superblock.identity.storeId);
   const onLoss: OnLoss = async (fields) => {
     await superblock.setImpaired(true); // L4
-    report?.(fields, 'this disk lost entries: waiting for the leader to repair the log');
+    logger?.(fields, 'this disk lost entries: waiting for the leader to repair the log');
   };
   const sound = await recoverIntact({ disk, directory, record, onLoss });
   const { index, last, segments } = sound.recovered;

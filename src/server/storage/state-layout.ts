@@ -38,14 +38,14 @@ export interface StatePlace {
   /** Whether the state at that path ends a process that does nothing but read it (Y5). */
   readonly crashesReader: (path: string) => Promise<boolean>;
   /** Told which state is damaged, and why. */
-  readonly report: Log;
+  readonly logger: Log;
 }
 
 export class StateLayout {
   readonly #disk: Disk;
   readonly #levelAt: LevelAt;
   readonly #crashesReader: StatePlace['crashesReader'];
-  readonly #report: StatePlace['report'];
+  readonly #logger: StatePlace['logger'];
   readonly #directory: string;
   #current: number;
   /** States were there, and nothing said any more which of them counts. */
@@ -55,7 +55,7 @@ export class StateLayout {
     this.#disk = place.disk;
     this.#levelAt = place.levelAt;
     this.#crashesReader = place.crashesReader;
-    this.#report = place.report;
+    this.#logger = place.logger;
     this.#directory = place.directory;
     this.#current = found.current;
     this.discarded = found.discarded;
@@ -73,7 +73,7 @@ export class StateLayout {
       if (pointed === undefined) {
         const discarded = line !== undefined || numbers.length > 0;
         if (discarded)
-          place.report({ directory, states: numbers }, 'the pointer to the state in use is damaged');
+          place.logger({ directory, states: numbers }, 'the pointer to the state in use is damaged');
         const current = Math.max(0, ...numbers) + 1;
         const layout = new StateLayout(place, { current, discarded });
         await layout.#setAside(numbers.map((number) => layout.#path(number))); // Y4
@@ -137,7 +137,7 @@ export class StateLayout {
       await database?.close();
       const isDamage = error instanceof StateDamaged || error instanceof SyntaxError; // rows and records are JSON
       if (!isDamage) throw error;
-      this.#report({ state: path, why: error.message }, 'a state on this disk is damaged');
+      this.#logger({ state: path, why: error.message }, 'a state on this disk is damaged');
       return undefined;
     }
   }

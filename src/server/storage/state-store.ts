@@ -58,15 +58,15 @@ export async function openStateStore(options: {
   /** Default {@link crashesReader}. */
   readonly crashesReader?: (path: string) => Promise<boolean>;
   /** Told what was damaged on this disk. */
-  readonly report?: Log;
+  readonly logger?: Log;
 }): Promise<StateStore> {
   const { directory, chunkBytes = storageLimits.snapshotChunkBytes } = options;
-  const { disk = nodeDisk, levelAt = classicLevelAt, report = () => undefined } = options;
+  const { disk = nodeDisk, levelAt = classicLevelAt, logger = () => undefined } = options;
   const layout = await StateLayout.open({
     directory,
     disk,
     levelAt,
-    report,
+    logger,
     crashesReader: options.crashesReader ?? crashesReader,
   });
   const found = await layout.openState(layout.current, readState);

@@ -17,7 +17,7 @@ import {
   type ReadOutcome,
   type RequestId,
   type Snapshot,
-  sound,
+  unimpaired,
 } from '../../../raft/types.ts';
 import { unreachable } from '../../../src/lib/assert.ts';
 import type { Disk } from '../disk.ts';
@@ -89,7 +89,7 @@ function outcomeWords(outcome: Extract<Message, { kind: 'appendResponse' }>['out
 }
 
 function diskStateWords({ impairment, full = false }: { impairment: Impairment; full?: boolean }): string {
-  return `${impairment === sound ? '' : ', but I am impaired'}${full ? ', but my disk is full' : ''}`;
+  return `${impairment === unimpaired ? '' : ', but I am impaired'}${full ? ', but my disk is full' : ''}`;
 }
 
 function bodyWords(message: Message, nameRead: NameRead): string {

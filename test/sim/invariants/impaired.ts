@@ -3,7 +3,7 @@
 // everything that was committed when it was damaged. (That it counts for nothing is judged where quorums are.) And nobody is
 // impaired whose disk was never damaged: not by a crash in the middle of any write.
 
-import { type Message, sound, type StoreId } from '../../../raft/types.ts';
+import { type Message, unimpaired, type StoreId } from '../../../raft/types.ts';
 import type { Evidence } from '../evidence.ts';
 import type { Observation } from '../observation.ts';
 import type { Invariant } from './invariant.ts';
@@ -39,7 +39,7 @@ function judgeMessage(message: Message): string | undefined {
       return message.granted ? `${from} is impaired, and votes` : undefined;
     case 'appendResponse':
     case 'heartbeatResponse':
-      return message.impairment === sound ? `${from} is impaired, and does not say so` : undefined;
+      return message.impairment === unimpaired ? `${from} is impaired, and does not say so` : undefined;
     default:
       return undefined;
   }

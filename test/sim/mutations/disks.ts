@@ -64,7 +64,7 @@ export const diskMutations: readonly Mutation[] = [
     edits: [
       {
         find: "this.#repair = 'written';",
-        replace: "this.#repair = 'written';\n    this.#impairment = sound;",
+        replace: "this.#repair = 'written';\n    this.#impairment = unimpaired;",
       },
     ],
   },

@@ -44,7 +44,7 @@ export const durabilityMutations: readonly Mutation[] = [
     file: roles,
     edits: [
       {
-        find: "this.#answer({ kind: 'voteResponse', from: self, to: from, term: this.term, preVote, granted }, 'term'); // R1",
+        find: "this.#respond({ kind: 'voteResponse', from: self, to: from, term: this.term, preVote, granted }, 'term'); // R1",
         replace:
           "this.#shared.outbox.send({ kind: 'voteResponse', from: self, to: from, term: this.term, preVote, granted });",
       },

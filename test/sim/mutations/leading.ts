@@ -60,7 +60,7 @@ export const leadingMutations: readonly Mutation[] = [
       {
         find: 'const isAsked = this.leader !== undefined && this.#forwardedReads.tryAdd(requestId);',
         replace:
-          "if (this.leader !== undefined) return outbox.handleRead({ kind: 'confirmed', requestId, index: this.#shared.log.commit });\n    const isAsked = false;",
+          "if (this.leader !== undefined) return outbox.replyToRead({ kind: 'confirmed', requestId, index: this.#shared.log.commit });\n    const isAsked = false;",
       },
     ],
   },
@@ -83,7 +83,7 @@ export const leadingMutations: readonly Mutation[] = [
       {
         find: 'return this.#quorum.reached((voter) =>\n      voter === this.#self ? now : (this.#responseOf(voter)?.sentMs ?? Number.NEGATIVE_INFINITY),\n    );',
         replace:
-          'return Math.max(\n      this.#quorum.voters.length === 1 ? now : Number.NEGATIVE_INFINITY,\n      ...[...this.#answered.values()].map(({ sentMs }) => sentMs),\n    );',
+          'return Math.max(\n      this.#quorum.voters.length === 1 ? now : Number.NEGATIVE_INFINITY,\n      ...[...this.#responded.values()].map(({ sentMs }) => sentMs),\n    );',
       },
     ],
   },

@@ -116,8 +116,8 @@ export const memberMutations: readonly Mutation[] = [
     edits: [
       { find: "if (!isNoopCommitted) return 'NO_OP_NOT_COMMITTED';", replace: '' },
       {
-        find: 'membership: judged.membership } as const',
-        replace: 'membership: { ...judged.membership, outgoing: [] } } as const',
+        find: 'membership: verdict.membership } as const',
+        replace: 'membership: { ...verdict.membership, outgoing: [] } } as const',
       },
     ],
   },

@@ -130,8 +130,8 @@ export const replicationMutations: readonly Mutation[] = [
     file: progress,
     edits: [
       {
-        find: 'Math.min(answer.rejected, answer.agreeMax + 1)',
-        replace: 'answer.rejected + 1',
+        find: 'Math.min(response.rejected, response.agreeMax + 1)',
+        replace: 'response.rejected + 1',
       },
     ],
   },

@@ -36,7 +36,7 @@ export const snapshotMutations: readonly Mutation[] = [
     file: roles,
     edits: [
       {
-        find: "if (this.leader !== undefined) this.#answer(replyInstalled(this.leader, this.#shared), 'log');",
+        find: "if (this.leader !== undefined) this.#respond(replyInstalled(this.leader, this.#shared), 'log');",
         replace:
           'if (this.leader !== undefined) this.#shared.outbox.send(replyInstalled(this.leader, this.#shared));',
       },
@@ -141,7 +141,7 @@ export const snapshotMutations: readonly Mutation[] = [
         replace: 'if (sent.index === undefined || sent.index > 0) return {',
       },
       {
-        find: "if (progress.kind === 'snapshot' && answer.match < progress.next - 1) {",
+        find: "if (progress.kind === 'snapshot' && response.match < progress.next - 1) {",
         replace: "if (progress.kind === 'snapshot') {",
       },
     ],

@@ -54,7 +54,7 @@ export class SimAgent {
   readonly #cut = new Set<string>();
   #isLeaving = false;
   /** A leader knows that the machine shuts down. */
-  #isTold = false;
+  #hasHashAt = false;
 
   constructor(options: SimAgentOptions) {
     this.#options = options;
@@ -116,7 +116,7 @@ export class SimAgent {
         if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#desired.unsaved ?? []);
         return refusal;
       },
-      onShutdown: () => (this.#isTold = true),
+      onShutdown: () => (this.#hasHashAt = true),
       onHeard: (sentMs) => (this.box.heardMs = Math.max(this.box.heardMs, sentMs)),
     });
     this.#run = { session, supervisor };
@@ -139,15 +139,15 @@ export class SimAgent {
     const { time, note } = this.#options;
     note('shut down', this.box.name);
     this.#isLeaving = true;
-    this.#isTold = false;
+    this.#hasHashAt = false;
     run.session.send({ type: 'shutdown' });
     run.supervisor.stopAll();
     time.after(agentLimits.agentShutdownMs, () => {
-      if (this.#run === run) this.#isTold = true; // it waits no longer
+      if (this.#run === run) this.#hasHashAt = true; // it waits no longer
     });
     const look = (): void => {
       if (this.#run !== run) return onOff();
-      if (!run.supervisor.isIdle || !this.#isTold) return time.after(50, look);
+      if (!run.supervisor.isIdle || !this.#hasHashAt) return time.after(50, look);
       run.session.send({ type: 'goodbye' });
       this.#end('process');
       this.box.losePower();

@@ -126,7 +126,7 @@ export class Run {
       seed: prng.next(),
       requestId: () => this.#nextRequest(),
       hash: hash128,
-      report: () => undefined,
+      logger: () => undefined,
       onFatal,
     });
     peer.onChanges((index, changes) => onChanges(peer.view, index, changes));

@@ -19,14 +19,14 @@ export class AddressBook {
     this.#heard = new Map(saved.places.map((place) => [place.storeId, place]));
   }
 
-  /** `member`, which is as the configuration has it, with its current addresses. */
+  /** `member` from the configuration, with its current addresses. */
   current<M extends Member>(member: M): M {
     const heard = this.#heard.get(member.storeId);
     if (heard === undefined || !isSame(heard.insteadOf, member)) return member; // A1
     return { ...member, api: heard.api, raft: heard.raft };
   }
 
-  /** A member said where it is reached. */
+  /** Records the addresses that a member announced. */
   hear({ storeId, api, raft }: Member, said: Addresses): void {
     if (!isUsable(said)) return;
     const before = this.#heard.get(storeId);
@@ -43,6 +43,6 @@ export class AddressBook {
 export const isSame = (one: Addresses, other: Addresses): boolean =>
   one.api === other.api && one.raft === other.raft;
 
-/** Whether others may be told of these addresses: somebody can be reached there. */
+/** Whether these addresses can be dialled, and so may be passed on to other peers. */
 export const isUsable = ({ api, raft }: Addresses): boolean =>
   URL.canParse(api) && isDialable(parseAddress(raft));

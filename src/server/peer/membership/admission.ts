@@ -24,15 +24,15 @@ import type { SeenRuns } from './seen-runs.ts';
 
 export interface AdmissionFacts {
   readonly clusterName: string;
-  /** Undefined while this peer belongs to none. */
+  /** Undefined while this peer belongs to no cluster. */
   readonly clusterId: ClusterId | undefined;
-  /** It may still drop its genesis for another (raft/genesis.ts, N3). */
+  /** It may still replace its genesis (raft/genesis.ts, N3). */
   readonly pristine: boolean;
   readonly removed: readonly StoreId[];
-  /** Of this peer's disk. */
+  /** The epoch of this peer's disk. */
   readonly epoch: number;
   readonly seenRuns: Pick<SeenRuns, 'last'>;
-  /** The active one of this peer's state. */
+  /** The active level of this peer's state. */
   readonly level: number;
   /** The newest; undefined before genesis. */
   readonly configuration: Configuration | undefined;
@@ -76,7 +76,7 @@ const formerly =
 /** The reason that a peer gives to all others if its cluster was recovered without it. */
 export const supersededReason = `this peer ${formerly}`;
 
-/** A reason to refuse `identity`, in a sentence, or undefined. */
+/** The reason to refuse `identity`, or undefined. */
 export function refusalOf(facts: AdmissionFacts, identity: PeerIdentity): string | undefined {
   if (identity.clusterName !== facts.clusterName) {
     return `it belongs to the cluster "${identity.clusterName}", this is "${facts.clusterName}"`;
@@ -117,7 +117,7 @@ function isLess({ configuration }: AdmissionFacts, storeId: StoreId, linked: Sto
   return held > 0 && offered <= held;
 }
 
-/** Whether a peer is let in that this one does not know: of its own cluster, or of the one that it waits to join. */
+/** Whether to admit an unknown peer: one of this cluster, or of the cluster that this peer waits to join. */
 export function isWelcome(facts: AdmissionFacts, identity: PeerIdentity): boolean {
   const theirs = identity.genesis?.clusterId;
   return theirs !== undefined && (facts.clusterId === undefined || facts.clusterId === theirs);

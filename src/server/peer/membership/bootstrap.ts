@@ -23,7 +23,7 @@ import type { LogStore, PeerIdentity, PeerMessage, RestoredLog } from '../ports.
 const genesisTerm = asTerm(1);
 const genesisIndex = asIndex(1);
 
-export class Founding {
+export class Bootstrap {
   readonly #name: string;
   readonly #founders: readonly PeerId[];
   readonly #self: Member;
@@ -60,7 +60,7 @@ export class Founding {
     });
   }
 
-  /** Genesis of these founders, at the addresses that each of them named itself. */
+  /** Builds genesis from these founders, with the addresses that each announced. */
   make(founders: readonly Identity[]): Genesis {
     const members = founders.map(({ peerId, storeId }): Member => {
       const { api, raft } = storeId === this.#self.storeId ? this.#self : this.#heard(storeId);
@@ -106,14 +106,14 @@ function genesisEntry(genesis: Genesis): Entry {
   return { index: genesisIndex, term: genesisTerm, time: 0, payload: { kind: 'genesis', genesis } };
 }
 
-/** True while nothing was voted or acknowledged under this log's genesis, which may then still be dropped. */
+/** True while this peer has not voted or acknowledged under its genesis, which may then still be replaced. */
 export function isPristine(status: RaftStatus | undefined): boolean {
   if (status === undefined) return true;
-  if (status.impaired) return false; // what it did is not known
+  if (status.impaired) return false; // its history is unknown
   return status.term === genesisTerm && status.lastIndex === genesisIndex;
 }
 
-/** Whether only a leader sends it, to who belongs to its cluster. */
+/** Whether only a leader sends this message, and only to members of its cluster. */
 export function isOfLeader(message: PeerMessage): boolean {
   if (message.kind !== 'raft') return false;
   return message.message.kind === 'appendRequest' || message.message.kind === 'heartbeatRequest';

@@ -43,8 +43,9 @@ export function isRolledBack(
 }
 
 /**
- * Whether `reason`, a refusal that the transport reports, says that this peer's own disk was rolled back. It must come from a peer
- * `by` of the same cluster; a disk that belongs to no cluster yet accepts it from any peer.
+ * Whether `reason`, a refusal that the transport reports, means that this peer's own disk was rolled back. It
+ * must come from a peer `by` of the same cluster; a disk that belongs to no cluster yet accepts it from any
+ * peer.
  */
 export function reportsDiskRollback(
   clusterId: ClusterId | undefined,
@@ -55,20 +56,20 @@ export function reportsDiskRollback(
   return by !== undefined && isOwn && reason.includes(': STALE: ');
 }
 
-/** Remembers the run of an admitted peer. A full disk is only reported: the next write includes this run. */
+/** Records the run of an admitted peer. A full disk is only logged: the next write includes this run. */
 export async function noteRun(
-  { seenRuns, report }: Pick<PeerOptions, 'seenRuns' | 'report'>,
+  { seenRuns, logger }: Pick<PeerOptions, 'seenRuns' | 'logger'>,
   { storeId, epoch, incarnation, runs, peerId }: PeerIdentity,
 ): Promise<void> {
   try {
     await seenRuns.note(storeId, { epoch, incarnation, id: runs[0] ?? '' });
   } catch (error) {
     if (!(error instanceof OrionError) || error.code !== 'DISK_FULL') throw error;
-    report({ peer: peerId }, error.message);
+    logger({ peer: peerId }, error.message);
   }
 }
 
-/** Waits for `writing`, marks this disk durably as rolled back, and closes all links for good (V2). */
+/** Waits for `writing`, durably marks this disk as rolled back, and closes all links permanently (V2). */
 export async function retire(
   { log, transport }: Pick<PeerOptions, 'log' | 'transport'>,
   writing: Promise<void> | undefined,

@@ -33,13 +33,16 @@ export function identityOf(
   };
 }
 
-/** Throws `CONFIG_INVALID` for the disk of a cluster of another name: the others would refuse it, and who is alone would serve it. */
+/**
+ * Throws `CONFIG_INVALID` if the disk belongs to a cluster with another name: other peers would refuse it,
+ * but a single peer would serve it.
+ */
 export function assertOwnDisk({ log, clusterName }: Pick<PeerOptions, 'log' | 'clusterName'>): void {
   const { genesis } = log.restored;
   if (genesis === undefined || genesis.name === clusterName) return;
   throw new OrionError(
     'CONFIG_INVALID',
-    `This data directory holds the data of the cluster "${genesis.name}", and the configuration is of "${clusterName}". ` +
+    `This data directory belongs to the cluster "${genesis.name}", but the configuration is for "${clusterName}". ` +
       `Start the peer with a data directory of its own, or with the configuration of that cluster.`,
   );
 }

@@ -18,7 +18,7 @@ assert(
 
 export interface MemberNote {
   readonly origin: Origin;
-  /** With which the change is answered. */
+  /** The HTTP status of the response. */
   readonly status: 200 | 202;
 }
 
@@ -39,7 +39,7 @@ export function decodeNote(text: string): MemberNote | undefined {
   }
 }
 
-/** By code units; a name twice while its peer gets another disk. */
+/** Sorted by code unit. A name appears twice while its peer's disk is being replaced. */
 export function namesOf({ voters, learners }: Membership): MemberNames {
   return { learners: sortedNames(learners), voters: sortedNames(voters) };
 }

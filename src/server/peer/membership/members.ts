@@ -94,7 +94,7 @@ function holderOf(configuration: Configuration, id: string): Member | undefined 
   return membersOf(configuration).findLast((member) => member.peerId === id);
 }
 
-/** M2. The store that answers by that name and is no member; dialled until it is released. */
+/** M2. Finds the non-member store that connects under that name. It is dialled until `release` is called. */
 async function findDisk(
   configuration: Configuration,
   request: AddRequest,
@@ -111,7 +111,7 @@ async function findDisk(
     const answering = links.identities().filter(({ peerId }) => peerId === id);
     const fresh = answering.find(({ storeId }) => !members.has(storeId));
     if (fresh !== undefined) return { storeId: fresh.storeId, release };
-    // A link that stands to the old disk says that it lives: there is nothing to wait for.
+    // A link to the old disk shows that it is still running, so waiting is pointless.
     const withinMs = answering.length > 0 ? 0 : deadlineMs - limits.commitReserveMs - clock.monotonicMs();
     if (withinMs <= 0) {
       release();
@@ -137,7 +137,7 @@ function responseOf(before: Configuration, change: MemberChange, after: Configur
   };
 }
 
-/** The answer if the members stay the same. */
+/** The response if the membership stays the same. */
 export function unchanged(configuration: Configuration): MembersResponse {
   const voters = { before: configuration.voters.length, after: configuration.voters.length };
   const lost = tolerance(configuration.voters.length);
@@ -148,7 +148,7 @@ export function unchanged(configuration: Configuration): MembersResponse {
   };
 }
 
-/** How many vote once everything has come true that was asked, the promotion of a learner included. */
+/** The number of voters once the change is complete, including the promotion of a learner. */
 function votersAfter({ voters, learners }: Configuration, change: MemberChange): number {
   switch (change.kind) {
     case 'readdress':
@@ -168,7 +168,7 @@ function votersAfter({ voters, learners }: Configuration, change: MemberChange):
   }
 }
 
-/** How many of `voters` may be lost while the others still decide. */
+/** How many of `voters` can fail without losing the quorum. */
 const tolerance = (voters: number): number => Math.floor((voters - 1) / 2);
 
 function configurationView({ index, voters, learners }: Configuration): ConfigurationView {
@@ -193,58 +193,59 @@ export function unknownMember(configuration: Configuration, id: string): OrionEr
 
 type Reason = ChangeRefusal | 'BUSY' | 'OVERTAKEN';
 
-const refusals: Readonly<Record<Reason, { readonly code: ErrorCode; readonly say: (id: string) => string }>> =
-  {
-    NOT_LEADER: { code: 'NO_LEADER', say: () => 'this peer is no longer the leader: try again' },
-    TRANSFERRING: { code: 'NO_LEADER', say: () => 'this peer is handing over its leadership: try again' },
-    OVERTAKEN: {
-      code: 'NO_LEADER',
-      say: () => 'this peer is no longer the leader, and nothing has changed: try again',
-    },
-    BUSY: { code: 'BUSY', say: () => 'too many pending changes: try again' },
-    NO_OP_NOT_COMMITTED: {
-      code: 'BUSY',
-      say: () => 'the leader has just been elected, and has not committed anything yet: try again',
-    },
-    CHANGE_IN_PROGRESS: {
-      code: 'CHANGE_IN_PROGRESS',
-      say: () =>
-        'another membership change is in progress: check `orion cluster status`, and try again when it is done',
-    },
-    CONFIGURATION_MOVED: {
-      code: 'CHANGE_IN_PROGRESS',
-      say: () => 'the membership has just changed: check `orion cluster status` before you retry',
-    },
-    UNKNOWN_MEMBER: { code: 'NOT_FOUND', say: (id) => `${id} is not a peer of this cluster` },
-    ALREADY_MEMBER: {
-      code: 'ALREADY_MEMBER',
-      say: (id) => `${id} is already a member: choose another id, or use --replace if its disk was lost`,
-    },
-    REMOVED: {
-      code: 'REMOVED',
-      say: (id) =>
-        `the disk of ${id} was permanently removed from this cluster: start it with an empty data directory`,
-    },
-    TOO_MANY_MEMBERS: {
-      code: 'CONFLICT',
-      say: () => 'the cluster has the maximum number of members: remove one first',
-    },
-    LAGGING: {
-      code: 'LAGGING',
-      say: (id) =>
-        `${id} lacks committed entries or service files, has a full disk, or is unreachable: wait until it has caught up`,
-    },
-    LAST_VOTER: {
-      code: 'LAST_VOTER',
-      say: (id) => `${id} is the last voter and cannot be removed`,
-    },
-    QUORUM_AT_RISK: {
-      code: 'QUORUM_AT_RISK',
-      say: () => 'a majority of the remaining voters would be unreachable: bring them back first',
-    },
-  };
+const refusals: Readonly<
+  Record<Reason, { readonly code: ErrorCode; readonly message: (id: string) => string }>
+> = {
+  NOT_LEADER: { code: 'NO_LEADER', message: () => 'this peer is no longer the leader: try again' },
+  TRANSFERRING: { code: 'NO_LEADER', message: () => 'this peer is handing over its leadership: try again' },
+  OVERTAKEN: {
+    code: 'NO_LEADER',
+    message: () => 'this peer is no longer the leader, and nothing has changed: try again',
+  },
+  BUSY: { code: 'BUSY', message: () => 'too many pending changes: try again' },
+  NO_OP_NOT_COMMITTED: {
+    code: 'BUSY',
+    message: () => 'the leader has just been elected, and has not committed anything yet: try again',
+  },
+  CHANGE_IN_PROGRESS: {
+    code: 'CHANGE_IN_PROGRESS',
+    message: () =>
+      'another membership change is in progress: check `orion cluster status`, and try again when it is done',
+  },
+  CONFIGURATION_MOVED: {
+    code: 'CHANGE_IN_PROGRESS',
+    message: () => 'the membership has just changed: check `orion cluster status` before you retry',
+  },
+  UNKNOWN_MEMBER: { code: 'NOT_FOUND', message: (id) => `${id} is not a peer of this cluster` },
+  ALREADY_MEMBER: {
+    code: 'ALREADY_MEMBER',
+    message: (id) => `${id} is already a member: choose another id, or use --replace if its disk was lost`,
+  },
+  REMOVED: {
+    code: 'REMOVED',
+    message: (id) =>
+      `the disk of ${id} was permanently removed from this cluster: start it with an empty data directory`,
+  },
+  TOO_MANY_MEMBERS: {
+    code: 'CONFLICT',
+    message: () => 'the cluster has the maximum number of members: remove one first',
+  },
+  LAGGING: {
+    code: 'LAGGING',
+    message: (id) =>
+      `${id} lacks committed entries or service files, has a full disk, or is unreachable: wait until it has caught up`,
+  },
+  LAST_VOTER: {
+    code: 'LAST_VOTER',
+    message: (id) => `${id} is the last voter and cannot be removed`,
+  },
+  QUORUM_AT_RISK: {
+    code: 'QUORUM_AT_RISK',
+    message: () => 'a majority of the remaining voters would be unreachable: bring them back first',
+  },
+};
 
 function refusal(reason: Reason, id: string): OrionError {
-  const { code, say } = refusals[reason];
-  return new OrionError(code, say(id));
+  const { code, message } = refusals[reason];
+  return new OrionError(code, message(id));
 }

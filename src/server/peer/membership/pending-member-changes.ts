@@ -54,7 +54,7 @@ export class PendingMemberChanges {
     change: MemberChange;
     basedOn: LogIndex;
     withinMs: number;
-    /** Goes into the log with it (member-note.ts). */
+    /** Stored in the log entry (member-note.ts). */
     note?: string | undefined;
   }): Promise<ChangeSettlement> {
     const { change, basedOn, withinMs, note } = asked;

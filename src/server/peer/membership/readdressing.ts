@@ -22,7 +22,7 @@ interface ReaddressingOptions {
   readonly links: Links;
   readonly leadership: LeadershipTracker;
   readonly clock: Clock;
-  readonly report: Log;
+  readonly logger: Log;
 }
 
 export class Readdressing {
@@ -46,7 +46,7 @@ export class Readdressing {
     void this.#write(running, places);
     clock.after(peerLimits.readdressPauseMs, () => {
       this.#isPausing = false;
-      this.check(); // also what was refused
+      this.check(); // also retries a rejected change
     });
   }
 
@@ -56,7 +56,7 @@ export class Readdressing {
       basedOn: core.status.configuration.index,
       withinMs: limits.requestMs,
     });
-    if (kind === 'done') this.#options.report({ places }, 'addresses of peers have changed');
+    if (kind === 'done') this.#options.logger({ places }, 'addresses of peers have changed');
   }
 
   #moved({ status }: Core): readonly Place[] {

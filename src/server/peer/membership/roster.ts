@@ -23,8 +23,8 @@ export class Roster {
   readonly #listed: readonly Listed[];
   readonly #transport: Pick<Transport, 'setPeers'>;
   readonly #candidates = new Set<PeerAddress>();
-  /** What was told to the transport last; undefined before it was started. */
-  #told: string | undefined;
+  /** The list last passed to the transport; undefined before it has started. */
+  #lastPeers: string | undefined;
   readonly #isRecovered: boolean;
   readonly #addresses: AddressBook;
   #members: readonly PeerAddress[];
@@ -33,7 +33,7 @@ export class Roster {
   constructor(options: {
     self: Member;
     listed: readonly Listed[];
-    /** Whether those listed found the cluster together; one that joins waits to be dialled. */
+    /** Whether the listed peers bootstrap the cluster together; a joining peer waits to be dialled. */
     founds: boolean;
     /** Above 0 in a cluster that was recovered. */
     epoch: number;
@@ -54,8 +54,8 @@ export class Roster {
 
   /** The transport has started, with `peers`. */
   start(): void {
-    this.#told = '';
-    this.#tell();
+    this.#lastPeers = '';
+    this.#updateTransport();
   }
 
   onConfiguration(configuration: Configuration, genesis: Genesis): void {
@@ -85,17 +85,17 @@ export class Roster {
       members.every((member) => member.peerId !== peerId),
     );
     this.#members = this.#isRecovered ? [...members, ...strangers] : members; // R5
-    this.#tell();
+    this.#updateTransport();
   }
 
-  /** R4. The answer ends it. */
+  /** R4. Dials `peer` until the returned function is called. */
   dial(peer: Listed): () => void {
     const candidate = { ...peer, isNew: true };
     this.#candidates.add(candidate);
-    this.#tell();
+    this.#updateTransport();
     return () => {
       this.#candidates.delete(candidate);
-      this.#tell();
+      this.#updateTransport();
     };
   }
 
@@ -106,10 +106,10 @@ export class Roster {
     return [...new Set([heard, listed, raft])].map((address) => ({ peerId, raft: address, isNew })); // R2
   }
 
-  #tell(): void {
-    const told = JSON.stringify(this.peers);
-    if (this.#told === undefined || told === this.#told) return;
-    this.#told = told;
+  #updateTransport(): void {
+    const peers = JSON.stringify(this.peers);
+    if (this.#lastPeers === undefined || peers === this.#lastPeers) return;
+    this.#lastPeers = peers;
     this.#transport.setPeers(this.peers);
   }
 }

@@ -2,15 +2,15 @@
 
 import type { Place } from '../../../../raft/types.ts';
 
-/** Addresses that a member named itself. */
+/** Addresses that a member announced. */
 export interface HeardPlace extends Place {
-  /** What the configuration said of it at that time. */
+  /** Its addresses in the configuration at that time. */
   readonly insteadOf: Pick<Place, 'api' | 'raft'>;
 }
 
 export interface SavedPlaces {
   /** As of the start. */
   readonly places: readonly HeardPlace[];
-  /** Replaces all of them, soon; what fails is reported, and matters to nobody else. */
+  /** Replaces all of them in the background. A failure is only logged. */
   save(places: readonly HeardPlace[]): void;
 }

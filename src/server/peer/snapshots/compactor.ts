@@ -19,7 +19,7 @@ export interface CompactionBounds {
   readonly keepBytes: number;
   readonly retainBytesMax: number;
   readonly retainHeardMs: number;
-  /** A segment: less than a whole one does not go. */
+  /** One segment: only whole segments are removed. */
   readonly cutBytesMin: number;
 }
 
@@ -35,8 +35,8 @@ export interface CompactorOptions {
   readonly bounds: CompactionBounds;
   readonly log: Pick<LogStore, 'base' | 'compact' | 'stats'>;
   readonly clock: Clock;
-  /** Tells the core (Z1); its next status shows that it has heard. */
-  readonly tell: (base: LogIndex) => void;
+  /** Notifies the core (Z1); its next status confirms the new base. */
+  readonly notify: (base: LogIndex) => void;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -47,7 +47,7 @@ type Cut =
 export class Compactor {
   readonly #options: CompactorOptions;
   #flushed: LogIndex;
-  /** Up to where the last cut was asked for: it may have freed less. */
+  /** The target of the last compaction, which may have removed less. */
   #asked: LogIndex;
   #cut: Cut | undefined;
   #stopped = false;
@@ -59,12 +59,12 @@ export class Compactor {
     this.#asked = options.log.base;
   }
 
-  /** A restart finds everything up to `index` in the state. */
+  /** Everything up to `index` is durable in the state. */
   onFlushed(index: LogIndex): void {
     this.#flushed = index;
   }
 
-  /** The log begins anew behind `index`, where the state is. */
+  /** The log restarts after a snapshot at `index`. */
   onInstalled(index: LogIndex): void {
     this.#flushed = index;
     this.#asked = index;
@@ -74,18 +74,18 @@ export class Compactor {
   onStatus(status: RaftStatus): void {
     const cut = this.#cut;
     if (this.#stopped || cut?.kind === 'cutting') return;
-    if (cut === undefined) this.#maybeTell(status);
+    if (cut === undefined) this.#maybeAnnounce(status);
     else if (status.base >= cut.upTo) this.#begin(cut.upTo);
   }
 
-  /** Resolves when the log is left alone. */
+  /** Resolves when no compaction is running. */
   async stop(): Promise<void> {
     this.#stopped = true;
     if (this.#cut?.kind === 'cutting') await this.#cut.done;
   }
 
-  #maybeTell(status: RaftStatus): void {
-    const { bounds, log, clock, tell } = this.#options;
+  #maybeAnnounce(status: RaftStatus): void {
+    const { bounds, log, clock, notify } = this.#options;
     const nowMs = clock.monotonicMs();
     if (this.#flushed <= this.#asked || nowMs < this.#nextLookMs) return;
     const upTo = cutUpTo(bounds, {
@@ -99,7 +99,7 @@ export class Compactor {
     if (upTo === undefined) return void (this.#nextLookMs = nowMs + limits.tickMs); // a status comes with every batch
     this.#asked = upTo;
     this.#cut = { kind: 'told', upTo };
-    tell(upTo);
+    notify(upTo);
   }
 
   #begin(upTo: LogIndex): void {
@@ -118,14 +118,14 @@ export interface LogFacts {
   readonly flushed: LogIndex;
   /** Of the log on disk. */
   readonly base: LogIndex;
-  /** Up to where the last cut was asked for. */
+  /** The target of the last compaction. */
   readonly asked: LogIndex;
   /** Of the log on disk. */
   readonly bytes: number;
   readonly nowMs: number;
 }
 
-/** Z2 and Z3: the last entry that may go, or undefined when it is not worth it. */
+/** Z2 and Z3: the last entry to remove, or undefined if compaction is not worthwhile. */
 export function cutUpTo(bounds: CompactionBounds, facts: LogFacts): LogIndex | undefined {
   const { status, flushed, base, asked, bytes, nowMs } = facts;
   const bytesPerEntry = bytes / Math.max(1, status.lastIndex - base);
@@ -138,7 +138,7 @@ export function cutUpTo(bounds: CompactionBounds, facts: LogFacts): LogIndex | u
   return isWorthIt && isNews ? asIndex(upTo) : undefined;
 }
 
-/** The lowest index that a follower which was heard since then is still to be sent. */
+/** The lowest index still needed by a follower that has responded since `sinceMs`. */
 function lowestNeed({ progress }: RaftStatus, sinceMs: number): number {
   const needs = [...progress.values()]
     .filter(({ lastHeardMs }) => lastHeardMs !== undefined && lastHeardMs >= sinceMs)

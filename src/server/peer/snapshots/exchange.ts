@@ -13,12 +13,12 @@ export interface SnapshotExchangeOptions {
   readonly store: SnapshotStore;
   readonly clock: Clock;
   readonly status: () => RaftStatus;
-  /** Whether the disk lacks room for another state. */
+  /** Whether the disk is too full for another state. */
   readonly isFull: () => boolean;
   readonly send: (to: StoreId, message: SnapshotReceiverMessage | SnapshotSenderMessage) => boolean;
   readonly onSent: (storeId: StoreId, index: LogIndex | undefined) => void;
   readonly onReceived: (term: Term, snapshot: Snapshot) => void;
-  readonly report: Log;
+  readonly logger: Log;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -72,12 +72,12 @@ export class SnapshotExchange {
     this.#sender.onDiffers();
   }
 
-  /** The disk ran out of room, or has room again. */
+  /** The disk is full, or has space again. */
   onSpace(full: boolean): void {
     this.#receiver.onSpace(full);
   }
 
-  /** The snapshot given to the core has replaced the state, and the log begins behind it. */
+  /** The received snapshot has replaced the state, and the log restarts after it. */
   onInstalled(): void {
     this.#receiver.onInstalled();
   }

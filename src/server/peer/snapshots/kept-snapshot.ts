@@ -30,7 +30,7 @@ export class KeptSnapshot {
   readonly #store: Pick<SnapshotStore, 'openSnapshot'>;
   readonly #clock: Clock;
   #kept: Held | undefined;
-  /** One is opened at a time; and what is being closed. */
+  /** Serialises opening and closing. */
   #turn: Promise<unknown> = Promise.resolve();
   #cancelKeep: () => void = () => undefined;
   #closed = false;
@@ -56,7 +56,7 @@ export class KeptSnapshot {
     return { source: { snapshot, read }, release: () => this.#release(held) };
   }
 
-  /** Nobody who asks from now on gets what is kept; it is closed when it is not used any more. */
+  /** Stops handing out the kept snapshot; it is closed after its last release. */
   drop(): void {
     this.#cancelKeep();
     const held = this.#kept;
@@ -64,7 +64,7 @@ export class KeptSnapshot {
     if (held !== undefined && held.users === 0) this.#close(held);
   }
 
-  /** O4. Whoever still holds it releases it before. */
+  /** O4. All leases must be released first. */
   async close(): Promise<void> {
     this.#closed = true;
     await this.#turn;
@@ -95,7 +95,7 @@ export class KeptSnapshot {
     this.#cancelKeep = this.#clock.after(limits.snapshotKeepMs, () => this.drop());
   }
 
-  /** What it says when it cannot be closed is of no use to anybody: it was only read. */
+  /** Errors on close are ignored: the snapshot was only read. */
   #close({ source, reading }: Held): void {
     this.#turn = Promise.all([this.#turn, reading])
       .then(() => source.close())

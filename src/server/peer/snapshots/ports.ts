@@ -4,18 +4,18 @@
 import type { LogIndex, Snapshot, Term } from '../../../../raft/types.ts';
 import type { Row, RowKey } from '../../state/row.ts';
 
-/** How a state travels from peer to peer, and takes the place of another. */
+/** Reads, stages and installs snapshots of the state. */
 export interface SnapshotStore {
-  /** A consistent view of the last flush, of which there is one; later flushes do not change it. */
+  /** A consistent view of the last flush, which must exist. Later flushes do not change it. */
   openSnapshot(): Promise<SnapshotSource>;
   /**
-   * Takes in the chunks of a state, beside the one in use: goes on with what is staged if that is of the same index,
-   * term and hash, else drops it and starts anew. One sink is open at a time.
+   * Opens a sink for a state's chunks, next to the state in use. Resumes a staged state with the same index,
+   * term and hash; otherwise drops it and starts again. One sink is open at a time.
    */
   stage(snapshot: Snapshot): Promise<SnapshotSink>;
   /**
-   * Switches to the staged state, which was finished; the one before is gone. Durable, and repeatable: switching to the
-   * state in use answers its rows again. No flush is pending. Sources that are open end.
+   * Switches to the finished staged state, and drops the old one. Durable and idempotent: switching to the
+   * state in use returns its rows again. No flush may be pending. Open sources are closed.
    */
   install(snapshot: Snapshot): Promise<{ readonly rows: ReadonlyMap<RowKey, Row> }>;
   /** Drops what is staged, if anything is. No sink is used any more. */
@@ -23,8 +23,8 @@ export interface SnapshotStore {
 }
 
 /**
- * What the peer that has a state says to the one that needs it. `transfer` names one course of it within a run of the
- * sender, in the answers too.
+ * Messages from the sender of a snapshot. `transfer` identifies a transfer within a run of the sender, also
+ * in responses.
  */
 export type SnapshotSenderMessage =
   /** `term`: that in which the sender leads. */
@@ -37,11 +37,14 @@ export type SnapshotSenderMessage =
   | ({ readonly kind: 'snapshotChunk'; readonly transfer: number } & SnapshotChunk)
   /** All `chunks` were sent. */
   | { readonly kind: 'snapshotEnd'; readonly transfer: number; readonly chunks: number }
-  /** It gives up. */
+  /** The sender aborts. */
   | { readonly kind: 'snapshotCancelled'; readonly transfer: number; readonly reason: string };
 
 export type SnapshotReceiverMessage =
-  /** It holds the chunks before `from`. Undefined: it needs none, since it holds everything up to `index`. */
+  /**
+   * The receiver has the chunks before `from`. Undefined: it needs none, because it has everything up to
+   * `index`.
+   */
   | {
       readonly kind: 'snapshotAccept';
       readonly transfer: number;
@@ -53,7 +56,7 @@ export type SnapshotReceiverMessage =
   | { readonly kind: 'snapshotTaken'; readonly transfer: number; readonly index: LogIndex }
   | { readonly kind: 'snapshotFailed'; readonly transfer: number; readonly reason: string };
 
-/** A part of a state on its way: rows in the order of their keys, the same for the same index and hash on every peer. */
+/** Part of a snapshot: rows in key order, identical on every peer for the same index and hash. */
 export interface SnapshotChunk {
   /** From 0. */
   readonly number: number;
@@ -65,25 +68,25 @@ export interface SnapshotChunk {
 
 export interface SnapshotSource {
   readonly snapshot: Snapshot;
-  /** Undefined past the end. Chunks may be read in any order; in their own order is fast. */
+  /** Undefined past the end. Chunks may be read in any order, but sequential reads are fast. */
   read(chunk: number): Promise<SnapshotChunk | undefined>;
   close(): Promise<void>;
 }
 
 export interface SnapshotSink {
-  /** Chunks that it holds, over restarts too: the next one to write has this number. */
+  /** Chunks received, including before a restart; also the number of the next one. */
   readonly received: number;
   /**
-   * Durable when it resolves. Refuses (`MALFORMED`) a chunk out of order, or one that does not match its checksum. After
-   * any other rejection the sink is only closed; `stage` tells again what was received.
+   * Durable when it resolves. Rejects (`MALFORMED`) a chunk that is out of order or fails its checksum. After
+   * any other rejection the sink may only be closed; `stage` then reports what was received.
    */
   write(chunk: SnapshotChunk): Promise<void>;
   /**
-   * Every chunk is there: compares the rows on disk with the snapshot's hash, and syncs them, so that `install` can
-   * follow, after a restart too. Rows of another hash are dropped, and refused (`MALFORMED`).
+   * After the last chunk: verifies the rows on disk against the snapshot's hash, and syncs them, so that
+   * `install` can follow, even after a restart. On a mismatch it drops them and rejects (`MALFORMED`).
    */
   finish(): Promise<void>;
-  /** What was taken in stays, to go on with. */
+  /** Keeps the received chunks, so that the transfer can resume. */
   close(): Promise<void>;
 }
 

@@ -37,12 +37,12 @@ export interface SnapshotReceiverOptions {
   readonly store: Pick<SnapshotStore, 'stage' | 'discard'>;
   readonly clock: Clock;
   readonly status: () => RaftStatus;
-  /** There is no room on the disk for another state. */
+  /** Whether the disk is too full for another state. */
   readonly isFull: () => boolean;
   readonly send: (to: StoreId, message: SnapshotReceiverMessage) => boolean;
   /** V2. */
   readonly onReceived: (term: Term, snapshot: Snapshot) => void;
-  readonly report: Log;
+  readonly logger: Log;
   readonly onFatal: (error: unknown) => void;
 }
 
@@ -53,9 +53,9 @@ interface Receiving {
   sink: SnapshotSink | undefined;
   /** The number of the next chunk. */
   next: number;
-  /** What waits for the store: the staging, chunks, the end. */
+  /** Pending store operations: staging, chunks, the end. */
   waiting: number;
-  /** The last word of the sender (monotonic ms). */
+  /** Time of the sender's last message (monotonic ms). */
   heardMs: number;
 }
 
@@ -76,7 +76,7 @@ export class SnapshotReceiver {
     this.#options = options;
   }
 
-  /** How many chunks have come of the state that comes in. */
+  /** Chunks received of the incoming snapshot. */
   get received(): number | undefined {
     return this.#state.kind === 'receiving' ? this.#state.it.next : undefined;
   }
@@ -102,7 +102,7 @@ export class SnapshotReceiver {
     if (this.#state.kind === 'receiving' && this.#state.it.from === storeId) this.#leave(this.#state.it);
   }
 
-  /** There is no room on the disk any more, or there is again (V5). */
+  /** The disk is full, or has space again (V5). */
   onSpace(full: boolean): void {
     const { kind } = this.#state;
     if (!full || kind === 'handedOver' || kind === 'stopped') return;
@@ -110,12 +110,12 @@ export class SnapshotReceiver {
     this.#do(() => this.#options.store.discard());
   }
 
-  /** The state was switched to what the core was given, and the log begins behind it. */
+  /** The snapshot has replaced the state, and the log restarts after it. */
   onInstalled(): void {
     if (this.#state.kind === 'handedOver') this.#state = { kind: 'idle' };
   }
 
-  /** The core has no use for what it was given. */
+  /** The core does not need the snapshot. */
   onDiscarded(): void {
     this.#do(async () => {
       await this.#options.store.discard();
@@ -123,7 +123,7 @@ export class SnapshotReceiver {
     });
   }
 
-  /** Resolves when the store is left alone. */
+  /** Resolves when no store operation is pending. */
   async stop(): Promise<void> {
     if (this.#state.kind === 'receiving') this.#leave(this.#state.it);
     this.#state = { kind: 'stopped' };
@@ -152,8 +152,8 @@ export class SnapshotReceiver {
       it.sink = await this.#options.store.stage(snapshot);
       it.next = it.sink.received; // V3
       it.waiting -= 1;
-      this.#options.report({ index: snapshot.index, parts: it.next }, 'receiving a snapshot');
-      this.#say(it, { kind: 'snapshotAccept', transfer, from: it.next, index: held });
+      this.#options.logger({ index: snapshot.index, parts: it.next }, 'receiving a snapshot');
+      this.#reply(it, { kind: 'snapshotAccept', transfer, from: it.next, index: held });
     }, it);
   }
 
@@ -169,7 +169,7 @@ export class SnapshotReceiver {
     return this.#options.isFull() ? diskIsFull : undefined;
   }
 
-  /** It is not the sender that is waited for, or not for long. */
+  /** The transfer waits for the local store, or the sender has not been silent for long. */
   #isAlive({ waiting, heardMs }: Receiving): boolean {
     return waiting > 0 || this.#options.clock.monotonicMs() - heardMs < limits.snapshotSilenceMs;
   }
@@ -186,7 +186,7 @@ export class SnapshotReceiver {
       if (!this.#isCurrent(it)) return;
       await sink.write({ number, bytes, checksum });
       it.waiting -= 1;
-      this.#say(it, { kind: 'snapshotChunkTaken', transfer: offer.transfer, number });
+      this.#reply(it, { kind: 'snapshotChunkTaken', transfer: offer.transfer, number });
     }, it);
   }
 
@@ -215,7 +215,7 @@ export class SnapshotReceiver {
     return this.#state.kind === 'receiving' && this.#state.it === it;
   }
 
-  #say(it: Receiving, message: SnapshotReceiverMessage): void {
+  #reply(it: Receiving, message: SnapshotReceiverMessage): void {
     if (this.#isCurrent(it)) this.#options.send(it.from, message);
   }
 
@@ -230,7 +230,7 @@ export class SnapshotReceiver {
     this.#leave(it);
   }
 
-  /** It is over; what is staged stays (V3, but for V5). */
+  /** Ends the transfer. The staged chunks stay (V3, except for V5). */
   #leave(it: Receiving): void {
     this.#state = { kind: 'idle' };
     this.#do(() => this.#close(it));
@@ -242,7 +242,7 @@ export class SnapshotReceiver {
     await sink?.close();
   }
 
-  /** V4. `it`: whose transfer ends when `work` fails. */
+  /** V4. `it`: the transfer to abort if `work` fails. */
   #do(work: () => Promise<void>, it?: Receiving): void {
     this.#work = this.#work.then(work).catch((error: unknown) => {
       const isFatal = it === undefined || !isOrionError(error) || error.code === 'DISK_FAILED';

@@ -29,7 +29,7 @@ export interface SnapshotSenderOptions {
   readonly send: (to: StoreId, message: SnapshotSenderMessage) => boolean;
   /** N1. */
   readonly onSent: (to: StoreId, index: LogIndex | undefined) => void;
-  readonly report: Log;
+  readonly logger: Log;
 }
 
 /** One request, from the moment it is asked. */
@@ -45,7 +45,7 @@ export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #rateLimiter: RateLimiter;
   readonly #sendings = new Map<StoreId, Sending>();
-  /** Those that have their turn. */
+  /** Transfers that have left the queue. */
   readonly #running = new Set<StoreId>();
   readonly #kept: KeptSnapshot;
   #lastId = 0;
@@ -117,7 +117,7 @@ export class SnapshotSender {
   }
 
   #begin(to: StoreId, sending: Sending, source: Lease['source']): void {
-    const { clock, send, report } = this.#options;
+    const { clock, send, logger } = this.#options;
     this.#lastId += 1;
     const id = this.#lastId;
     const run = new SnapshotTransfer({
@@ -131,7 +131,7 @@ export class SnapshotSender {
       onEnd: (end) => this.#finish(to, end),
     });
     sending.transfer = { id, run };
-    report({ to, index: source.snapshot.index }, 'offering a snapshot');
+    logger({ to, index: source.snapshot.index }, 'offering a snapshot');
     run.start();
   }
 
@@ -147,9 +147,9 @@ export class SnapshotSender {
     this.#sendings.delete(to);
     this.#running.delete(to);
     sending.lease?.release();
-    const { onSent, report } = this.#options;
-    if (end.kind === 'held') report({ to, index: end.index }, 'snapshot transfer completed');
-    else report({ to, reason: end.reason }, 'snapshot transfer failed');
+    const { onSent, logger } = this.#options;
+    if (end.kind === 'held') logger({ to, index: end.index }, 'snapshot transfer completed');
+    else logger({ to, reason: end.reason }, 'snapshot transfer failed');
     onSent(to, end.kind === 'held' ? end.index : undefined);
     this.#startNext();
   }

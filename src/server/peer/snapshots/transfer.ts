@@ -22,9 +22,9 @@ export type TransferEnd =
 
 export interface TransferOptions {
   readonly transfer: number;
-  /** That in which the sender leads. */
+  /** The term in which the sender leads. */
   readonly term: Term;
-  /** A receiver that holds so much needs no state. */
+  /** A receiver that has this index needs no snapshot. */
   readonly atLeast: LogIndex;
   readonly source: Lease['source'];
   readonly clock: Clock;
@@ -37,7 +37,7 @@ type State =
   | { readonly kind: 'offered' }
   /** Chunks before `next` are sent, those before `taken` arrived. */
   | { readonly kind: 'sending'; next: number; taken: number }
-  /** All are sent: the receiver looks whether they make up the state. */
+  /** All chunks are sent, and the receiver is verifying them. */
   | { readonly kind: 'sent' }
   | { readonly kind: 'ended' };
 
@@ -54,14 +54,14 @@ export class SnapshotTransfer {
 
   start(): void {
     const { transfer, term, source } = this.#options;
-    this.#awaitWord();
+    this.#restartTimeout();
     this.#send({ kind: 'snapshotOffer', transfer, term, snapshot: source.snapshot });
   }
 
-  /** What the receiver says of this transfer. */
+  /** Handles a message from the receiver. */
   onMessage(message: SnapshotReceiverMessage): void {
     if (this.#state.kind === 'ended') return;
-    this.#awaitWord();
+    this.#restartTimeout();
     switch (message.kind) {
       case 'snapshotAccept':
         if (this.#state.kind !== 'offered') return;
@@ -82,7 +82,7 @@ export class SnapshotTransfer {
     }
   }
 
-  /** Gives up; the receiver is told. */
+  /** Aborts the transfer and notifies the receiver. */
   stop(reason: string): void {
     if (this.#state.kind === 'ended') return;
     this.#cancel(reason);
@@ -99,7 +99,7 @@ export class SnapshotTransfer {
     send({ kind: 'snapshotCancelled', transfer, reason: reason.slice(0, limits.linkTextCharsMax) });
   }
 
-  /** Reads the next chunk if one may be sent, and sends it when its time has come. */
+  /** Reads the next chunk if the window allows it, and sends it when the rate limit does. */
   #pump(): void {
     const state = this.#state;
     if (state.kind !== 'sending' || this.#reading) return;
@@ -126,7 +126,7 @@ export class SnapshotTransfer {
   }
 
   /** T3. */
-  #awaitWord(): void {
+  #restartTimeout(): void {
     this.#cancelSilence();
     this.#cancelSilence = this.#options.clock.after(limits.snapshotSilenceMs, () =>
       this.stop('timed out waiting for the receiver'),
