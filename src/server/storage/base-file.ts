@@ -18,19 +18,19 @@ const magic = 'ORION-BS';
 
 /** Where the batches of a log begin. */
 export interface ChainStart {
-  /** Segments below it are left over from before. */
+  /** Segments with a lower sequence are leftovers. */
   readonly sequence: number;
-  /** Of the first batch. */
+  /** The number of the first batch. */
   readonly number: number;
-  /** What that names as the checksum of the batch before it. */
+  /** The `previous` checksum of that batch. */
   readonly previous: number;
 }
 
 export interface BaseRecord {
   readonly base: LogBase;
-  /** The first entry of the log, which may be cut off. */
+  /** The first entry of the log, which may be compacted. */
   readonly genesis: Genesis | undefined;
-  /** Holds until a batch follows. */
+  /** In effect until a batch follows. */
   readonly hardState: HardState;
   readonly start: ChainStart;
 }
@@ -53,7 +53,10 @@ export class BaseFile {
     this.#record = options.record;
   }
 
-  /** `names`: of all files in `directory`, that of the segments. Throws `FORMAT_TOO_NEW` or `DISK_FAILED`. */
+  /**
+   * `names`: all files in `directory`, the directory of the segments. Throws `FORMAT_TOO_NEW` or
+   * `DISK_FAILED`.
+   */
   static async open(options: {
     readonly disk: Disk;
     readonly directory: string;
@@ -69,7 +72,7 @@ export class BaseFile {
     return new BaseFile({ disk, directory, names, record });
   }
 
-  /** The newest sound one; undefined when there is none. */
+  /** The newest intact record, if any. */
   get record(): BaseRecord | undefined {
     return this.#record;
   }
@@ -98,7 +101,7 @@ export class BaseFile {
 
 export const isBase = (name: string): boolean => /^\d{10}\.base$/.test(name);
 
-/** What one file holds, and how many of its two copies are sound; undefined when none is. */
+/** The record in one file (undefined if both copies are damaged), and the number of intact copies. */
 export async function readBase(
   disk: Disk,
   path: string,

@@ -1,14 +1,14 @@
-// A batch: one persist operation as bytes, written in one piece and read back whole or not at all.
-// Owns: the layout, and telling a torn write from damage. Does not own: files, and which batch may follow which.
+// A batch: one persist operation as bytes, written and read back atomically.
+// Owns: the layout, and distinguishing torn writes from damage. Does not own: files, and which batch may follow which.
 //
 // B1. A batch fills whole sectors of 512 bytes, so that no later write touches a sector that is durable.
-// B2. The header has a checksum of its own: a length is never believed before it is verified.
+// B2. The header has its own checksum: a length is never used before it is verified.
 // B3. `previous` is the checksum of the batch before, and `checksum` covers it: the batches are a chain, in which
-//     none can be missing, doubled, or come from another log.
+//     none can be missing, duplicated, or from another log.
 // B4. One write is in flight at a time. A later one, or any byte after a batch, proves that it was durable.
 // B5. Each batch carries the hard state, so that any segment can be the first to be read.
 // B6. If the last sector would have a single bit set, its padding ends with 0xff, which readers ignore. One flipped bit could otherwise
-//     make it blank, and the batch would pass for torn.
+//     make it blank, and the batch would look torn.
 // Why no number of the last batch known synced: by B4 it is always the number before.
 //
 // Numbers are little endian; u64 holds a whole number below 2^53, and 0 where there is none.
@@ -58,15 +58,15 @@ export interface Batch {
 export interface BatchHeader extends Omit<Batch, 'entries'> {
   /** Of the whole batch, a multiple of {@link sectorBytes}. */
   readonly bytes: number;
-  /** Sectors that are all zero by their content. More than these: a write did not arrive whole. */
+  /** The number of sectors that were written as all zero. More blank sectors than this mean a torn write. */
   readonly blankSectors: number;
   readonly entryCount: number;
-  /** Of the entries, 0 without any. */
+  /** The index of the first entry; 0 without entries. */
   readonly firstIndex: LogIndex;
   readonly checksum: number;
 }
 
-/** Turns batches into bytes, in a buffer of its own that the next call overwrites. */
+/** Encodes batches into a buffer that the next call overwrites. */
 export class BatchEncoder {
   #buffer = Buffer.allocUnsafe(64 * 1024);
 
@@ -123,7 +123,7 @@ function writeHeader(bytes: Buffer, batch: Batch): void {
   bytes.writeUInt32LE(checksumOf(bytes), 76);
 }
 
-/** The header at byte `offset`, or undefined when no whole and sound one stands there. */
+/** The header at byte `offset`, or undefined if there is no complete, intact one. */
 export function decodeHeader(content: Buffer, offset: number): BatchHeader | undefined {
   if (offset + headerBytes > content.length) return undefined;
   const header = content.subarray(offset, offset + headerBytes);
@@ -144,7 +144,7 @@ export function decodeHeader(content: Buffer, offset: number): BatchHeader | und
   };
 }
 
-/** The entries of the batch at byte `offset`, or undefined when its checksum does not hold. Payloads are views. */
+/** The entries of the batch at byte `offset`, or undefined if its checksum fails. Payloads are views. */
 export function decodeEntries(content: Buffer, offset: number, header: BatchHeader): Entry[] | undefined {
   const bytes = content.subarray(offset, offset + header.bytes);
   if (bytes.length < header.bytes) return undefined;
@@ -166,8 +166,8 @@ export function decodeEntries(content: Buffer, offset: number, header: BatchHead
 }
 
 /**
- * Of a batch at byte `offset` that cannot be read: true if its write never completed, so that nobody was told of it;
- * false if it is damaged, or if something after it proves that it was durable once (B4).
+ * For an unreadable batch at byte `offset`: true if its write never completed, so it was never acknowledged;
+ * false if it is damaged, or if later data proves that it was once durable (B4).
  */
 export function isTorn(content: Buffer, offset: number): boolean {
   const header = decodeHeader(content, offset);
@@ -181,7 +181,7 @@ export function isTorn(content: Buffer, offset: number): boolean {
   return countBlankSectors(content.subarray(offset, end)) > header.blankSectors;
 }
 
-/** Of all but the two checksums: a CRC over data followed by its own CRC is the same for any data. */
+/** Excludes the two checksums: a CRC over data followed by its own CRC is the same for any data. */
 function checksumOf(bytes: Buffer): number {
   return crc32(bytes.subarray(headerBytes), crc32(bytes.subarray(0, 72)));
 }
@@ -190,7 +190,7 @@ function hasHeader(content: Buffer, from: number): boolean {
   return !intactHeaders(content, from).next().done;
 }
 
-/** Those of the batches behind byte `from`, the start of a sector (B1), whether or not their entries can be read. */
+/** The intact headers from byte `from`, a sector boundary (B1), whether or not their entries are readable. */
 export function* intactHeaders(content: Buffer, from: number): Generator<BatchHeader> {
   for (let at = from; at < content.length;) {
     const header = decodeHeader(content, at);
@@ -244,7 +244,7 @@ function decodePayload(kind: number, bytes: Buffer): EntryPayload {
   }
 }
 
-/** JSON leaves out what is undefined: it is put back, so that a membership reads as it was written. */
+/** Restores the undefined properties that JSON omits, so that a membership reads as it was written. */
 export function wholeMembership(parsed: Membership): Membership {
   const learners = parsed.learners.map((learner) => ({ ...learner, replaces: learner.replaces }));
   return { ...parsed, learners };

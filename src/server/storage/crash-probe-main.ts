@@ -1,5 +1,5 @@
-// The process of the crash probe (crash-probe.ts): it reads the state in argv[2] and does nothing else.
-// It also ends when its parent does, since LevelDB allows only one process at a state.
+// The process of the crash probe (crash-probe.ts): it only reads the state in argv[2]. It exits with its
+// parent, because LevelDB allows only one process per state.
 
 import { nodeDisk } from './node-disk.ts';
 import { classicLevelAt, StateDatabase } from './state-database.ts';

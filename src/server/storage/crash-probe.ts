@@ -1,6 +1,7 @@
 // The crash probe: reads a state in a separate process, to find out whether reading it crashes the process.
-// Why: LevelDB trusts lengths in its own files, and aborts if a damaged length asks for more memory than there is. Earlier processes
-// that ended while reading the state are no proof: a power cut, a kill or a slow start look the same.
+// LevelDB trusts lengths in its own files, and aborts if a damaged length asks for more memory than there is.
+// Earlier processes that died while reading the state are no proof: a power cut, a kill or a slow start look
+// the same.
 
 import { fork } from 'node:child_process';
 import { helperPath } from '../../platform/helper-programs.ts';

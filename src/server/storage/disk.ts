@@ -12,32 +12,34 @@ import { join } from 'node:path';
 export interface DiskFile {
   /** In bytes. */
   size(): Promise<number>;
-  /** Fills `into` from byte `position` on; answers how many bytes there were: fewer only at the end of the file. */
+  /** Fills `into` from byte `position`. Returns the bytes read: fewer only at the end of the file. */
   read(into: Uint8Array, position: number): Promise<number>;
   /** Writes all of `bytes` at byte `position`. */
   write(bytes: Uint8Array, position: number): Promise<void>;
   /** Makes the contents and the size durable. */
   datasync(): Promise<void>;
-  /** Whether its name leads to it: no longer once somebody removed it, or put something else in its place. */
+  /** Whether its path still refers to this file, which was neither deleted nor replaced. */
   isInPlace(): Promise<boolean>;
   close(): Promise<void>;
 }
 
 export interface Disk {
-  /** Makes a directory and its missing parents, durably; readable by the owner alone. One that exists is fine. */
+  /**
+   * Durably creates a directory and its missing parents, readable only by the owner. It may already exist.
+   */
   makeDirectory(path: string): Promise<void>;
   /** Names of the files in a directory, in no particular order. */
   list(directory: string): Promise<readonly string[]>;
   /** Undefined when there is no such file. */
   openToRead(path: string): Promise<DiskFile | undefined>;
-  /** Makes the file if need be and keeps what it holds. */
+  /** Creates the file if necessary, without truncating it. */
   openToWrite(path: string): Promise<DiskFile>;
   /** The same, written through. */
   openToWriteThrough(path: string): Promise<DiskFile>;
   unlink(path: string): Promise<void>;
-  /** With everything in it; a part of that may stay when the power goes. One that is absent is fine. */
+  /** Recursive; a power cut may leave part of it. The directory may be missing. */
   removeDirectory(path: string): Promise<void>;
-  /** Within one directory, in one piece, in the place of any file of that name. */
+  /** Atomic, within one directory; replaces any file of that name. */
   rename(from: string, to: string): Promise<void>;
   syncDirectory(directory: string): Promise<void>;
   /** Bytes that can still be written to the disk that holds this directory. */
@@ -65,7 +67,7 @@ export async function replaceWhole(
   const besideName = `${name}.new`;
   const beside = join(directory, besideName);
   const names = await disk.list(directory);
-  if (names.includes(besideName)) await disk.unlink(beside); // of a write that was interrupted
+  if (names.includes(besideName)) await disk.unlink(beside); // left by an interrupted write
   const written = await disk.openToWrite(beside);
   try {
     await written.write(bytes, 0);

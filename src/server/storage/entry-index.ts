@@ -36,7 +36,7 @@ export class EntryIndex {
   #configurations: Configuration[] = [];
   #genesis: Genesis | undefined;
 
-  /** `genesis`: if it is known from elsewhere than its entry. */
+  /** `genesis`: if it is known from somewhere other than its entry. */
   constructor(base: LogBase, genesis: Genesis | undefined) {
     this.#base = base;
     this.#runs = runsOf(base);
@@ -61,7 +61,7 @@ export class EntryIndex {
     return [...this.#runs];
   }
 
-  /** Of every configuration entry behind the base, in order. */
+  /** From every configuration entry after the base, in order. */
   get configurations(): readonly Configuration[] {
     return [...this.#configurations];
   }
@@ -74,7 +74,7 @@ export class EntryIndex {
     );
   }
 
-  /** Undefined below the base and behind the last entry. */
+  /** Undefined below the base and above the last entry. */
   termAt(index: LogIndex): Term | undefined {
     if (index > this.lastIndex) return undefined;
     return this.#runs.findLast(({ from }) => from <= index)?.term;
@@ -86,7 +86,7 @@ export class EntryIndex {
     return kept >= this.#base.index && entries.every((entry, i) => entry.index === kept + 1 + i);
   }
 
-  /** Takes in a batch that is durable. */
+  /** Adds a durable batch. */
   add({ segment, offset, header, entries }: PlacedBatch): void {
     assert(this.accepts(header.truncateFrom, entries), 'the log has no gap');
     if (header.truncateFrom !== undefined) this.#truncate(header.truncateFrom);
@@ -121,7 +121,7 @@ export class EntryIndex {
     }
   }
 
-  /** The entry of `base` and all before it are no part of the log any more; it began with an extent behind it. */
+  /** Drops the entries up to `base`, which must be at an extent boundary. */
   cutTo(base: LogBase): void {
     this.#extents = this.#extents.filter(({ first }) => first > base.index);
     assert(
@@ -134,7 +134,7 @@ export class EntryIndex {
     this.#base = base;
   }
 
-  /** No entry is part of the log any more; it goes on behind `base`. */
+  /** Drops all entries; the log restarts after `base`. */
   restart(base: LogBase): void {
     this.#extents = [];
     this.#runs = runsOf(base);
@@ -142,7 +142,7 @@ export class EntryIndex {
     this.#base = base;
   }
 
-  /** Whether entries of the log stand in `segment`. */
+  /** Whether `segment` contains entries of the log. */
   uses(segment: Segment): boolean {
     return this.#extents.some((extent) => extent.segment === segment);
   }
@@ -153,7 +153,7 @@ export class EntryIndex {
     return this.#extents.slice(this.#position(from), this.#position(asIndex(to - 1)) + 1);
   }
 
-  /** Of the extent that holds `index`. */
+  /** The position of the extent that holds `index`. */
   #position(index: LogIndex): number {
     let low = 0;
     let high = this.#extents.length - 1;

@@ -19,9 +19,9 @@ export class EntryReader {
   }
 
   /**
-   * Entries in `[from, to)`, all of them in the log: at least one, and then as many as fit `bytesMax` (with their
-   * headers on disk). Fewer, or none, if they were cut off, maybe while they are read. Throws `LOG_CORRUPT` or
-   * `DISK_FAILED`.
+   * Entries in `[from, to)`, which must be in the log: at least one, and as many as fit `bytesMax` (including
+   * their headers on disk). Fewer, or none, if they are compacted, possibly during the read. Throws
+   * `LOG_CORRUPT` or `DISK_FAILED`.
    */
   async read(range: {
     readonly from: LogIndex;
@@ -31,7 +31,7 @@ export class EntryReader {
     const found: Entry[] = [];
     if (range.from <= this.#index.base.index) return found;
     let bytes = 0;
-    // Found before the first await: a truncation that comes meanwhile leaves the files as they are.
+    // Resolved before the first await: a concurrent truncation does not change the files.
     for (const extent of this.#index.cover(range)) {
       const entries = await this.#readExtent(extent);
       if (entries === undefined) return found;
@@ -63,7 +63,7 @@ export class EntryReader {
     return newestFirst.toReversed();
   }
 
-  /** The extent's entries `[first, last]`; undefined when they were cut off. */
+  /** The extent's entries `[first, last]`; undefined if they were compacted. */
   async #readExtent(extent: Extent): Promise<Entry[] | undefined> {
     const { segment, offset, first, last } = extent;
     const content = await this.#readBytes(extent);

@@ -2,14 +2,14 @@
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 
-/** An operation of the disk failed. Never retried: what a failed sync left behind cannot be known. */
+/** A disk operation failed. Never retried: the data on disk is unknown after a failed sync. */
 export function diskFailed(what: string, cause: unknown): OrionError {
   return new OrionError('DISK_FAILED', `${what} failed: ${messageOf(cause)}. ${hintOf(messageOf(cause))}`, {
     cause,
   });
 }
 
-/** By the words of the system: LevelDB tells its errors in words alone. */
+/** Matches the text of the system error, because LevelDB reports nothing else. */
 function hintOf(text: string): string {
   if (/EACCES|EPERM|Permission denied|Operation not permitted/.test(text)) {
     return 'The user that runs this peer must own its data directory and everything in it (ls -l, chown -R): fix that, then start the peer again.';
@@ -29,7 +29,7 @@ function hintOf(text: string): string {
   );
 }
 
-/** There is no room on the disk. What was to be written is not there, or may be lost again, until it is written anew. */
+/** The disk is full. The data is missing, or may still be lost, until it is written again. */
 export function diskFull(what: string, cause: unknown): OrionError {
   return new OrionError(
     'DISK_FULL',
@@ -47,7 +47,7 @@ export function logCorrupt(path: string, offset: number, why: string): OrionErro
   );
 }
 
-/** What tells who this disk is cannot be read: not even a start that trusts nothing of it can be made. */
+/** The identity of this disk is unreadable, so the peer cannot start even as impaired. */
 export function identityLost(path: string, why: string): OrionError {
   return new OrionError(
     'LOG_CORRUPT',
@@ -57,7 +57,7 @@ export function identityLost(path: string, why: string): OrionError {
   );
 }
 
-/** Whether an operation failed only because the disk is full. LevelDB tells it in words alone. */
+/** Whether an operation failed only because the disk is full. LevelDB reports that only as text. */
 export function isOutOfSpace(error: unknown): boolean {
   return /No space left on device|ENOSPC|Disk quota exceeded|EDQUOT/.test(messageOf(error));
 }
@@ -70,7 +70,7 @@ export function formatTooNew(path: string, found: unknown, known: number): Orion
   );
 }
 
-/** A state is never carried over to a new form in place: its log holds what an older version would have done. */
+/** A state is never migrated in place: its log holds commands with the semantics of an older version. */
 export function stateTooOld(path: string, found: number, known: number): OrionError {
   return new OrionError(
     'FORMAT_TOO_OLD',
@@ -79,7 +79,10 @@ export function stateTooOld(path: string, found: number, known: number): OrionEr
   );
 }
 
-/** What `work` answers; a rejection becomes `DISK_FAILED`. `what` names the work, as in `reading /data/superblock-a`. */
+/**
+ * Runs `work`, and turns a rejection into `DISK_FAILED`. `what` names it, such as `reading
+ * /data/superblock-a`.
+ */
 export async function onDisk<T>(what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();

@@ -20,7 +20,7 @@ export function frame(magic: string, record: object): Buffer {
   return bytes;
 }
 
-/** The record that was framed, or undefined when `bytes` are not all of its frame and sound. */
+/** The framed record, or undefined if `bytes` are not a complete, intact frame. */
 export function unframe(magic: string, bytes: Buffer): unknown {
   if (bytes.length < sectorBytes || bytes.toString('latin1', 0, magicBytes) !== magic) return undefined;
   if (bytes.readUInt32LE(8) !== crc32(bytes.subarray(12))) return undefined;

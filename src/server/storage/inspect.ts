@@ -1,4 +1,4 @@
-// Lists the contents of log files for people. It reads them as a start would, and changes nothing.
+// Lists the contents of log files for operators. It reads them as a start would, and changes nothing.
 
 import { join } from 'node:path';
 import type { EntryPayload, Genesis, HardState, LogBase, Membership, StoreId } from '../../../raft/types.ts';
@@ -15,7 +15,7 @@ import { readSuperblock } from './superblock.ts';
 
 const codec = createCommandCodec();
 
-/** One thing found, in the order in which a start would come upon it. Offsets and sizes are in bytes. */
+/** One finding, in the order in which a start would reach it. Offsets and sizes are in bytes. */
 export type LogItem =
   | {
       readonly kind: 'superblock';
@@ -28,16 +28,16 @@ export type LogItem =
       readonly file: string;
       readonly base: LogBase;
       readonly genesis: Genesis | undefined;
-      /** The batch that goes on behind it. */
+      /** The number of the first batch after it. */
       readonly next: number;
     }
   | {
       readonly kind: 'segment';
       readonly file: string;
       readonly bytes: number;
-      /** Of before the base: the next start removes it. */
+      /** It precedes the base: the next start removes it. */
       readonly isLeftOver: boolean;
-      /** Behind damage: the next start sets it aside. */
+      /** It follows damage: the next start sets it aside. */
       readonly isLost: boolean;
     }
   | {
@@ -49,7 +49,7 @@ export type LogItem =
       readonly hardState: HardState;
       readonly truncateFrom: number | undefined;
       readonly entries: number;
-      /** It holds what the batch before it holds: a start wrote it again. */
+      /** A copy of the previous batch, written by a start. */
       readonly isCopy: boolean;
     }
   | {
@@ -77,10 +77,10 @@ type ReadablePayload =
   | { readonly kind: 'genesis'; readonly genesis: Genesis }
   | { readonly kind: 'configuration'; readonly membership: Membership }
   | { readonly kind: 'command'; readonly command: Command }
-  /** A command of no form that this version knows. */
+  /** A command that this version cannot decode. */
   | { readonly kind: 'unknown'; readonly bytes: number };
 
-/** Of the data directory of a peer that does not run. Throws `FORMAT_TOO_NEW` or `DISK_FAILED`. */
+/** Inspects the data directory of a stopped peer. Throws `FORMAT_TOO_NEW` or `DISK_FAILED`. */
 export async function* inspectLog(options: {
   readonly disk: Disk;
   readonly directory: string;
@@ -108,7 +108,7 @@ export async function* inspectLog(options: {
   }
 }
 
-/** Answers the one that counts. */
+/** Returns the record that is in effect. */
 async function* inspectBases(options: {
   readonly disk: Disk;
   readonly directory: string;

@@ -4,19 +4,25 @@ import { assert } from '../../lib/assert.ts';
 import { KiB, MiB } from '../../lib/limits.ts';
 
 export const storageLimits = {
-  /** Runs of which a disk keeps the ids; a copy that was started more often since, unheard, can pass for the disk itself. */
+  /**
+   * Run ids that a disk keeps. A copy that was started more often without contact to a peer can pass for the
+   * original.
+   */
   diskRunsMax: 8,
   /** Stores whose last run is remembered; the store that connected longest ago is forgotten first. */
   seenRunsMax: 256,
-  /** Bytes free on the disk of a log below which it takes no entries: what is left takes terms, votes and compaction. */
+  /**
+   * Below this much free space the log accepts no entries; the rest is reserved for terms, votes and
+   * compaction.
+   */
   diskFullBytes: 64 * MiB,
-  /** Bytes free from which on it takes entries again. */
+  /** Free space at which it accepts entries again. */
   diskRoomBytes: 96 * MiB,
-  /** Between two looks whether the file that the log is written to is still in its place, in milliseconds; at a write. */
+  /** How often a write checks that the log's file is still in place, in milliseconds. */
   logInPlaceMs: 1_000,
-  /** One part of a state on its way to another peer is closed by the row with which it gets this large. */
+  /** A snapshot chunk ends with the row that makes it this large. */
   snapshotChunkBytes: 256 * KiB,
-  /** Processes in a row that may end while they read a state, before it is tried whether it is the state that ends them. */
+  /** Consecutive processes that may die while reading a state before the crash probe tests it. */
   stateReadsMax: 3,
 } as const;
 

@@ -1,9 +1,8 @@
-// One process to a data directory: two that write one log would tear it apart.
-// The lock is a tiny LevelDB, opened first: it holds an fcntl lock, which the kernel frees with the process however that
-// ends. Why not a file of our own: Node has no fcntl, and a pid in a file outlives its process.
-//
-// K1. Nothing is ever written to it. Damaged files in it are removed and created anew, except the one that carries the lock: a process
-//     that locked a new file in its place would not notice the holder of the old one.
+// Allows one process per data directory, because two writers would corrupt the log.
+// The lock is a tiny LevelDB, opened first: it holds an fcntl lock, which the kernel releases however the
+// process exits. Why not a plain file: Node has no fcntl, and a pid file outlives its process.
+// K1. Nothing is ever written to it. Damaged files in it are recreated, except the one that carries the lock:
+//     a process that locked a new file would not notice the holder of the old one.
 
 import { ClassicLevel } from 'classic-level';
 import { join } from 'node:path';

@@ -50,7 +50,7 @@ export class LogFiles {
   readonly #baseFile: BaseFile;
   #start: ChainStart;
   #hardState: HardState;
-  /** Changes of the base, one after the other. */
+  /** Serialises changes of the base. */
   #changes: Promise<unknown> = Promise.resolve();
 
   constructor(options: LogFilesOptions) {
@@ -78,7 +78,10 @@ export class LogFiles {
     return batch;
   }
 
-  /** All entries go, and the log goes on behind `base`, with `change`; durable when it resolves (F3). Throws `DISK_FAILED`. */
+  /**
+   * Drops all entries and restarts the log after `base` with `change`. Durable when it resolves (F3). Throws
+   * `DISK_FAILED`.
+   */
   beginAgain(base: LogBase, change: LogChange, { isLoss }: { readonly isLoss: boolean }): Promise<void> {
     return this.#exclusively(async () => {
       const { index, term } = base;
@@ -94,7 +97,10 @@ export class LogFiles {
     });
   }
 
-  /** Cuts off entries up to `upTo` or less; what goes is gone when it resolves (F2). Throws `DISK_FAILED` or `LOG_CORRUPT`. */
+  /**
+   * Removes entries up to `upTo`, or fewer; done when it resolves (F2). Throws `DISK_FAILED` or
+   * `LOG_CORRUPT`.
+   */
   compact(upTo: LogIndex): Promise<void> {
     return this.#exclusively(async () => {
       const part = this.segments.beginning(upTo);
@@ -113,13 +119,13 @@ export class LogFiles {
     if (this.#baseFile.record !== undefined) await this.#rewriteBase();
   }
 
-  /** From now on genesis outlives its entry. */
+  /** Stores genesis in the base, so that it outlives its entry. */
   async keepGenesis(): Promise<void> {
     const kept = this.#baseFile.record?.genesis?.clusterId;
     if (this.index.genesis?.clusterId !== kept) await this.#rewriteBase();
   }
 
-  /** Segments that are not of the log any more. */
+  /** Deletes segments that are no longer part of the log. */
   async remove(segments: readonly Segment[]): Promise<void> {
     if (segments.length === 0) return;
     await onDisk(`removing ${segments[0]?.path ?? ''}`, async () => {

@@ -53,7 +53,10 @@ export async function recoverIntact(options: {
   }
 }
 
-/** Copies the sound part of the damaged segment into a new one, and sets the damaged one and all later ones aside. Throws `DISK_FAILED`. */
+/**
+ * Copies the intact prefix of the damaged segment into a new one, and sets the damaged one and all later ones
+ * aside. Throws `DISK_FAILED`.
+ */
 async function repairLog(options: {
   readonly disk: Disk;
   /** Of the segments. */
@@ -83,7 +86,7 @@ async function repairLog(options: {
       await file.close();
     }
     await disk.syncDirectory(directory);
-    // From the last one on, so that the chain breaks at the same place if this is interrupted.
+    // Last one first, so that the chain breaks at the same place if this is interrupted.
     for (const segment of damage.lost.toReversed()) {
       await disk.rename(segment.path, asideOf(segment));
       await disk.syncDirectory(directory);
@@ -107,7 +110,7 @@ async function contentOf(disk: Disk, { path }: Segment): Promise<Buffer> {
   return (await readWhole(disk, path)) ?? Buffer.alloc(0);
 }
 
-/** The one of the higher term; of one term, the one that names a vote: there is one vote at most. */
+/** The one with the higher term or, within a term, the one with a vote: there is at most one vote. */
 function later(a: HardState, b: HardState): HardState {
   if (a.term !== b.term) return a.term > b.term ? a : b;
   return a.vote === undefined ? b : a;

@@ -15,7 +15,7 @@ export interface StatePosition {
   readonly installed: boolean;
 }
 
-/** The contents of a log that starts anew. */
+/** The contents of a log after a reset. */
 export interface LogStart {
   readonly base: LogBase;
   readonly entries: readonly Entry[];

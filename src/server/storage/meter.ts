@@ -1,18 +1,18 @@
-// The meter wraps the disk of the log. It counts written bytes, since writes wear out SD cards and an idle cluster must not write. It
-// also holds writes that find the disk full: another program may fill it at any moment, which must not end the peer.
-//
-// M1. A write is repeated only if the disk was full, and from its first byte, over the part that arrived. A failed sync is never
-//     repeated.
+// Wraps the disk of the log. It counts written bytes, because writes wear out SD cards and an idle cluster
+// must not write. It also retries writes that find the disk full: another program may fill it at any moment,
+// which must not stop the peer.
+// M1. A write is repeated only if the disk was full, and from its first byte, over the part that was written.
+//     A failed sync is never repeated.
 
 import type { Disk, DiskFile } from './disk.ts';
 import { isOutOfSpace } from './faults.ts';
 
 export class Meter implements Disk {
-  /** Since it was made, into all files. */
+  /** Total for all files. */
   bytesWritten = 0;
   /** Of files and of directories; a write through counts as one. */
   syncs = 0;
-  /** Asked by what finds no room: true once it may try again, false when it must not wait. Default: it does not. */
+  /** Called when a write finds no space. Resolves with true to retry, or with false (the default) to fail. */
   waitForRoom: () => Promise<boolean> = () => Promise.resolve(false);
   readonly #disk: Disk;
 

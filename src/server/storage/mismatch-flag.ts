@@ -1,8 +1,8 @@
-// The state mismatch flag on disk: a file named `differs` in the folder of the states. While it exists, the state of this peer
-// is known to differ from that of the other peers.
-//
-// B1. Only the existence of the file counts; its text is for people.
-// B2. Moving the folder away removes the flag, too. That is how such a peer is repaired (docs/operations/runbook.md).
+// The state mismatch flag on disk: a file named `differs` in the directory of the states. While it exists,
+// this peer's state is known to differ from the others'.
+// B1. Only the existence of the file counts; its text is for operators.
+// B2. Moving the directory away also removes the flag. That is how such a peer is repaired
+//     (docs/operations/runbook.md).
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,7 @@ export interface OpenMismatchFlag {
   close(): Promise<void>;
 }
 
-/** `directory`: of the states; it exists. Throws `DISK_FAILED`. */
+/** `directory`: the existing directory of the states. Throws `DISK_FAILED`. */
 export async function openMismatchFlag(place: {
   readonly directory: string;
   readonly disk: Disk;

@@ -68,7 +68,7 @@ async function syncDirectory(directory: string): Promise<void> {
   }
 }
 
-/** Step by step: Node's own `recursive` tries for ever where nothing can be made (below /proc). */
+/** One level at a time: Node's `recursive` loops forever where nothing can be created (below /proc). */
 async function makeDirectory(path: string): Promise<void> {
   try {
     await fs.mkdir(path, { mode: 0o700 }).catch(async (error: unknown) => {

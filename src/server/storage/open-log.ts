@@ -97,7 +97,7 @@ export class OpenLog implements LogStore {
       segments: segments.count,
       bytesWritten: this.#meter.bytesWritten,
       syncs: this.#meter.syncs,
-      /** Sorts the times: whoever asks often asks for something else. */
+      /** A getter, because it sorts the samples, and frequent callers do not need it. */
       get syncP99Ms() {
         return writer.syncTimes.p99;
       },
@@ -107,7 +107,7 @@ export class OpenLog implements LogStore {
 
   async close(): Promise<void> {
     this.#space.stop();
-    await this.#inFlight?.catch(() => undefined); // Whoever asked for it hears of its failure.
+    await this.#inFlight?.catch(() => undefined); // The caller of `persist` gets its failure.
     await this.#files.close();
   }
 

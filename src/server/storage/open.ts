@@ -28,21 +28,21 @@ export interface Storage {
   readonly mismatchFlag: OpenMismatchFlag;
   readonly state: StateStore;
   readonly codec: CommandCodec;
-  /** Waits for what is in flight, then gives the directory free. */
+  /** Waits for operations in flight, then releases the directory. */
   close(): Promise<void>;
 }
 
 interface StorageOptions {
   readonly directory: string;
   readonly peerId: PeerId;
-  /** Told what was lost from this disk. */
+  /** Logs what this disk has lost. */
   readonly logger?: Log;
 }
 
 /**
- * As {@link openStorage}. Where the disk has no room for that it waits until `diskFullBytes` are free, or until `signal` aborts: then
- * it throws `DISK_FULL`. An attempt that found no room is like one that a power cut ended. `onWait` is told why, once, before
- * it waits, and answers what ends whatever it began.
+ * Like {@link openStorage}, but on a full disk it waits until `diskFullBytes` are free. If `signal` aborts
+ * first, it throws `DISK_FULL`. An attempt that found no space is equivalent to one interrupted by a power
+ * cut. `onWait` is called once with the reason before the wait, and returns a cleanup function.
  */
 export async function openStorageWhenSpaceIsFree(
   options: StorageOptions & {
@@ -77,7 +77,7 @@ export async function openStorageWhenSpaceIsFree(
 
 const waiting = 'the disk is full: this peer will start as soon as there is free space';
 
-/** Resolves once there is room, once nobody can tell how much there is, or soon after `signal` aborts. */
+/** Resolves once there is space, once the free space cannot be read, or soon after `signal` aborts. */
 async function roomAt(options: {
   readonly directory: string;
   readonly clock: Pick<Clock, 'after'>;
@@ -92,7 +92,7 @@ async function roomAt(options: {
 }
 
 /**
- * Opens the data directory of a peer; makes it (with its parents, for the owner alone) when it is not there. Throws
+ * Opens the data directory of a peer, creating it and its parents (for the owner only) if necessary. Throws
  * `DIRECTORY_LOCKED`, `FORMAT_TOO_NEW`, `LOG_CORRUPT`, `CONFIG_INVALID` or `DISK_FAILED`.
  */
 export async function openStorage(options: StorageOptions): Promise<Storage> {

@@ -19,7 +19,7 @@ interface Damage {
   readonly segment: Segment;
   readonly offset: number;
   readonly why: string;
-  /** The segment that it is in, and all behind that. */
+  /** The damaged segment and all later ones. */
   readonly lost: readonly Segment[];
 }
 
@@ -28,12 +28,12 @@ export interface Recovered {
   readonly index: EntryIndex;
   /** The newest batch; undefined when there is none. */
   readonly last: PlacedBatch | undefined;
-  /** Segments of which no batch was ever completed. */
+  /** Segments without a complete batch. */
   readonly blank: readonly Segment[];
   readonly damage: Damage | undefined;
 }
 
-/** What stands for the base of a log that has none yet. No batch of another store fits behind it. */
+/** The initial base of a log. No batch of another store can continue its chain. */
 export function firstRecord(storeId: StoreId): BaseRecord {
   return {
     base: noBase,
@@ -57,14 +57,14 @@ export class Chain {
     return this.#last;
   }
 
-  /** Takes in a batch that follows; false if it does not. */
+  /** Adds a batch if it continues the chain; otherwise returns false. */
   take(batch: PlacedBatch): boolean {
     const follows = this.#isNext(batch) || this.isCopy(batch);
     if (follows) this.#last = batch;
     return follows;
   }
 
-  /** Whether it takes the place of the last one. */
+  /** Whether it is a copy of the last batch, and replaces it. */
   isCopy({ header, offset }: PlacedBatch): boolean {
     if (this.#last === undefined || offset !== 0) return false;
     const { number, previous } = this.#last.header;
@@ -80,7 +80,7 @@ export class Chain {
   }
 }
 
-/** Reads `segments`, in order, behind the base in `record`. Throws `DISK_FAILED`. */
+/** Reads `segments`, in order, after the base in `record`. Throws `DISK_FAILED`. */
 export async function recoverLog(options: {
   readonly disk: Disk;
   readonly segments: readonly Segment[];

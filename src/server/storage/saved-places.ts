@@ -1,7 +1,7 @@
-// The address book of a peer on disk, in a small file of the data directory named `addresses`.
-//
-// N1. A file that cannot be read or written costs only time: the peer learns the addresses again (src/server/peer/membership/address-book.ts).
-// N2. At most one write is under way. The next one has what was saved last.
+// A peer's address book on disk, in a small file of the data directory named `addresses`.
+// N1. A file that cannot be read or written costs only time: the peer learns the addresses again
+//     (src/server/peer/membership/address-book.ts).
+// N2. At most one write is in flight. The next one has the latest value.
 
 import { join } from 'node:path';
 import { messageOf } from '../../lib/errors.ts';

@@ -17,14 +17,14 @@ const format = 2;
 const magic = 'ORION-IN';
 const fileName = 'incarnations';
 
-/** Store, incarnation, epoch, id; longest noted first. */
+/** Store, incarnation, epoch, id; least recently seen first. */
 type Runs = readonly (readonly [StoreId, number, number?, string?])[];
 
 interface Options {
   /** The data directory; it exists. */
   readonly directory: string;
   readonly disk: Disk;
-  /** Told when the file was damaged. */
+  /** Logs a damaged file. */
   readonly logger?: Log;
 }
 

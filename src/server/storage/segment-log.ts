@@ -29,27 +29,27 @@ import { SpaceWatch } from './space-watch.ts';
 import { Superblock } from './superblock.ts';
 
 export interface SegmentLogOptions {
-  /** The data directory; it exists. The superblock stands in it, everything else in its `log/`. */
+  /** The existing data directory. It contains the superblock, and everything else in `log/`. */
   readonly directory: string;
   readonly disk: Disk;
   readonly peerId: PeerId;
-  /** Bytes that nobody can guess, for the store id of a new disk. */
+  /** Cryptographically random bytes, for the store id of a new disk. */
   readonly random: (bytes: number) => Uint8Array;
   /** Bytes of the newest entries that a start reads into memory. */
   readonly tailBytes: number;
-  /** Measures syncs, and says when to look after the room on the disk. */
+  /** Times syncs, and schedules checks of the free space. */
   readonly clock: Pick<Clock, 'monotonicMs' | 'after'>;
-  /** The state beside the log, which is brought in line with it; undefined: there is none to judge by. */
+  /** The state that the log must match; undefined if there is none to compare with. */
   readonly state?: StatePosition | undefined;
-  /** Told what was lost. */
+  /** Logs lost entries. */
   readonly logger?: Log;
   /** Default {@link limits.segmentBytesMax}. */
   readonly segmentBytesMax?: number;
 }
 
 /**
- * Opens the log of a data directory, or begins one. Throws `LOG_CORRUPT` (not even who this disk is can be read),
- * `FORMAT_TOO_NEW`, `CONFIG_INVALID` (the directory of another peer) or `DISK_FAILED`.
+ * Opens or creates the log of a data directory. Throws `LOG_CORRUPT` (even the disk's identity is
+ * unreadable), `FORMAT_TOO_NEW`, `CONFIG_INVALID` (the directory of another peer) or `DISK_FAILED`.
  */
 export async function openSegmentLog(options: SegmentLogOptions): Promise<LogStore> {
   const { peerId, random, clock, logger } = options;
@@ -125,12 +125,12 @@ async function settle(options: {
   await files.remove(sound.spare);
 }
 
-/** Its entries stand in the log already: the copy puts itself in their place. */
+/** Its entries are already in the log, so the copy truncates and replaces them. */
 function copyOf({ header, entries }: PlacedBatch): LogChange {
   return { hardState: header.hardState, truncateFrom: header.truncateFrom ?? entries[0]?.index, entries };
 }
 
-/** The term never after the entries (R4). */
+/** The term is never below that of the entries (R4). */
 function notBelow(hardState: HardState, term: Term): HardState {
   return hardState.term >= term ? hardState : { term, vote: undefined };
 }

@@ -45,11 +45,11 @@ export class SegmentWriter {
     /** Of the segments; it exists. */
     readonly directory: string;
     readonly clock: Pick<Clock, 'monotonicMs'>;
-    /** A segment that would grow beyond it is followed by another; a larger batch has one for itself. */
+    /** A new segment starts rather than exceed this size; a larger batch gets its own segment. */
     readonly segmentBytesMax: number;
-    /** Of the segments that exist. */
+    /** The highest sequence of the existing segments. */
     readonly lastSequence: number;
-    /** Of the first batch to be written. */
+    /** The number of the first batch to be written. */
     readonly number: number;
     /** The checksum of the batch before that. */
     readonly previous: number;
@@ -63,18 +63,18 @@ export class SegmentWriter {
     this.#previous = options.previous;
   }
 
-  /** Where the next batch would stand if it began a segment. */
+  /** The position of the next batch if it starts a segment. */
   get next(): { readonly sequence: number; readonly number: number } {
     return { sequence: this.#lastSequence + 1, number: this.#number };
   }
 
-  /** The next batch begins a segment, and a chain that comes from `previous`. */
+  /** The next batch starts a new segment, and a new chain from `previous`. */
   async beginAgain(previous: number): Promise<void> {
     await this.close();
     this.#previous = previous;
   }
 
-  /** Throws `DISK_FAILED`, and from then on always. */
+  /** Throws `DISK_FAILED`; after one failure, every call does. */
   write(content: Omit<Batch, 'number' | 'previous'>): Promise<PlacedBatch> {
     const { hardState, truncateFrom, entries } = content;
     const batch = { hardState, truncateFrom, entries, number: this.#number, previous: this.#previous };

@@ -13,7 +13,7 @@ export interface Segment {
   readonly path: string;
 }
 
-/** A batch, and where in its segment it stands. */
+/** A batch and its position in its segment. */
 export interface PlacedBatch {
   readonly segment: Segment;
   readonly offset: number;
@@ -21,12 +21,12 @@ export interface PlacedBatch {
   readonly entries: readonly Entry[];
 }
 
-/** Of what cannot be read: set aside for people, and never looked at again. */
+/** Marks an unreadable segment, which is kept for operators and never read again. */
 const damagedSuffix = '.damaged';
 
 export const asideOf = (segment: Segment): string => segment.path + damagedSuffix;
 
-/** Of what can be read, but is of no use after a loss: set aside for people, too, until the next time. */
+/** Marks a readable segment that a loss made useless, which is kept for operators until the next loss. */
 const replacedSuffix = '.replaced';
 
 export const replacedOf = (segment: Segment): string => segment.path + replacedSuffix;
@@ -48,20 +48,20 @@ export function findSegments(directory: string, names: readonly string[]): Segme
     .sort((a, b) => a.sequence - b.sequence);
 }
 
-/** The highest that was ever given to a segment whose file is among `names`, set aside or not; 0 without any. */
+/** The highest sequence among `names`, including segments that were set aside; 0 if there is none. */
 export function lastSequence(names: readonly string[]): number {
   return names.reduce((last, name) => Math.max(last, Number(/^(\d{10})-/.exec(name)?.[1] ?? 0)), 0);
 }
 
-/** What stands in a segment, one after the other. */
+/** An item read from a segment. */
 export type Found =
   | { readonly kind: 'batch'; readonly batch: PlacedBatch }
-  /** The last thing: a write that never completed, from byte `offset` on. */
+  /** Always last: a write that never completed, from byte `offset` on. */
   | { readonly kind: 'torn'; readonly offset: number }
-  /** The last thing: from byte `offset` on it cannot be read, although it was durable once. */
+  /** Always last: data from byte `offset` on is unreadable, although it was once durable. */
   | { readonly kind: 'damaged'; readonly offset: number };
 
-/** Reads a segment; `base`: its byte at which `content` begins. */
+/** Reads a segment; `content` starts at its byte `base`. */
 export function* readBatches(segment: Segment, content: Buffer, base = 0): Generator<Found> {
   for (let offset = 0; offset < content.length;) {
     const header = decodeHeader(content, offset);

@@ -9,7 +9,7 @@ import type { PlacedBatch, Segment } from './segment.ts';
 
 export interface Part {
   readonly segment: Segment;
-  /** Of its first batch. */
+  /** The number of its first batch. */
   readonly number: number;
   /** The checksum of the batch before that. */
   readonly previous: number;
@@ -30,7 +30,7 @@ export class Segments {
     return this.#parts.length;
   }
 
-  /** Takes in a batch that is durable; `lastIndex`: of the log before it. */
+  /** Adds a durable batch; `lastIndex` is that of the log before it. */
   add({ segment, header }: PlacedBatch, lastIndex: LogIndex): void {
     const kept = header.truncateFrom === undefined ? lastIndex : Math.min(lastIndex, header.truncateFrom - 1);
     for (const part of this.#parts) {
@@ -43,22 +43,25 @@ export class Segments {
     present(this.#parts.at(-1), 'a batch stands in a segment').bytes += header.bytes;
   }
 
-  /** The last one with which the log could begin, so that it goes on behind `upTo` or an entry before; if any. */
+  /** The last segment that the log could start with if its base is at most `upTo`. */
   beginning(upTo: LogIndex): Part | undefined {
     return this.#parts.findLast(({ base }) => base !== undefined && base <= upTo);
   }
 
-  /** Nothing is gained by a log that begins with it. */
+  /** Compacting up to the first segment frees nothing. */
   isFirst(part: Part): boolean {
     return part === this.#parts[0];
   }
 
-  /** Those that are not of the log any more when it begins with segment `sequence`. */
+  /** Drops and returns the segments before `sequence`. */
   dropBefore(sequence: number): Segment[] {
     return this.#drop((part) => part.segment.sequence < sequence);
   }
 
-  /** Those but the last that hold only batches from `number` on, which the last one holds again. */
+  /**
+   * Drops and returns earlier segments that hold only batches from `number` on, which the last one has
+   * copied.
+   */
   dropCopied(number: number): Segment[] {
     const last = this.#parts.at(-1);
     return this.#drop((part) => part !== last && part.number >= number);

@@ -1,8 +1,8 @@
-// The parts in which a state travels from peer to peer: rows in the order of their keys' bytes, cut where a chunk is full.
-//
-// C1. Where chunks are cut follows from the rows alone, so that a transfer begun with one peer can go on with another.
-// C2. A chunk holds whole rows, at least one, and ends with the first that fills it: no row is larger than a command, or than
-//     `recordLimits.windowChangeBytesMax`, so a chunk has at most `chunkBytes` and so many bytes more, and a little.
+// The chunks of a snapshot: rows in the byte order of their keys, split where a chunk is full.
+// C1. Chunk boundaries depend only on the rows, so a transfer started with one peer can resume with another.
+// C2. A chunk holds whole rows, at least one, and ends with the first that fills it. No row is larger than a
+//     command or `recordLimits.windowChangeBytesMax`, so a chunk exceeds `chunkBytes` by little more than
+//     that.
 //
 // A row: u32 bytes of key, u32 bytes of text, key, text (row-codec.ts); all numbers little-endian.
 
@@ -53,7 +53,7 @@ export class ChunkBuilder {
   }
 }
 
-/** The rows of a chunk that another peer sent. Throws `MALFORMED` on one that was not built so. */
+/** The rows of a received chunk. Throws `MALFORMED` if it is invalid. */
 export function readChunk(chunk: SnapshotChunk): EncodedRow[] {
   const bytes = Buffer.from(chunk.bytes.buffer, chunk.bytes.byteOffset, chunk.bytes.byteLength);
   if (crc32(bytes) !== chunk.checksum) throw badChunk(chunk, 'it does not match its checksum');

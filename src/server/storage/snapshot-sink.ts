@@ -14,7 +14,7 @@ import { badChunk, readChunk } from './snapshot-chunk.ts';
 import type { StateDatabase, StateRecord } from './state-database.ts';
 import { onStateInUse, StateDamaged } from './state-faults.ts';
 
-/** How much of a state has come. */
+/** The progress of a staged state. */
 export type Staged = NonNullable<StateRecord['staged']>;
 
 export class LevelSnapshotSink implements SnapshotSink {
@@ -24,17 +24,17 @@ export class LevelSnapshotSink implements SnapshotSink {
   readonly #onClosed: () => void;
   readonly #drop: () => Promise<void>;
   #staged: Staged;
-  /** A write is under way, or failed: what LevelDB's log holds then, only opening it anew tells. */
+  /** A write is in flight or has failed; only reopening LevelDB shows what its log then holds. */
   #isBroken = false;
 
   constructor(options: {
     readonly snapshot: Snapshot;
     readonly database: StateDatabase;
     readonly staged: Staged;
-    /** Does what reads the whole state. */
+    /** Wraps a read of the whole state (see `StateLayout.guard`). */
     readonly guard: <T>(read: () => Promise<T>) => Promise<T>;
     readonly onClosed: () => void;
-    /** Removes what is staged, which is closed. */
+    /** Removes the staged state, which must be closed. */
     readonly drop: () => Promise<void>;
   }) {
     this.#snapshot = options.snapshot;

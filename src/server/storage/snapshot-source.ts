@@ -15,8 +15,8 @@ import type { StateDatabase, StateView } from './state-database.ts';
 import { onStateInUse, StateDamaged } from './state-faults.ts';
 
 /**
- * The rows from the start of a chunk on. One goes through the whole state: what an iterator of LevelDB was given stays in
- * memory until that is collected as garbage, and it looks too small for anybody to hurry.
+ * The rows from the start of a chunk on. One cursor serves the whole state: a LevelDB iterator retains its
+ * data until it is garbage collected, and looks too small to trigger a collection.
  */
 interface Cursor {
   readonly chunk: number;
@@ -106,7 +106,7 @@ export class LevelSnapshotSource implements SnapshotSource {
     return builder.isEmpty ? undefined : builder.build(number);
   }
 
-  /** The rows from the start of a chunk on: read on, if the one before it was read last. */
+  /** The rows from the start of a chunk on. Reuses the cursor for a sequential read. */
   async #takeCursor(chunk: number): Promise<Cursor> {
     const cursor = this.#cursor;
     if (cursor?.chunk === chunk) {

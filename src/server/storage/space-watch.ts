@@ -26,11 +26,11 @@ export class SpaceWatch {
   readonly #clock: Pick<Clock, 'after'>;
   #listener: ((full: boolean) => void) | undefined;
   #free: number | undefined;
-  /** Bytes written by the time of the last look. */
+  /** Bytes written at the time of the last poll. */
   #writtenBefore = 0;
   #isFull = false;
   #isLooking = false;
-  /** Writes that found no room, told whether to try again. */
+  /** Writes that found no space; each is called with whether to retry. */
   #waiting: ((again: boolean) => void)[] = [];
   #cancelLook: () => void = () => undefined;
 
@@ -44,12 +44,15 @@ export class SpaceWatch {
     this.#clock = options.clock;
   }
 
-  /** Bytes free at the last look; undefined before the first. */
+  /** Free bytes at the last poll; undefined before the first. */
   get free(): number | undefined {
     return this.#free;
   }
 
-  /** From now on `listener` hears of each change, in the place of the one before; before it hears anything there is room. */
+  /**
+   * Replaces the listener, which is called on each change. Until its first call, it may assume that there is
+   * space.
+   */
   start(listener: (full: boolean) => void): void {
     this.#cancelLook();
     this.#listener = listener;
@@ -64,7 +67,7 @@ export class SpaceWatch {
     if (left < storageLimits.diskFullBytes) void this.#look();
   }
 
-  /** A3. Resolves at the next look with true, or with false when nobody listens any more. */
+  /** A3. Resolves with true at the next poll, or with false once there is no listener. */
   waitForRoom(): Promise<boolean> {
     if (this.#listener === undefined) return Promise.resolve(false);
     this.#tell(true);
@@ -95,7 +98,7 @@ export class SpaceWatch {
       this.#free = await this.#disk.freeBytes(this.#directory);
       this.#writtenBefore = written;
     } catch {
-      return; // A disk that fails is found out by the next write.
+      return; // The next write detects a failed disk.
     } finally {
       this.#isLooking = false;
     }

@@ -44,7 +44,7 @@ export class StagedState {
     return sink;
   }
 
-  /** Drops what nobody can want any more: it is not behind `index`, where the state in use stands. */
+  /** Drops a staged state that is not ahead of `index`, the position of the state in use. */
   async tidy(index: LogIndex): Promise<void> {
     const found = await this.#find((known) => known.index > index);
     await found?.database.close();
@@ -59,7 +59,7 @@ export class StagedState {
     await this.#sink?.close();
   }
 
-  /** What is staged, open, if it is `wanted`; otherwise it is dropped. */
+  /** Opens the staged state if it is `wanted`; otherwise drops it. */
   async #find(wanted: (known: Snapshot) => boolean): Promise<Found | undefined> {
     if (!(await this.#layout.isStaged())) return undefined;
     const found = await this.#open();
@@ -69,7 +69,7 @@ export class StagedState {
     return undefined;
   }
 
-  /** Undefined when it is damaged (G2), or was hardly begun. */
+  /** Undefined if it is damaged (G2), or has no record yet. */
   async #open(): Promise<Found | undefined> {
     const opened = await this.#layout.openState(this.#layout.staged, async (database) => ({
       database,

@@ -1,20 +1,21 @@
-// One state on disk: rows in a LevelDB, and beside them a record that says what they are.
-// Owns: the form of a row and of that record, and what LevelDB's own errors mean. Does not own: which state counts
-// (StateLayout), what is in a flush.
-//
-// B1. A write is one batch of LevelDB, synced: all of its rows and the record, or nothing. Never an unsynced one: LevelDB closes
-//     a log file without syncing it when it begins the next, so an unsynced batch could be gone while a later one is there.
-// B2. What is durable after a write: the batch, since LevelDB syncs its log for it; the name of that log, since the
-//     directory is synced after each write (LevelDB does not do so when it begins a new log). Tables and manifest LevelDB
-//     syncs itself, tables first, and the directory before the manifest that names them. Its CURRENT is written beside, synced
-//     and renamed; the directory is synced after each opening. It unlinks the manifest before only after that rename: here it leans
-//     on a file system that keeps the order of changes to one directory, as ext4, xfs and btrfs do.
-// B3. Every value begins with a checksum over its key and itself: LevelDB does not check its blocks when it reads them, and
-//     skips a damaged record of its log in silence.
-// B4. Values of some size are deflated: LevelDB writes each several times, its own log as it is. Not larger ones, which would
-//     hold up the event loop.
-// B5. The record names the rows' hash (state-hash.ts), so that a row that is missing does not pass for one that was deleted. Rows
-//     and record of one batch can vanish together: then an older state is there, whole, as if the batch had never been.
+// One state on disk: rows in a LevelDB, and a record that describes them.
+// Owns: the format of rows and of that record, and the meaning of LevelDB's errors. Does not own: which state
+// is in use (StateLayout), the contents of a flush.
+// B1. A write is one atomic, synced LevelDB batch of its rows and the record. It is never unsynced: LevelDB
+//     closes a log file without syncing it when it starts the next, so an unsynced batch could be lost while
+//     a later one survives.
+// B2. After a write the batch is durable, because LevelDB syncs its log, and so is the name of that log,
+//     because the directory is synced after each write (LevelDB does not do so for a new log). LevelDB itself
+//     syncs tables, then the directory, then the manifest that names them. It writes CURRENT to a temporary
+//     file, syncs and renames it; the directory is synced after each open. It unlinks the old manifest only
+//     after that rename, which relies on a file system that orders changes to one directory, as ext4, xfs and
+//     btrfs do.
+// B3. Every value starts with a checksum of its key and content: LevelDB does not verify blocks on read, and
+//     silently skips a damaged record of its log.
+// B4. Medium-sized values are deflated: LevelDB writes each several times, and its log uncompressed. Larger
+//     ones are not, because that would block the event loop.
+// B5. The record contains the hash of the rows (state-hash.ts), so a missing row is not mistaken for a
+//     deleted one. The rows and record of one batch can vanish together, which leaves a complete older state.
 
 import { ClassicLevel, type Snapshot as LevelSnapshot } from 'classic-level';
 import { crc32, deflateRawSync, inflateRawSync } from 'node:zlib';
@@ -30,40 +31,40 @@ import type { EncodedRow } from './snapshot-chunk.ts';
 import { onState, StateDamaged } from './state-faults.ts';
 
 /**
- * Of a state at level 1; one higher for each level above, so that a build that does not know what such rows hold refuses them
- * (src/model/level.ts, L4).
+ * The format of a state at level 1. Each level adds one, so that a build refuses rows that it does not
+ * understand (src/model/level.ts, L4).
  */
 const firstFormat = 4;
 const newestFormat = formatAt(firstFormat, supportedLevel);
 /** Sorts before every row: their keys begin with the name of a table. */
 const recordKey = '!meta';
 const checksumBytes = 4;
-/** Stands before a text that is deflated: no text begins with it. */
+/** The prefix of a deflated text; no plain text starts with it. */
 const deflatedMark = Buffer.of(1);
-/** Texts from this size on are deflated, and up to the other. */
+/** The range of sizes that are deflated. */
 const deflateBytesMin = 2 * 1024;
 const deflateBytesMax = 64 * 1024;
-/** Quick, and with little memory to be cleared: each text stands by itself, and is small. */
+/** Fast, with little memory to initialise: each text is small and compressed on its own. */
 const deflation = { level: 1, windowBits: 14, memLevel: 6 } as const;
-/** Rows read, or made ready to be written, in one go: one or two milliseconds. */
+/** Rows read or encoded without yielding: one or two milliseconds. */
 const rowsAtOnce = 256;
 /**
- * A long write goes on in smaller portions, since a request waits for one in each of its turns of the event loop. It does so for at
- * most `forMs`: where turns are long, it would otherwise end too late.
+ * A long write continues in smaller portions, because a request waits for one portion in each of its turns of
+ * the event loop. This lasts at most `forMs`, so that the write still finishes in time when turns are long.
  */
 const smallPortions = { rowsAtOnce: 32, forMs: 2_000 };
-/** Bytes read in one go, if they are fewer than those of so many rows. */
+/** Limit on the bytes read without yielding. */
 const bytesAtOnce = 256 * 1024;
 /** A larger value counts as several rows. */
 const bytesARow = bytesAtOnce / rowsAtOnce;
 /** A deflated value counts as so many rows. */
 const rowsADeflation = 16;
 
-/** What the rows are. */
+/** Metadata of the rows. */
 export interface StateRecord {
-  /** While it is staged: the one that the rows will make. */
+  /** While the state is staged: the snapshot that the rows will add up to. */
   readonly snapshot: Snapshot;
-  /** How they came here from another peer; absent once a flush has changed them. */
+  /** The progress of a transfer from another peer; absent once a flush has changed the rows. */
   readonly staged: { readonly chunks: number; readonly finished: boolean } | undefined;
 }
 
@@ -72,7 +73,7 @@ export interface StateView {
   close(): Promise<void>;
 }
 
-/** What a state needs of LevelDB: tests put in a model of it, on a disk of theirs. */
+/** The part of LevelDB that a state uses. Tests substitute a model on a simulated disk. */
 export interface Level {
   open(): Promise<void>;
   close(): Promise<void>;
@@ -112,7 +113,7 @@ export class StateDatabase {
   readonly path: string;
   readonly #level: Level;
   readonly #disk: Disk;
-  /** Of what is stored here. */
+  /** The format of the stored state. */
   #format = firstFormat;
 
   private constructor(path: string, level: Level, disk: Disk) {
@@ -121,7 +122,7 @@ export class StateDatabase {
     this.#disk = disk;
   }
 
-  /** Makes the state if there is none. Throws `StateDamaged`, `DISK_FULL` or `DISK_FAILED`. */
+  /** Creates the state if there is none. Throws `StateDamaged`, `DISK_FULL` or `DISK_FAILED`. */
   static async open(place: {
     readonly path: string;
     readonly disk: Disk;
@@ -138,7 +139,7 @@ export class StateDatabase {
     return database;
   }
 
-  /** Opens it, anew if it was open: after a write that failed for want of room LevelDB takes no other one. */
+  /** Opens or reopens the database: after a write failed for lack of space, LevelDB accepts no others. */
   async reopen(): Promise<void> {
     await onState(`opening ${this.path}`, async () => {
       await this.#level.close();
@@ -168,8 +169,9 @@ export class StateDatabase {
   }
 
   /**
-   * B1. A row whose text is undefined goes. `record` is asked once the rows were. Many rows are taken some at a time, so
-   * that whoever shares the event loop is not held up. Throws `DISK_FULL`, `DISK_FAILED` or `StateDamaged`.
+   * B1. A row whose text is undefined is deleted. `record` is called after the rows are consumed. Rows are
+   *     encoded in portions, to avoid blocking the event loop. Throws `DISK_FULL`, `DISK_FAILED` or
+   *     `StateDamaged`.
    */
   async write(
     rows: Iterable<readonly [key: RowKey, text: string | Uint8Array | undefined]>,
@@ -195,7 +197,10 @@ export class StateDatabase {
     });
   }
 
-  /** The rows from `from` on, in the order of their keys' bytes, some at a time. Throws `StateDamaged` at one that is. */
+  /**
+   * The rows from `from` on, in batches, in the byte order of their keys. Throws `StateDamaged` at a damaged
+   * row.
+   */
   async *rows(
     options: { readonly from?: RowKey | undefined; readonly view?: StateView } = {},
   ): AsyncGenerator<EncodedRow[]> {
@@ -221,7 +226,7 @@ export class StateDatabase {
           const text = unseal(this.path, key, value);
           some.push({ key: key as RowKey, text });
           bytes += text.length;
-          if (bytes < bytesAtOnce) continue; // values may be a tenth of what they hold
+          if (bytes < bytesAtOnce) continue; // a value may inflate tenfold
           yield some;
           some = [];
           bytes = 0;
@@ -238,13 +243,13 @@ export class StateDatabase {
     return this.#level.snapshot();
   }
 
-  /** Ends what reads from it, and waits for what writes. */
+  /** Aborts reads, and waits for writes. */
   close(): Promise<void> {
     return onState(`closing ${this.path}`, () => this.#level.close());
   }
 }
 
-/** The digests of rows that are stored, so that a change costs no look at the disk. */
+/** The digests of the stored rows, so that a change needs no disk read. */
 export class RowDigests {
   readonly #digests = new Map<RowKey, bigint>();
   #sum = 0n;
@@ -270,14 +275,14 @@ function formatOf(text: string | Uint8Array): number {
   return formatAt(firstFormat, row.level);
 }
 
-/** JSON leaves out what is undefined: it is put back, so that a snapshot reads as it was written. */
+/** Restores the undefined properties that JSON omits, so that a snapshot reads as it was written. */
 function whole(snapshot: Snapshot): Snapshot {
   const { configuration } = snapshot;
   const learners = configuration.learners.map((learner) => ({ ...learner, replaces: learner.replaces }));
   return { ...snapshot, configuration: { ...configuration, learners } };
 }
 
-/** Lets everything else that waits have its turn. */
+/** Yields to the event loop. */
 const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 const under = (view: StateView | undefined): { snapshot?: LevelSnapshot } =>
@@ -311,7 +316,7 @@ function deflated(text: string | Uint8Array): Buffer | undefined {
   return content.length < size ? content : undefined;
 }
 
-/** How many rows of usual size take as long to be made ready. */
+/** The cost of encoding a value, in rows of usual size. */
 const costOf = (value: Buffer | undefined): number =>
   value === undefined
     ? 1

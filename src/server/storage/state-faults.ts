@@ -12,7 +12,7 @@ export class StateDamaged extends Error {
   override readonly name = 'StateDamaged';
 }
 
-/** What `work` answers; a rejection becomes `StateDamaged`, `DISK_FULL` or `DISK_FAILED`. `what` names the work. */
+/** Runs `work`, which `what` names. A rejection becomes `StateDamaged`, `DISK_FULL` or `DISK_FAILED`. */
 export async function onState<T>(what: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -26,7 +26,7 @@ export async function onState<T>(what: string, work: () => Promise<T>): Promise<
   }
 }
 
-/** The same for a state in use: there, damage is an error of the disk, and the next start gives the state up. */
+/** For a state in use: damage is a disk error, and the next start discards the state. */
 export async function onStateInUse<T>(work: () => Promise<T>): Promise<T> {
   try {
     return await work();
@@ -40,7 +40,7 @@ export function causeOf(error: unknown): unknown {
   return error instanceof Error && error.cause instanceof Error ? error.cause : error;
 }
 
-/** Whether LevelDB says of its files, not of the disk, that they are wrong. `cause`: its own error. */
+/** Whether LevelDB's own error, `cause`, indicates corrupt files rather than a failed disk. */
 export function isDamage(cause: unknown): boolean {
   const text = messageOf(cause);
   const code = cause instanceof Error && 'code' in cause ? cause.code : undefined;

@@ -1,20 +1,20 @@
-// Where the states of a peer stand on its disk, and which of them counts.
+// The directories of a peer's states, and which one is in use.
 // Owns: the names in `state/`, and the pointer. Does not own: what a state holds (StateDatabase).
 //
 //   current              the pointer: one line that names the state in use, with a checksum
 //   0000000001/          a state, in a LevelDB
 //   0000000002/          the next number: a snapshot that is being staged
-//   0000000001.damaged/  a state that was given up, kept for people until the next one is
-//   opening              while a state is read: which one, and how often that ended the process
+//   0000000001.damaged/  a discarded state, kept for operators until the next one
+//   opening              while a state is read: which one, and how many processes died reading it
 //
-// Y1. The pointer is written beside and renamed, and that is synced: it is the old line or the new one, whole.
+// Y1. The pointer is written to a temporary file, renamed and synced, so it changes atomically.
 // Y2. The pointer comes before the first directory, and after one that was staged: a number without a directory is an empty
 //     state, and a directory that the pointer does not name never counts.
-// Y3. Whatever a crash leaves is cleared away at open: all numbers but the one in use and the next.
-// Y4. A pointer that is damaged, or gone while there are states, says nothing: they are set aside.
-// Y5. LevelDB trusts lengths in its own files, and a damaged one can make it ask for more memory than there is, which ends the
-//     process. After several ends in a row another process reads the state first, and only if that is ended by what it reads is
-//     the state damaged: kills and power cuts discard nothing, however often they come.
+// Y3. Leftovers of a crash are removed at open: all numbers but the one in use and the next.
+// Y4. If the pointer is damaged or missing, all states are set aside.
+// Y5. LevelDB trusts lengths in its own files, and a damaged one can make it ask for more memory than there is, which crashes the
+//     process. After several deaths in a row another process reads the state first, and the state counts as damaged only if that
+//     process crashes: kills and power cuts never discard a state.
 
 import { basename, join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -31,13 +31,13 @@ const openingName = 'opening';
 const damagedSuffix = '.damaged';
 
 export interface StatePlace {
-  /** Of all states; it is made when it is not there. */
+  /** The directory of all states; created if necessary. */
   readonly directory: string;
   readonly disk: Disk;
   readonly levelAt: LevelAt;
-  /** Whether the state at that path ends a process that does nothing but read it (Y5). */
+  /** Whether the state at that path crashes a process that only reads it (Y5). */
   readonly crashesReader: (path: string) => Promise<boolean>;
-  /** Told which state is damaged, and why. */
+  /** Logs which state is damaged, and why. */
   readonly logger: Log;
 }
 
@@ -48,7 +48,7 @@ export class StateLayout {
   readonly #logger: StatePlace['logger'];
   readonly #directory: string;
   #current: number;
-  /** States were there, and nothing said any more which of them counts. */
+  /** There were states, but no valid pointer to the one in use. */
   readonly discarded: boolean;
 
   private constructor(place: StatePlace, found: { readonly current: number; readonly discarded: boolean }) {
@@ -108,7 +108,7 @@ export class StateLayout {
     return onState(`switching to ${this.staged}`, () => this.#point(this.#current + 1));
   }
 
-  /** Drops the state that was in use before the last switch; nobody has it open. */
+  /** Drops the state that was in use before the last switch. It must be closed. */
   removeBefore(): Promise<void> {
     return this.#remove(this.#path(this.#current - 1));
   }
@@ -117,14 +117,14 @@ export class StateLayout {
     return this.#remove(this.staged);
   }
 
-  /** Moves a state out of the way, in the place of those that were moved before. */
+  /** Sets a state aside, replacing those set aside before. */
   setAside(path: string): Promise<void> {
     return onState(`setting ${path} aside`, () => this.#setAside([path]));
   }
 
   /**
-   * Opens the state at `path`, which is made if need be, and answers what `read` makes of it, with the database to be
-   * closed; undefined when it is damaged.
+   * Opens or creates the state at `path`, and returns the result of `read`; the caller closes the database.
+   * Undefined if the state is damaged.
    */
   async openState<T>(path: string, read: (database: StateDatabase) => Promise<T>): Promise<T | undefined> {
     let database: StateDatabase | undefined;
@@ -147,7 +147,10 @@ export class StateLayout {
     return StateDatabase.open({ path, disk: this.#disk, levelAt: this.#levelAt });
   }
 
-  /** Does `read`, which lets LevelDB read the state at `path`. Throws `StateDamaged` when that ends processes (Y5). */
+  /**
+   * Runs `read`, in which LevelDB reads the state at `path`. Throws `StateDamaged` if that crashes processes
+   * (Y5).
+   */
   async guard<T>(path: string, read: () => Promise<T>): Promise<T> {
     const opening = join(this.#directory, openingName);
     await onState(`noting that ${path} is read`, async () => {

@@ -45,7 +45,7 @@ interface OpenedState {
 }
 
 /**
- * Opens the states in `directory`, which is made when it is not there, and reads the one in use. Throws
+ * Opens the states in `directory`, creating it if necessary, and reads the one in use. Throws
  * `FORMAT_TOO_NEW`, `DISK_FULL` or `DISK_FAILED`.
  */
 export async function openStateStore(options: {
@@ -57,7 +57,7 @@ export async function openStateStore(options: {
   readonly levelAt?: LevelAt;
   /** Default {@link crashesReader}. */
   readonly crashesReader?: (path: string) => Promise<boolean>;
-  /** Told what was damaged on this disk. */
+  /** Logs damage on this disk. */
   readonly logger?: Log;
 }): Promise<StateStore> {
   const { directory, chunkBytes = storageLimits.snapshotChunkBytes } = options;
@@ -87,7 +87,7 @@ export async function openStateStore(options: {
   return store;
 }
 
-/** Larger steps of V8's heap did not make this faster, nor did a shorter way to add up the digests. */
+/** Neither larger growth steps of V8's heap nor a cheaper sum of the digests makes this faster. */
 async function readState(database: StateDatabase): Promise<OpenedState> {
   const record = await database.record();
   if (record?.staged?.finished === false)
@@ -115,10 +115,10 @@ class LevelStateStore implements StateStore {
   #database: StateDatabase;
   #digests: RowDigests;
   #snapshot: Snapshot | undefined;
-  /** Until it is no longer what is on disk. */
+  /** Kept until it differs from what is on disk. */
   #loaded: LoadedState | undefined;
   #isFlushing = false;
-  /** The last write found no room (T3). */
+  /** The last write found no space (T3). */
   #mustReopen = false;
 
   constructor(options: { layout: StateLayout; chunkBytes: number; opened: OpenedState; discarded: boolean }) {
@@ -212,7 +212,7 @@ class LevelStateStore implements StateStore {
     return this.#staged.discard();
   }
 
-  /** Drops what a crash left staged and nobody wants any more. */
+  /** Drops an obsolete staged state that a crash left behind. */
   tidy(): Promise<void> {
     return this.#staged.tidy(this.#snapshot?.index ?? asIndex(0));
   }
@@ -235,7 +235,7 @@ class LevelStateStore implements StateStore {
     await onStateInUse(() => this.#database.reopen());
   }
 
-  /** The database in use is used no more. */
+  /** Closes the database in use. */
   async #end(): Promise<void> {
     await this.#endSources();
     await this.#database.close();

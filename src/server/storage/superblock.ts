@@ -41,7 +41,7 @@ interface Content {
   readonly storeId: StoreId;
   readonly clusterId: ClusterId | undefined;
   readonly incarnation: number;
-  /** Of this run and those before it. */
+  /** The ids of this run and earlier ones. */
   readonly runs: readonly string[];
   readonly epoch: number;
   /** Entries that may have been acknowledged were lost from this disk. */
@@ -57,7 +57,7 @@ type Copy =
 export class Superblock {
   readonly #disk: Disk;
   readonly #directory: string;
-  /** The one written next first. */
+  /** The copy to be written next comes first. */
   #paths: readonly [string, string];
   #content: Content;
   /** S6. */
@@ -139,14 +139,14 @@ export class Superblock {
     return this.#write({ clusterId });
   }
 
-  /** Durably records it; it never falls. In a higher one nothing counts that was promised before. */
+  /** Durably records the epoch, which never decreases. A higher epoch voids all earlier promises. */
   async raiseEpoch(epoch: number): Promise<void> {
     assert(epoch >= this.#content.epoch, 'an epoch never falls');
     if (epoch === this.#content.epoch) return;
     await this.#write({ epoch, retired: false });
   }
 
-  /** Durably records that this disk has gone back in time. */
+  /** Durably records that this disk was rolled back. */
   retire(): Promise<void> {
     return this.#write({ retired: true });
   }
@@ -162,7 +162,7 @@ export class Superblock {
     const written = this.#changes
       .then(() => this.#writeOlder({ ...this.#content, ...change }))
       .then(() => this.#writeOlder(this.#content));
-    this.#changes = written.catch(() => undefined); // Whoever asked for it hears of its failure.
+    this.#changes = written.catch(() => undefined); // The failure is reported through `written`.
     return written;
   }
 
@@ -197,7 +197,7 @@ function encode(content: Content): Buffer {
 
 async function readCopy(disk: Disk, path: string): Promise<Copy> {
   const bytes = await onDisk(`reading ${path}`, () => readWhole(disk, path));
-  // One sector is written whole or not at all: what is short or blank was never finished.
+  // A sector write is atomic, so a short or blank copy was never finished.
   const begun = bytes !== undefined && bytes.length >= sectorBytes && bytes.some((byte) => byte !== 0);
   const found = begun ? unframe(magic, bytes) : undefined;
   if (found === undefined) return { kind: 'bad', path, begun };

@@ -6,7 +6,7 @@ export class SyncTimes {
   readonly #times = new Float64Array(kept);
   #count = 0;
 
-  /** All of this run. */
+  /** All syncs of this run. */
   get count(): number {
     return this.#count;
   }

@@ -30,12 +30,12 @@ export interface MetricsOptions {
   readonly metrics: readonly (Metric | HistogramMetric)[];
 }
 
-/** In seconds: from a read in memory to a write that waits until it is given up. */
+/** In seconds: from a read in memory to a write that times out. */
 const requestBuckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5];
 
 export interface EndedRequest {
   readonly method: string;
-  /** The pattern, as `/api/settings/:name`; never the path, of which there is no end. */
+  /** The pattern, such as `/api/settings/:name`; never the path, whose cardinality is unbounded. */
   readonly route: string;
   readonly status: number;
   readonly milliseconds: number;

@@ -4,7 +4,7 @@ import { Gauge, type Registry } from 'prom-client';
 
 interface HistogramReading {
   readonly labels: Readonly<Record<string, string>>;
-  /** By class; the last one has everything above the last bound. */
+  /** Per bucket; the last one has everything above the last bound. */
   readonly counts: readonly number[];
   readonly sum: number;
 }
@@ -15,7 +15,7 @@ export interface HistogramMetric {
   readonly help: string;
   readonly kind: 'histogram';
   readonly labels: readonly string[];
-  /** Upper bounds of the classes. */
+  /** Upper bounds of the buckets. */
   readonly bounds: readonly number[];
   readonly read: () => readonly HistogramReading[];
 }

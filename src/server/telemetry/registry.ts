@@ -4,7 +4,7 @@ import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
 import type { Metric, MetricsOptions, Reading } from './metrics.ts';
 import { type HistogramMetric, ReadHistogram } from './read-histogram.ts';
 
-/** Gauges of the library whose names say that they only grow. */
+/** Gauges of the library that are named like counters. */
 const misnamed = ['handles', 'requests', 'resources'];
 
 /** Between two measurements of the event loop's delay, in milliseconds. */
@@ -22,7 +22,7 @@ export async function openRegistry({ about, metrics }: MetricsOptions): Promise<
   });
   info.set(about, 1);
   for (const metric of metrics) add(registry, metric);
-  // The first delay of the event loop is known after two looks.
+  // The first event loop delay is known after two samples.
   for (let look = 0; look < 3; look += 1) await new Promise((resolve) => setTimeout(resolve, loopLookMs));
   return registry;
 }
@@ -31,7 +31,7 @@ function addProcess(register: Registry): void {
   const { user, system } = process.cpuUsage();
   collectDefaultMetrics({ register, prefix: 'orion_', eventLoopMonitoringPrecision: loopLookMs });
   for (const name of misnamed) register.removeSingleMetric(`orion_nodejs_active_${name}_total`);
-  // The library counts processor time only from now on.
+  // The library counts CPU time only from now on.
   for (const [name, micros] of Object.entries({ cpu_user: user, cpu_system: system, cpu: user + system })) {
     (register.getSingleMetric(`orion_process_${name}_seconds_total`) as Counter).inc(micros / 1e6);
   }

@@ -1,7 +1,7 @@
 // The Raft messages of every write and read in a fixed layout, from protocol version 7 on. As msgpack, each is several maps with the
 // ids of both peers, and the leader would encode an append again for each follower.
 //
-// Payload: the mark of raw bytes (frames.ts), u8 kind, then its numbers as f64. An append goes on with its commands, each as u32 bytes of
+// Payload: the mark of raw bytes (frames.ts), u8 kind, then its numbers as f64. An append continues with its commands, each as u32 bytes of
 // data, f64 term, f64 time, data. All are little endian. Sender and receiver are the two ends of the link.
 // Other messages, and appends with other kinds of entries, are rare and stay msgpack.
 
@@ -77,7 +77,7 @@ function appendFrame(append: Append): Uint8Array | undefined {
   return sealFrame(frame);
 }
 
-/** The message in a raw payload; undefined if it holds none. The data of its entries are views of `bytes`. */
+/** The message in a raw payload; undefined if it is invalid. The data of its entries are views of `bytes`. */
 export function parseCompact(bytes: Uint8Array, from: StoreId, to: StoreId): Message | undefined {
   const message = fieldsIn(bytes, from, to);
   return isRaftMessage(message) ? (message as unknown as Message) : undefined;

@@ -12,7 +12,7 @@ import { isEncrypted } from './encryption.ts';
 import { FrameDecoder } from './frames.ts';
 import { transportLimits } from './limits.ts';
 
-/** Who ended a connection: this side, or the other one with everything between. */
+/** Which side closed a connection; `them` includes the network in between. */
 export type EndedBy = 'us' | 'them';
 
 export interface ConnectionHandlers {
@@ -48,8 +48,8 @@ export class Connection {
   }
 
   /**
-   * False, and nothing is sent, when `queueBytesMax` would be exceeded or the connection has ended. `isUrgent`: it does not wait for
-   * the rest of this turn, unless frames before it do.
+   * Returns false, and sends nothing, if `queueBytesMax` would be exceeded or the connection is closed. An
+   * urgent frame does not wait for the end of this turn, unless earlier frames do.
    */
   send(frame: Uint8Array, queueBytesMax: number, isUrgent = false): boolean {
     if (this.#ended || this.#socket.writableLength + frame.length > queueBytesMax) return false;
@@ -65,13 +65,13 @@ export class Connection {
     return true;
   }
 
-  /** Reads nothing more, and hands over nothing, until it is established. */
+  /** Pauses reading and delivery until the connection is established. */
   hold(): void {
     this.#held = true;
     this.#socket.pause();
   }
 
-  /** From now on part of a link: the deadline is off, and frames, held ones first, go to `handlers`. */
+  /** Makes it part of a link: cancels the deadline, and delivers frames to `handlers`, held ones first. */
   establish(handlers: ConnectionHandlers): void {
     this.#cancelDeadline();
     this.#handlers = handlers;
@@ -88,12 +88,12 @@ export class Connection {
     return heard;
   }
 
-  /** Ends at once; what waits to be sent is lost. */
+  /** Closes immediately; buffered data is lost. */
   close(reason: string): void {
     this.#close(reason, 'us');
   }
 
-  /** Ends once `lastWord` is sent, or after `transportLimits.dialMs` if the other side does not read it. */
+  /** Closes once `lastWord` is sent, or after `transportLimits.dialMs` if the other side does not read it. */
   closeWith(lastWord: Uint8Array, reason: string): void {
     if (this.#ended) return;
     this.#socket.end(lastWord);
@@ -104,7 +104,7 @@ export class Connection {
   }
 
   #close(reason: string, by: EndedBy): void {
-    if (this.#ended) return; // perhaps with a last word under way
+    if (this.#ended) return; // perhaps with a final frame in flight
     this.#socket.destroy();
     this.#end(reason, by);
   }

@@ -72,7 +72,7 @@ class Outbox {
     if (!this.isEmpty) this.#stalledTicks += 1;
   }
 
-  /** The messages to copy now (D2). Those behind one that was not kept have to wait for it (D1). */
+  /** The messages to copy now (D2). Those after one that was not kept have to wait for it (D1). */
   takeCopies(): readonly Sent[] {
     const due: Sent[] = [];
     let bytes = 0;
@@ -97,7 +97,7 @@ export class Detours {
   readonly #arrived = { control: 0, data: 0, snapshot: 0 };
   readonly #delivered = { control: 0, data: 0, snapshot: 0 };
   readonly #owesReceipt = new Set<Purpose>();
-  /** Control messages that were sent since that connection was last heard. */
+  /** Control messages sent since the last frame received on that connection. */
   #unanswered = 0;
   #firstUnansweredMs = 0;
   #alertedMs = -Infinity;
@@ -111,7 +111,7 @@ export class Detours {
     return encodeFrame({ kind: 'ping', received: this.#delivered });
   }
 
-  /** The connection has taken a message. */
+  /** A message was queued on the connection. */
   onSent(purpose: Purpose, frame: Uint8Array): void {
     const nowMs = this.#options.clock.monotonicMs();
     this.#outboxes[purpose].add(frame, nowMs);

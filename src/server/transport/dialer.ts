@@ -14,9 +14,9 @@ export interface DialerOptions {
   readonly clock: Clock;
   /** A number in `[0, 1)`. */
   readonly random: () => number;
-  /** Opens every connection; `onEnd` is called when one ends before a link stands. */
+  /** Opens every connection; `onEnd` is called if one closes before the link is up. */
   readonly open: (onEnd: (reason: string) => void) => readonly Opening[];
-  /** A try failed; the same reason may come again and again. */
+  /** An attempt failed; the same reason may repeat. */
   readonly onFailed: (reason: string) => void;
 }
 
@@ -28,32 +28,32 @@ type State =
 export class Dialer {
   readonly #options: DialerOptions;
   #state: State = { kind: 'idle' };
-  /** Since a link last stood for long. */
+  /** Failures since the last stable link. */
   #failures = 0;
 
   constructor(options: DialerOptions) {
     this.#options = options;
   }
 
-  /** Tries at once, from the shortest pause on; a try under way is given up. */
+  /** Dials immediately and resets the backoff; aborts an attempt in flight. */
   dial(): void {
     this.#failures = 0;
     this.#try();
   }
 
-  /** Leaves the other side time to come first. */
+  /** Gives the other side time to dial first. */
   dialAfter(pauseMs: number): void {
     this.stop('the other side may come first');
     this.#failures = 0;
     this.#state = { kind: 'waiting', cancel: this.#options.clock.after(pauseMs, () => this.#try()) };
   }
 
-  /** Ends the pause before the next try. */
+  /** Skips the rest of the backoff. */
   hurry(): void {
     if (this.#state.kind === 'waiting') this.#try();
   }
 
-  /** Tries after a pause. `stable`: what ended had stood for long, so that the pause is short again. */
+  /** Dials after a backoff, which is reset if the last link was `stable`. */
   dialLater(stable: boolean): void {
     this.#failures = stable ? 0 : this.#failures + 1;
     const pauseMs = backoffMs(this.#failures, this.#options.random(), {
@@ -63,7 +63,7 @@ export class Dialer {
     this.#state = { kind: 'waiting', cancel: this.#options.clock.after(pauseMs, () => this.#try()) };
   }
 
-  /** A link of these connections stands: nothing more to do. A try that did not make it is given up. */
+  /** These connections form a link. Aborts an attempt that is not part of it. */
   onLinked(connections: readonly Connection[]): void {
     const state = this.#state;
     const isOwn =
@@ -72,7 +72,7 @@ export class Dialer {
     else this.stop('the other side dialled first');
   }
 
-  /** Gives up the try under way or the next one. */
+  /** Aborts the current or scheduled attempt. */
   stop(reason: string): void {
     const state = this.#state;
     this.#state = { kind: 'idle' };

@@ -16,7 +16,7 @@ import { verdictOf } from '../../platform/pki/tls.ts';
 export class Encryption {
   readonly #security: PortSecurity;
   readonly #entrance: Entrance;
-  /** Those that did not understand TLS the last time (N2). */
+  /** Peers that did not support TLS the last time (N2). */
   readonly #plain = new Set<PeerId>();
 
   constructor(security: PortSecurity) {
@@ -24,7 +24,7 @@ export class Encryption {
     this.#entrance = new Entrance(security);
   }
 
-  /** This side could speak TLS. */
+  /** This side can use TLS. */
   get isReady(): boolean {
     return this.#security.credentials.current !== undefined;
   }
@@ -37,7 +37,7 @@ export class Encryption {
     this.#entrance.close();
   }
 
-  /** Opens as many connections as one try has. */
+  /** Returns a function that opens each connection of one attempt. */
   dial(peerId: PeerId, address: Address, lookup: LookupFunction): () => Socket {
     const security = this.#plain.delete(peerId) ? undefined : this.#security.credentials.current;
     return () => {
@@ -47,7 +47,7 @@ export class Encryption {
     };
   }
 
-  /** Why nothing is to be read from an accepted connection, or undefined (N1). */
+  /** Why an accepted connection is refused before anything is read, or undefined (N1). */
   refusalOf(socket: Socket): string | undefined {
     if (!isEncrypted(socket)) return this.#entrance.refusalOf(socket)?.message;
     const verdict = verdictOf(socket);
@@ -57,7 +57,9 @@ export class Encryption {
     return role === 'peer' ? undefined : `its certificate is that of the agent of ${name}, not of a peer`;
   }
 
-  /** Why the other side is not the peer that it says it is, or undefined. `canEncrypt`: it has credentials. */
+  /**
+   * Why the other side is not the peer that it claims to be, or undefined. `canEncrypt`: it has credentials.
+   */
   mismatch(socket: Socket, peerId: PeerId, canEncrypt: boolean): string | undefined {
     const verdict = verdictOf(socket);
     if (verdict?.kind !== 'trusted') {

@@ -1,9 +1,9 @@
-// Frames: how values stand in the byte stream between two peers.
-// `u32 length | u32 complement of length | u32 crc32 of payload | payload`, big-endian; the payload is one msgpack value,
-// or raw bytes that begin with a mark (compact.ts).
-// F1. A frame above `limits.frameBytesMax` is refused by its header: nothing is allocated for it.
-// F2. No flipped bit passes, and none in a length makes the reader wait for bytes that never come: that is what the
-//     complement is for.
+// The framing of values in the byte stream between two peers: `u32 length`, `u32 complement of length`, `u32
+// crc32 of payload`, `payload`, big-endian. The payload is one msgpack value, or raw bytes that start with a
+// mark (compact.ts).
+// F1. A frame above `limits.frameBytesMax` is rejected by its header: nothing is allocated for it.
+// F2. Every flipped bit is detected. The complement ensures that one in a length does not make the reader
+//     wait for bytes that never come.
 // F3. A decoder holds less than one frame and one chunk.
 
 import { Packr } from 'msgpackr';
@@ -25,7 +25,7 @@ export function encodeFrame(value: unknown): Uint8Array {
 /** No msgpack value begins with it. */
 const rawMark = 0xc1;
 
-/** A frame with a raw payload. The caller fills the bytes behind the mark, and seals it. */
+/** A frame with a raw payload. The caller fills the bytes after the mark, and seals it. */
 export function rawFrame(payloadBytes: number): Buffer {
   const frame = Buffer.allocUnsafeSlow(headerBytes + payloadBytes);
   frame[headerBytes] = rawMark;
@@ -46,7 +46,7 @@ export type Decoded =
   | { readonly kind: 'frame'; readonly value: unknown }
   /** The next frame has not arrived in full. */
   | { readonly kind: 'incomplete' }
-  /** What follows cannot be trusted, nor where it begins: the connection must end. */
+  /** The stream cannot be resynchronised: the connection must be closed. */
   | { readonly kind: 'corrupt'; readonly reason: string };
 
 const incomplete: Decoded = { kind: 'incomplete' };
@@ -60,7 +60,7 @@ interface Header {
 export class FrameDecoder {
   #chunks: Buffer[] = [];
   #bytes = 0;
-  /** Of the frame whose payload is awaited. */
+  /** The header of the frame whose payload is incomplete. */
   #header: Header | undefined;
 
   push(chunk: Buffer): void {
@@ -68,7 +68,7 @@ export class FrameDecoder {
     this.#bytes += chunk.length;
   }
 
-  /** The next value. Nothing may be asked after `corrupt`. */
+  /** The next value. Must not be called again after `corrupt`. */
   next(): Decoded {
     if (this.#header === undefined) {
       if (this.#bytes < headerBytes) return incomplete;

@@ -1,6 +1,6 @@
-// The first frames of a connection: who is there, and whether both sides want to talk.
+// The first frames of a connection: the identities of both sides, and whether each accepts the other.
 //   dialer → hello      acceptor → hello (which accepts) or refused      dialer → accept or refused
-// H1. A connection carries messages only after both sides have judged the identity of the other.
+// H1. A connection carries messages only after both sides have verified the identity of the other.
 // H2. The protocol range is read before anything else of a hello: an identity of another version may look different.
 
 import type { PeerIdentity } from '../peer/ports.ts';
@@ -8,9 +8,12 @@ import { transportLimits } from './limits.ts';
 import { asFields, isCount, isFlag, isText, parseIdentity } from './shapes.ts';
 
 /**
- * Protocol versions that this build speaks. Each side announces its own; a link speaks the highest that both know.
- * 4: the first release, which ends a link over a message that it does not know. 5: alarms of the kinds `outdated` and `archives`; unknown kinds of
- * messages and alarms are ignored. 6: detours. 7: compact Raft messages.
+ * The protocol versions that this build supports. Each side announces its range; a link uses the highest
+ * common one.
+ * - 4: the first release, which closes a link on an unknown message.
+ * - 5: alarms of the kinds `outdated` and `archives`; unknown kinds of messages and alarms are ignored.
+ * - 6: detours.
+ * - 7: compact Raft messages.
  */
 export const protocol = { min: 4, max: 7 } as const;
 
@@ -21,8 +24,8 @@ export const hasCompactMessages = (version: number): boolean => version >= 7;
 export const commonProtocol = ({ protocol: theirs }: Hello): number => Math.min(theirs.max, protocol.max);
 
 /**
- * `control` is for what must never wait behind entries, `data` for everything that may be large, `snapshot` for whole
- * states, behind which no entry may wait either.
+ * `control` is for messages that must never wait behind entries, `data` for everything that may be large, and
+ * `snapshot` for whole states, which must not delay entries.
  */
 export const purposes = ['control', 'data', 'snapshot'] as const;
 
@@ -38,7 +41,7 @@ export interface Hello {
   readonly kind: 'hello';
   readonly protocol: { readonly min: number; readonly max: number };
   readonly purpose: Purpose;
-  /** Rises with every try within one run of the dialer: pairs two connections, and tells new from old. */
+  /** Increases with every attempt within a run of the dialer: groups connections, and orders attempts. */
   readonly attempt: number;
   /** The sender has credentials (encryption.ts, N3). */
   readonly canEncrypt: boolean;
@@ -48,13 +51,13 @@ export interface Hello {
 export type HandshakeFrame =
   | Hello
   | { readonly kind: 'accept' }
-  /** `identity`: of the side that refuses, who said nothing of itself before when it was dialled. */
+  /** `identity`: that of the refusing side, which has sent no hello if it was dialled. */
   | { readonly kind: 'refused'; readonly reason: string; readonly identity?: PeerIdentity | undefined };
 
-/** What arrived: also a hello of a protocol that this build does not speak. */
+/** A received frame, or a hello of an unsupported protocol. */
 export type ParsedHandshake = HandshakeFrame | { readonly kind: 'incompatible'; readonly reason: string };
 
-/** Undefined when it is no frame of a handshake. */
+/** Undefined if it is not a valid handshake frame. */
 export function parseHandshake(value: unknown): ParsedHandshake | undefined {
   const it = asFields(value);
   switch (it?.['kind'] as HandshakeFrame['kind'] | undefined) {
@@ -77,7 +80,7 @@ function parseHello(it: Readonly<Record<string, unknown>>): ParsedHandshake | un
     const reason = `protocols ${min} to ${max} and ${protocol.min} to ${protocol.max} have none in common: upgrade the older peer`;
     return { kind: 'incompatible', reason };
   }
-  const { attempt, canEncrypt = false } = it; // absent of the first release
+  const { attempt, canEncrypt = false } = it; // the first release omits `canEncrypt`
   const purpose = purposes.find((known) => known === it['purpose']);
   const identity = parseIdentity(it['identity']);
   if (purpose === undefined || !isCount(attempt) || !isFlag(canEncrypt) || identity === undefined)

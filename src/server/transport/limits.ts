@@ -12,35 +12,38 @@ export const transportLimits = {
   controlQueueBytesMax: 8 * MiB,
   /** Bytes queued to one peer on its connection for snapshots; a message beyond it is dropped, and ends the transfer. */
   snapshotQueueBytesMax: 32 * MiB,
-  /** Time from the start of a TCP connection until it and the others of its try make a link, in milliseconds. */
+  /**
+   * Time from the start of a TCP connection until it forms a link with the others of its attempt, in
+   * milliseconds.
+   */
   dialMs: 2_000,
-  /** Before the first try to reach a peer again, at most, in milliseconds; doubled with each failure. */
+  /** Upper bound of the first backoff, in milliseconds; doubled with each failure. */
   dialBackoffBaseMs: 50,
   /** How long a peer waits for another that should dial it, before it dials itself, in milliseconds. */
   patientDialMs: 2_000,
-  /** Addresses at which a peer may be, beside those that are known: the newest. */
+  /** Hinted addresses kept per peer in addition to the known ones, newest first. */
   hintsMax: 2,
   /** Between two such hints for one peer, in milliseconds; others are ignored. */
   hintPauseMs: 1_000,
-  /** Before any try to reach a peer again, at most, in milliseconds. */
+  /** Upper bound of any backoff, in milliseconds. */
   dialBackoffMaxMs: 1_000,
-  /** A link that stood this long begins anew with the shortest back-off when it ends, in milliseconds. */
+  /** A link that was up for this long resets the backoff, in milliseconds. */
   linkStableMs: 5_000,
-  /** Tries to find out whether a peer that ended its connections is dead. */
+  /** Attempts to find out whether a peer that closed its connections is dead. */
   probesMax: 4,
-  /** Between two such tries, in milliseconds. */
+  /** Pause between two such attempts, in milliseconds. */
   probePauseMs: 10,
-  /** One such try, in milliseconds. */
+  /** Timeout of one such attempt, in milliseconds. */
   probeMs: 500,
   /** Between two pings on each connection of a link, in milliseconds. */
   linkPingMs: 1_000,
-  /** Own pings in a row without a byte from the other side, after which a link is given up. */
+  /** Consecutive pings sent without receiving a byte, after which a link is closed. */
   linkSilentPingsMax: 5,
-  /** The same for one connection, while the others of its link are heard and offer detours. */
+  /** The same for one connection, while the others of its link are alive and offer detours. */
   detourSilentPingsMax: 15,
-  /** Control messages in a row without an answer, after which a link may be stalled. */
+  /** Consecutive control messages without a response, after which a link may be stalled. */
   detourUnansweredMax: 3,
-  /** How long a link looks for further stalls after one, in milliseconds. */
+  /** How long a link watches for further stalls after one, in milliseconds. */
   detourAlertMs: 10_000,
   /** Between two receipts for the messages of a link during that time, in milliseconds. */
   detourTickMs: 50,

@@ -24,7 +24,7 @@ export interface LinkOptions {
   readonly clock: Clock;
   /** The store of this side. */
   readonly self: StoreId;
-  /** What the other side said of itself. */
+  /** The identity from the other side's handshake. */
   readonly identity: PeerIdentity;
   readonly attempt: number;
   /** The version that both sides speak. */
@@ -66,7 +66,7 @@ export class Link {
     return this.#options.connections.control.isEncrypted;
   }
 
-  /** Begins to hand over messages, those first that came since the handshake. */
+  /** Starts delivering messages, first those that arrived since the handshake. */
   start(): void {
     if (this.#ended) return;
     const { connections } = this.#options;

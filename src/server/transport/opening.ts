@@ -22,7 +22,7 @@ import {
 } from './handshake.ts';
 import { transportLimits } from './limits.ts';
 
-/** A connection that both sides accepted, with what the other side said of itself. */
+/** A connection that both sides accepted, with the other side's identity. */
 export interface Joined {
   readonly connection: Connection;
   readonly purpose: Purpose;
@@ -47,14 +47,14 @@ export interface OpeningOptions {
   readonly self: () => PeerIdentity;
   /** This side has credentials. */
   readonly canEncrypt: boolean;
-  /** Why the other side is not who it says it is, or undefined: nothing else of its hello counts then. */
+  /** Why the other side is not the peer that it claims to be, or undefined. A mismatched hello is ignored. */
   readonly mismatch: (hello: Hello) => string | undefined;
-  /** The other side says who it is, whatever becomes of the connection. */
+  /** Called with the other side's identity, whether or not the connection is accepted. */
   readonly onHello: (identity: PeerIdentity) => void;
   /** A reason to refuse the peer, or undefined. */
   readonly admit: (identity: PeerIdentity) => string | undefined;
   readonly onJoined: (joined: Joined) => void;
-  /** `identity`: of the other side, where that refused. */
+  /** `identity`: that of the other side, if it is the one that refused. */
   readonly onRefused: (peerId: PeerId | undefined, reason: string, identity?: PeerIdentity) => void;
   /** The connection ended before it became part of a link. */
   readonly onEnd: (reason: string) => void;
@@ -131,7 +131,7 @@ export class Opening {
     });
   }
 
-  /** Why the answer to our own hello is not one. */
+  /** Why this hello is not a response to the one that was sent, or undefined. */
   #mismatch({ identity, purpose, attempt }: Hello): string | undefined {
     const { dial } = this.#options;
     if (dial === undefined) return undefined;

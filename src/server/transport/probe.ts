@@ -10,7 +10,7 @@ import type { RaftEndpoint } from '../../lib/endpoint.ts';
 import { openSocket } from '../../platform/net/sockets.ts';
 import { transportLimits } from './limits.ts';
 
-/** Calls `onDead` at most once, soon or never. The answer gives up. */
+/** Calls `onDead` at most once, soon or never. Returns a function that cancels the probe. */
 export function probe(options: {
   readonly endpoint: RaftEndpoint;
   readonly clock: Clock;
@@ -41,7 +41,7 @@ export function probe(options: {
   return () => cancel?.();
 }
 
-/** Codes of addresses that nothing reaches from here, as `::1` where there is no IPv6. */
+/** Error codes of addresses without a route from here, such as `::1` without IPv6. */
 const unroutable = new Set<string | undefined>(['EADDRNOTAVAIL', 'EAFNOSUPPORT', 'ENETUNREACH']);
 
 function isRefusal(error: NodeJS.ErrnoException): boolean {

@@ -6,7 +6,10 @@ import type { PeerId } from '../../../raft/types.ts';
 import { limits } from '../../lib/limits.ts';
 import { transportLimits } from './limits.ts';
 
-/** The answer to a peer that dials back (tcp-transport.ts). It only follows from the missing link, and must not hide the cause. */
+/**
+ * The refusal of a peer that dials back (tcp-transport.ts). It is only a symptom of the missing link, and
+ * must not hide the cause.
+ */
 const isWrongDirection = (reason: string): boolean => reason.endsWith(', not the reverse');
 
 export class Refusals {

@@ -26,16 +26,18 @@ export interface RemoteOptions {
   /** A number in `[0, 1)`. */
   readonly random: () => number;
   readonly self: () => PeerIdentity;
-  /** Opens all connections of a try. */
+  /** Opens all connections of an attempt. */
   readonly open: (address: Address, onEnd: (reason: string) => void) => readonly Opening[];
   readonly onUp: (link: Link) => void;
   readonly onDown: (link: Link, reason: string) => void;
-  /** Finds out whether anybody still listens where the peer did; the answer gives up. */
+  /**
+   * Checks whether the peer's address still accepts connections. Returns a function that cancels the probe.
+   */
   readonly probe: (identity: PeerIdentity, onDead: () => void) => () => void;
   /** The process behind a link that was up is dead. */
   readonly onLost: (identity: PeerIdentity) => void;
   readonly onMessage: (from: StoreId, message: PeerMessage) => void;
-  /** A try to reach it failed. */
+  /** An attempt to reach it failed. */
   readonly onFailed: (reason: string) => void;
 }
 
@@ -48,17 +50,17 @@ export class Remote {
   readonly peerId: PeerId;
   readonly #options: RemoteOptions;
   readonly #dialer: Dialer;
-  /** Where it is reached; empty while it is not wanted. */
+  /** Its addresses; empty while it is not to be dialled. */
   #addresses: readonly Address[] = [];
   /** The other side usually dials. */
   #isPatient = false;
-  /** Where it may be; the newest first. */
+  /** Hinted addresses, newest first. */
   #hints: readonly Address[] = [];
   /** The newest was not tried yet. */
   #isHintNew = false;
   #hintedMs = Number.NEGATIVE_INFINITY;
   #tries = 0;
-  /** Of one attempt, a purpose each; never all of them. */
+  /** Connections of one attempt, one per purpose, that do not form a link yet. */
   #parts: readonly Joined[] = [];
   #link: Link | undefined;
   /** The newest run that was linked. */
@@ -75,7 +77,7 @@ export class Remote {
     this.#dialer = new Dialer({ clock, random, open, onFailed });
   }
 
-  /** Nothing stands, and nothing is about to. */
+  /** There is no link, and none is being established. */
   get isIdle(): boolean {
     return this.#link === undefined && this.#parts.length === 0 && this.#addresses.length === 0;
   }
@@ -90,8 +92,8 @@ export class Remote {
   }
 
   /**
-   * Where to dial it from now on; nowhere: it is not wanted any more. `isPatient`: the other side usually dials. A link that
-   * stands stays.
+   * Sets the addresses to dial; none stops dialling. `isPatient`: the other side usually dials. An
+   * established link stays up.
    */
   reach(addresses: readonly Address[], isPatient = false): void {
     const isSame =
@@ -105,7 +107,7 @@ export class Remote {
     else if (this.#link === undefined) this.#dial();
   }
 
-  /** M6. It may be there. */
+  /** M6. Adds an address at which the peer may be. */
   hint(address: Address): void {
     const isKnown = [...this.#addresses, ...this.#hints].some((known) => isEqual(known, address));
     const nowMs = this.#options.clock.monotonicMs();
@@ -147,7 +149,7 @@ export class Remote {
     for (const { connection } of others) connection.close('another one of its try ended');
   }
 
-  /** Ends what stands; whoever dials begins anew at once. */
+  /** Closes all connections; the dialling side starts again immediately. */
   reconnect(): void {
     this.stop('reconnecting');
     if (this.#addresses.length > 0) this.#dial();

@@ -80,7 +80,7 @@ export function isSnapshot(value: unknown): value is Snapshot {
   );
 }
 
-/** What a peer says of itself, or undefined when it is not of that shape. */
+/** A peer's identity, or undefined if it is invalid. */
 export function parseIdentity(value: unknown): PeerIdentity | undefined {
   const it = asFields(value);
   const isIdentity =

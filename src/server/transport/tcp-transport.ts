@@ -38,34 +38,36 @@ export interface TcpTransportOptions {
   readonly clock: Clock;
   /** A number in `[0, 1)`, for jitter. */
   readonly random: () => number;
-  /** Finds the addresses of other peers, without a thread that files need. */
+  /** Resolves the addresses of other peers, without using the thread pool that file I/O needs. */
   readonly lookup: LookupFunction;
-  /** Default: it speaks plain text. */
+  /** Default: plain text. */
   readonly security?: PortSecurity;
   readonly log?: Log;
 }
 
-/** Counters since the start, unless it says otherwise. */
+/** Counters since the start, unless noted otherwise. */
 interface TransportStats {
   /** Handshakes that this or the other side refused. */
   readonly refusals: number;
-  /** Messages dropped for want of a link or of room. */
+  /** Messages dropped because there was no link or its queue was full. */
   readonly drops: number;
-  /** Of the links that stand now, those over TLS. */
+  /** Current links that use TLS. */
   readonly encrypted: number;
 }
 
 export interface TcpTransport extends Transport {
   /** Listens at one more address, `host:port`. */
   listenAt(address: string): Promise<void>;
-  /** A listed peer may be at that address, `host:port`: it is tried, and the handshake decides who is there. */
+  /**
+   * A listed peer may be at that address, `host:port`: it is dialled, and the handshake identifies the peer.
+   */
   hint(peerId: PeerId, raft: string): void;
   stats(): TransportStats;
-  /** Ends the connections in plain text: the next ones are encrypted, if both sides can. */
+  /** Closes plain-text connections; the next ones use TLS if both sides can. */
   endPlain(): void;
   /** The peers that are linked, and whether over TLS. */
   links(): ReadonlyMap<string, boolean>;
-  /** Ends the link to a peer; another one follows within moments. */
+  /** Closes the link to a peer, which is then established again. */
   renewLink(peerId: string): void;
 }
 
@@ -83,13 +85,13 @@ class TcpPeerTransport implements TcpTransport {
   readonly #options: TcpTransportOptions;
   readonly #peerId: PeerId;
   readonly #servers: Server[] = [];
-  /** Accepted, whatever they speak. */
+  /** Accepted sockets, with or without TLS. */
   readonly #accepted = new Set<Socket>();
   readonly #sockets = new Set<Socket>();
   readonly #encryption: Encryption;
   readonly #forgetCredentials: () => void;
   readonly #inbound = new Set<Opening>();
-  /** The peers that are listed, and strangers that were let in. */
+  /** Listed peers, and unlisted ones that were admitted. */
   readonly #remotes = new Map<PeerId, Remote>();
   #listed: ReadonlySet<PeerId> = new Set();
   readonly #links = new Map<StoreId, Link>();
@@ -200,7 +202,7 @@ class TcpPeerTransport implements TcpTransport {
     server.on('error', (error) => this.#log({ reason: messageOf(error) }, 'peer listener failed'));
   }
 
-  /** The remote of that name, made if there is none. */
+  /** The remote of that name, created if necessary. */
   #remote(peerId: PeerId): Remote {
     const known = this.#remotes.get(peerId);
     if (known !== undefined) return known;
@@ -232,7 +234,7 @@ class TcpPeerTransport implements TcpTransport {
     return remote;
   }
 
-  /** A stranger without a connection leaves no trace. */
+  /** Drops an unlisted peer that has no connection. */
   #maybeForget(remote: Remote): void {
     if (!this.#listed.has(remote.peerId) && remote.isIdle) this.#remotes.delete(remote.peerId);
   }
@@ -262,7 +264,7 @@ class TcpPeerTransport implements TcpTransport {
     );
   }
 
-  /** Tells nothing of this peer, and hears nothing. */
+  /** Refuses a connection without revealing this peer's identity or reading anything. */
   #turnAway(socket: Socket, reason: string): void {
     this.#onRefused(undefined, reason);
     const connection = new Connection(socket, this.#options.clock, { onFrame: ignore, onEnd: ignore });
@@ -300,7 +302,7 @@ class TcpPeerTransport implements TcpTransport {
     return opening;
   }
 
-  /** A reason to refuse whoever says this of itself, or undefined. */
+  /** The reason to refuse a peer with this identity, or undefined. */
   #admit(identity: PeerIdentity, inbound: boolean): string | undefined {
     const { self, refuse, isWelcome } = present(this.#started, 'handshakes come after the start');
     const { peerId, storeId, clusterName } = identity;
