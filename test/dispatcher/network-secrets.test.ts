@@ -42,7 +42,7 @@ test('each agent gets the secrets that routes need, sealed for it, and again whe
 
   const told: Record<string, AgentDown[]> = { n1: [], n2: [] };
   for (const [node, messages] of Object.entries(told)) {
-    secrets.begin({ hasRoom: true, send: (message) => messages.push(message) }, node);
+    secrets.begin({ isWritable: true, send: (message) => messages.push(message) }, node);
   }
   const take = (): readonly unknown[] => Object.values(told).flatMap((messages) => messages.splice(0));
   clock.advance(dispatcherLimits.networkCollectMs);

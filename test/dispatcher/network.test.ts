@@ -31,7 +31,7 @@ function replica(index: number, status: Partial<Assignment['status']> = {}): Ass
 /** An agent's session as the feed sees it. */
 class Told {
   network: string | undefined;
-  hasRoom = true;
+  isWritable = true;
   readonly texts: Buffer[] = [];
   sendText(text: string | Buffer): void {
     this.texts.push(Buffer.from(text));
@@ -96,13 +96,13 @@ test('an agent that takes nothing is told no changes, and all rows once it has r
   for (const agent of [slow, quick]) network.begin(agent);
   clock.advance(collected);
   for (const agent of [slow, quick]) agent.take();
-  slow.hasRoom = false;
+  slow.isWritable = false;
   for (const index of [0, 1]) {
     peer.write({ after: replica(index) });
     clock.advance(collected);
   }
   expect([slow.take().length, quick.take().length]).toEqual([0, 2]);
-  slow.hasRoom = true;
+  slow.isWritable = true;
   clock.advance(collected);
   const replicas = [{ id: 'hello-0' }, { id: 'hello-1' }];
   expect(slow.take()).toMatchObject([{ complete: true, rows: { 'service/hello': { replicas } } }]);

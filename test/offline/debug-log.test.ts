@@ -99,13 +99,13 @@ test('a sound log is printed, from who it is to its last entry, and nothing is c
   expect(exitCode).toBe(0);
   expect(stdout).toContain(`superblock-a: peer ${peerId}, store `);
   expect(stdout).toContain(`cluster ${genesis.clusterId}`);
-  expect(stdout).toContain('.base: nothing is cut off');
+  expect(stdout).toContain('.base: not compacted');
   expect(stdout).toContain('1  term 1  1970-01-01T00:00:00.000Z  genesis {"clusterId"');
   expect(stdout).toMatch(
     / 2 {2}term 2 {2}2026-01-01T00:00:00.000Z {2}command \{"data":"hello",.*"name":"greeting"/u,
   );
   expect(stdout).toContain(
-    `batch 3 at byte 0, 512 bytes: term 2, vote ${someStore}, 1 entry, in the place of all from 3 on, written again by a start`,
+    `batch 3 at byte 0, 512 bytes: term 2, vote ${someStore}, 1 entry, truncates from 3, written again by a start`,
   );
   expect(stdout).toContain('unknown 16');
   expect(stdout.trim().split('\n').at(-1)).toBe(`entries 1 to 3 in 4 batches; term 2, vote ${someStore}`);
@@ -128,7 +128,7 @@ test('a log that was cut is verified from its base on', async () => {
   await storage.close();
   const { exitCode, stdout } = await run(directory);
   expect(exitCode).toBe(0);
-  expect(stdout).toMatch(/\.base: cut off up to 90 \(term 2\), voters pi-1; goes on with batch \d+$/mu);
+  expect(stdout).toMatch(/\.base: compacted up to 90 \(term 2\), voters pi-1; continues with batch \d+$/mu);
   expect(stdout).toContain('entries 91 to 92 in ');
 });
 
@@ -140,9 +140,7 @@ test('damage is named by file and byte, what is behind it is told apart, and the
   const { exitCode, stdout, stderr } = await run(directory);
   expect(exitCode).toBe(1);
   expect(stdout).toContain(`DAMAGED ${first}, byte 512: a batch does not match its checksum`);
-  expect(stdout).toContain(
-    `${second.slice(second.lastIndexOf('/') + 1)}: 512 bytes, behind damage: not read`,
-  );
+  expect(stdout).toContain(`${second.slice(second.lastIndexOf('/') + 1)}: 512 bytes, after damage: not read`);
   expect(stdout).toContain('entries 1 to 1 in 1 batches');
   expect(stderr).toContain('damage');
   expect(await fingerprint(directory)).toBe(before);

@@ -74,7 +74,7 @@ test('a write that the backup holds is remembered: tried again over the restore 
     [2, 'PUT', expect.any(String)],
   ]);
   expect(audit[1]?.message).toBe(
-    `pi-1 bootstrapped a new cluster from index ${applied - 2 ** 32} of ${oldClusterId}.`,
+    `pi-1 began a new cluster with index ${applied - 2 ** 32} of ${oldClusterId}.`,
   );
   expect(audit[2]?.members).toEqual({
     before: { learners: [], voters: ['pi-1', 'pi-2', 'pi-3'] },

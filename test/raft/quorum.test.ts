@@ -111,7 +111,7 @@ test('rounds: a quorum has answered what a majority of voters has that counts, d
         for (const position of answers) {
           const voter = voters[position + 1] ?? '';
           const to = Math.max(0, round - lag);
-          if (to > 0) rounds.onAnswer(store(voter), to);
+          if (to > 0) rounds.onResponse(store(voter), to);
           answered.set(voter, Math.max(answered.get(voter) ?? 0, to));
         }
         answered.set('a', round);

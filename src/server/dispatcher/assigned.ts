@@ -8,12 +8,12 @@ import type { RowChange } from '../state/view.ts';
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 export type AssignedChange = NonNullable<Assignments['changes']>[number];
 
-/** Everything that `rows`, the assignments of one node, ask of it. */
+/** The complete set for a node, from `rows`, its assignments. */
 export function assignedSet(rows: readonly Assignment[]): readonly Assigned[] {
   return rows.filter(counts).map(assigned);
 }
 
-/** What an entry changed for each node, by node; a change that the node need not know of is left out. */
+/** The changes of an entry, by node. Changes that do not concern the node are left out. */
 export function changesByNode(changes: readonly RowChange[]): ReadonlyMap<string, readonly AssignedChange[]> {
   const byNode = new Map<string, AssignedChange[]>();
   for (const { before, after } of changes) {
@@ -44,7 +44,7 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
 
 const counts = (row: Assignment): boolean => row.status.state !== 'lost';
 
-/** One that is evicted is wanted, but not on its node any more. */
+/** An evicted replica is still wanted, but not on its node. */
 const desiredOf = ({ spec }: Assignment): Assigned['desired'] =>
   spec.evicted === true ? 'stopped' : spec.desired;
 

@@ -24,7 +24,7 @@ export class FleetDemand {
     this.#listeners.add(listener);
   }
 
-  onTold(node: string, { used, drained }: Demand): void {
+  onReport(node: string, { used, drained }: Demand): void {
     this.#reports.set(node, { used: new Map(Object.entries(used)), drained: new Set(drained) });
     for (const service of Object.keys(used)) for (const listener of this.#listeners) listener(service);
   }
@@ -42,7 +42,7 @@ export class FleetDemand {
     for (const { metadata, status } of this.#view.nodes.values()) {
       if (status.state === 'down' || status.proxy?.port === undefined) continue;
       const report = this.#reports.get(metadata.name);
-      if (report === undefined) return { kind: 'unknown' }; // A proxy serves while its agent is away.
+      if (report === undefined) return { kind: 'unknown' }; // A proxy keeps serving while its agent is disconnected.
       isDrained &&= report.drained.has(service);
     }
     return { kind: isDrained ? 'drained' : 'idle' };

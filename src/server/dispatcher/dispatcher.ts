@@ -54,10 +54,10 @@ import { FleetUsage } from './usage.ts';
 
 export interface DispatcherOptions {
   readonly controlPlane: ControlPlane;
-  /** The keeper of the nodes' state: it hears of every session and heartbeat. */
+  /** Tracks the liveness of nodes, from their sessions and heartbeats. */
   readonly liveness: {
     sessionOpened(node: string): void;
-    /** `isGoodbye`: the agent ended it. */
+    /** `isGoodbye`: the agent closed it. */
     sessionClosed(node: string, isGoodbye: boolean): void;
     heartbeat(node: string): void;
   };
@@ -65,11 +65,11 @@ export interface DispatcherOptions {
   readonly onEvent: (event: Event['spec']) => void;
   /** Finds the addresses of peers. */
   readonly lookup: LookupFunction;
-  /** Default: this peer speaks plain text. */
+  /** Default: plain text. */
   readonly security?: PortSecurity;
-  /** Gives credentials to agents of a cluster that is being locked. Default: nobody does. */
+  /** Issues credentials to agents while the cluster is being locked. Default: none are issued. */
   readonly locking?: AgentLocking;
-  /** Default: agents are told no secrets. */
+  /** Default: agents get no secrets. */
   readonly deliver?: Deliver;
   readonly clock: Clock;
   readonly log: Log;
@@ -86,13 +86,13 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly withSecrets: WithSecrets;
   /** G6. */
   readonly pacer: Pacer;
-  /** Of replicas and nodes. */
+  /** Resource usage of replicas and nodes. */
   readonly usage: FleetUsage;
-  /** Through the proxies of nodes. */
+  /** Traffic through the proxies of nodes. */
   readonly traffic: FleetTraffic;
-  /** Of those proxies, for services that scale to zero. */
+  /** Demand at those proxies, for services that scale to zero. */
   readonly demand: FleetDemand;
-  /** To the replicas of nodes. */
+  /** Tunnels to replicas. */
   readonly tunnels: Tunnels;
   readonly #options: DispatcherOptions;
   readonly #server = new WebSocketServer({
@@ -108,7 +108,7 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly #byNode = new Map<string, { readonly session: Session; readonly agentId: string }>();
   readonly #logs: ServiceLogs;
   readonly #enrolment: AgentEnrolment | undefined;
-  /** What proxies need to know. */
+  /** The feeds for proxies. */
   readonly #network: readonly (NetworkFeed | NetworkSecrets)[];
   readonly #unsubscribe: (() => void)[];
   #term: number | undefined;
@@ -187,7 +187,7 @@ export class Dispatcher implements LogSource, SessionHost {
     return this.#sessions.size;
   }
 
-  /** Of a request whose Host and Origin were judged. Throws UNAUTHENTICATED. */
+  /** For a request whose Host and Origin were validated. Throws UNAUTHENTICATED. */
   readonly upgrade: Upgrade = (request, socket, head) => {
     const node = nodeOf(request, this.#security.isConverting());
     const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
@@ -197,7 +197,7 @@ export class Dispatcher implements LogSource, SessionHost {
     else this.#relay.open(leader, { agent: [request, socket, head], node, refuse: take });
   };
 
-  /** Of an agent that opens a tunnel. Throws UNAUTHENTICATED or NOT_FOUND. */
+  /** For an agent that opens a tunnel. Throws UNAUTHENTICATED or NOT_FOUND. */
   readonly upgradeTunnel: Upgrade = (request, socket, head) => {
     const node = nodeOf(request, this.#security.isConverting());
     const leader = this.controlPlane.controlTerm() === undefined ? this.controlPlane.leaderApi() : undefined;
@@ -216,7 +216,7 @@ export class Dispatcher implements LogSource, SessionHost {
       node,
     };
     const onError = (): void => void socket.destroy();
-    socket.on('error', onError); // Nobody else listens while it waits.
+    socket.on('error', onError); // It has no other listener while it waits.
     this.pacer.take(() => {
       socket.off('error', onError);
       if (socket.destroyed) return;
@@ -224,7 +224,7 @@ export class Dispatcher implements LogSource, SessionHost {
     });
   }
 
-  /** Begins a session over an open connection. `agent`: what the connection tells of it. */
+  /** Starts a session on an open connection. `agent`: the facts taken from the connection. */
   accept(socket: WebSocket, agent: Pick<Session, 'capabilities' | 'build' | 'address' | 'node'>): void {
     const term = this.controlPlane.controlTerm();
     const session = new Session(this, socket, { ...agent, term: term ?? 0 });
@@ -249,7 +249,7 @@ export class Dispatcher implements LogSource, SessionHost {
     this.#server.close();
   }
 
-  // ── What sessions ask ──────────────────────────────────────────────────────────────────────────────────
+  // ── Calls from sessions ────────────────────────────────────────────────────────────────────────────────
 
   async claim(session: Session, { nodeId, agentId }: AgentIdentity): Promise<string | undefined> {
     for (;;) {
@@ -258,7 +258,7 @@ export class Dispatcher implements LogSource, SessionHost {
       if (holder.agentId !== agentId) {
         return `node "${nodeId}" is held by another agent, at ${holder.session.address}: give this one a --node-id of its own`;
       }
-      if (await holder.session.answers()) return this.#refuseCopy(nodeId, holder.session, session); // G1
+      if (await holder.session.respondsToPing()) return this.#refuseCopy(nodeId, holder.session, session); // G1
       holder.session.end('a newer session of the same agent');
     }
     if (!session.isClosed) this.#byNode.set(nodeId, { session, agentId });
@@ -303,8 +303,8 @@ export class Dispatcher implements LogSource, SessionHost {
     });
   }
 
-  onUsage(...told: Parameters<SessionHost['onUsage']>): void {
-    this.usage.onTold(...told);
+  onUsage(...report: Parameters<SessionHost['onUsage']>): void {
+    this.usage.onReport(...report);
   }
 
   onOffer(...offer: Parameters<SessionHost['onOffer']>): void {
@@ -329,12 +329,12 @@ export class Dispatcher implements LogSource, SessionHost {
     this.log({ node: agent.nodeId }, 'agent disconnected');
   }
 
-  // ── What the control plane tells ───────────────────────────────────────────────────────────────────────
+  // ── Events of the control plane ────────────────────────────────────────────────────────────────────────
 
   #onTerm(term: number | undefined): void {
     if (term === this.#term) return;
     this.#term = term;
-    // First, so that no reader takes the end of the sessions for that of the logs.
+    // First, so that no reader mistakes the end of the sessions for the end of the logs.
     this.#logs.endAll(new OrionError('NO_LEADER', 'This peer is no longer the leader.'));
     this.tunnels.endAll('The leader of the cluster has changed.');
     for (const session of this.#sessions) session.redirect(); // G2
@@ -346,7 +346,7 @@ export class Dispatcher implements LogSource, SessionHost {
     if (this.#sessions.size === 0) return;
     for (const { after } of changes) {
       if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
-      this.#liveSession(after.metadata.name)?.end('its node was given up'); // G4, before it hears what it lost
+      this.#liveSession(after.metadata.name)?.end('its node was given up'); // G4, before it is sent what it lost
     }
     for (const [node, assigned] of changesByNode(changes)) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);
@@ -382,13 +382,13 @@ export class Dispatcher implements LogSource, SessionHost {
       if (slept) session.excuse(nowMs);
       else if (session.isOverdue(nowMs)) session.end('silent for too long');
       else if (session.isIncomplete) session.redirect(); // G5
-      else session.tellPeers(peers);
+      else session.sendPeers(peers);
     }
     this.#enrolment?.look();
   }
 }
 
-/** Where the agent is, as far as people are told. */
+/** The agent's address, for messages. */
 function addressOf({ headers, socket }: Parameters<Upgrade>[0]): string {
   const relayedFor = headers[relayedForHeader];
   const address = (typeof relayedFor === 'string' && relayedFor) || socket.remoteAddress;

@@ -11,9 +11,9 @@ import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { AgentCredentials } from '../security/locking.ts';
 import type { Session } from './session.ts';
 
-/** Gives credentials (security/locking.ts). */
+/** Issues credentials (security/locking.ts). */
 export interface AgentLocking {
-  /** The cluster is being locked, and agents may speak TLS alone. */
+  /** The cluster is being locked, and agents may switch to TLS. */
   readonly mayEnrolAgents: boolean;
   isWaiting(role: 'agent', node: string): boolean;
   enrolAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials>;
@@ -21,13 +21,13 @@ export interface AgentLocking {
 
 export interface AgentEnrolmentOptions {
   readonly locking: AgentLocking;
-  /** Those that speak for a node. */
+  /** The sessions that have claimed a node. */
   readonly sessions: () => Iterable<{ readonly node: string; readonly session: Session }>;
   readonly nowMs: () => number;
   readonly log: Log;
 }
 
-/** For an agent to answer and come again, in milliseconds. After that the next one has its turn. */
+/** Time for an agent to respond and reconnect before the next one is asked, in milliseconds. */
 const patienceMs = 10_000;
 
 interface Asked {
@@ -41,7 +41,7 @@ interface Asked {
 export class AgentEnrolment {
   readonly #options: AgentEnrolmentOptions;
   #asked: Asked | undefined;
-  /** Those that had their turn. */
+  /** Sessions that were already asked. */
   readonly #seen = new WeakSet<Session>();
 
   constructor(options: AgentEnrolmentOptions) {

@@ -19,7 +19,10 @@ export class HistoryRequests {
     this.#send = send;
   }
 
-  /** Of the replicas of `service`; undefined: of the node. The answer is undefined when none comes. */
+  /**
+   * The history of the replicas of `service`, or of the node if undefined. Resolves with undefined without a
+   * response.
+   */
   ask(service: string | undefined): Promise<History | undefined> {
     if (this.#waiting.size >= dispatcherLimits.usageRequestsMax) return Promise.resolve(undefined);
     this.#lastId += 1;
@@ -36,7 +39,7 @@ export class HistoryRequests {
     });
   }
 
-  onAnswer(answer: History): void {
+  onResponse(answer: History): void {
     this.#settle(answer.requestId, answer);
   }
 

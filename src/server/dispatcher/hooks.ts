@@ -16,7 +16,7 @@ export type RunMessage = Extract<AgentDown, { type: 'hook.run' }>;
 type EndMessage = Extract<AgentUp, { type: 'hook.end' }>;
 type CommandOfEnd = Extract<CommandBody, { kind: 'hook.end' }>;
 
-/** Every run that `node` has. */
+/** Every run that is assigned to `node`. */
 export function hooksOfNode(node: string, view: Pick<View, 'services'>): readonly RunMessage[] {
   const messages: RunMessage[] = [];
   for (const service of view.services.values()) {
@@ -28,7 +28,7 @@ export function hooksOfNode(node: string, view: Pick<View, 'services'>): readonl
 
 const none: readonly HookRun[] = [];
 
-/** Runs that an entry gave to nodes. */
+/** Runs that an entry assigned to nodes. */
 export function newHooks(
   changes: readonly RowChange[],
 ): readonly { readonly node: string; readonly message: RunMessage }[] {
@@ -47,7 +47,7 @@ function asking({ metadata }: Service, { node: _node, assignment = '', ...run }:
   return { type: 'hook.run', service: metadata.name, assignmentId: assignment, run };
 }
 
-/** The event of `beforeStart`; undefined when its replica is not of this node any more. */
+/** The event for `beforeStart`; undefined if the replica has left this node. */
 export function startEvent(
   node: string,
   { assignmentId, end }: EndMessage,
@@ -61,7 +61,7 @@ export function startEvent(
 
 const retryMs = { baseMs: 100, maxMs: 5_000 };
 
-/** Has the end of a run applied, however many tries that takes while its session lives. */
+/** Commits the result of a run, retrying for as long as the session is open. */
 export async function reportHook(
   session: { readonly term: number; readonly isClosed: boolean },
   { node, service, run, end }: Omit<CommandOfEnd, 'kind' | 'fence'>,
@@ -69,7 +69,7 @@ export async function reportHook(
 ): Promise<void> {
   const { term } = session;
   const open = controlPlane.view.services.get(service)?.status.hooks ?? none;
-  if (!open.some(({ id, node: holder }) => id === run && holder === node)) return; // It is known, or no run of this node.
+  if (!open.some(({ id, node: holder }) => id === run && holder === node)) return; // Already recorded, or not a run of this node.
   const command = { kind: 'hook.end', fence: { term }, service, run, node, end } as const;
   for (let attempt = 0; !session.isClosed; attempt += 1) {
     try {

@@ -4,29 +4,41 @@ import { assert } from '../../lib/assert.ts';
 import { KiB, limits } from '../../lib/limits.ts';
 
 export const dispatcherLimits = {
-  /** Sessions of agents on one leader: of 1,000 nodes, each of which may connect again before its old connection is known to be dead. */
+  /**
+   * Agent sessions on one leader: 1,000 nodes, each of which may reconnect before its old connection is known
+   * to be dead.
+   */
   agentSessionsMax: 2_000,
-  /** Changes of services, routes and certificates are collected for so long before all agents are told, in milliseconds. */
+  /**
+   * How long changes of services, routes and certificates are batched before they are sent to agents, in
+   * milliseconds.
+   */
   networkCollectMs: 50,
-  /** Between two commands that tell of the proxy of one node, in milliseconds. */
+  /** Minimum interval between commands about one node's proxy, in milliseconds. */
   proxyReportMs: 1_000,
-  /** Given to a session that is being closed to close itself, in milliseconds. */
+  /** Timeout of the closing handshake of a session, in milliseconds. */
   agentCloseMs: 1_000,
-  /** How long the leader serves agents before everything else has its turn, in milliseconds: after an election all come at once. */
+  /**
+   * How long the leader serves agents before it yields, in milliseconds: after an election all connect at
+   * once.
+   */
   agentTurnMs: 5,
-  /** Given to an agent to answer a ping when another one comes with its identity, in milliseconds. */
+  /** Time for an agent to respond to a ping when another one connects with its identity, in milliseconds. */
   agentPongMs: 1_000,
   /** From the opening of an agent's connection to its hello, in milliseconds. */
   agentHelloMs: 5_000,
   /** One report of an agent: its message has at most 4,096 characters. */
   agentStatusBytesMax: 32 * KiB,
-  /** Reports of one agent in one command; those that come meanwhile are coalesced into the next. */
+  /** Reports of one agent per command; later ones are coalesced into the next. */
   agentReportsMax: 32,
-  /** For an agent to answer with its history, in milliseconds. */
+  /** Timeout of a request for an agent's history, in milliseconds. */
   usageAnswerMs: 1_500,
-  /** Histories that one agent is asked for at once; a further request is answered as if it kept none. */
+  /** Concurrent history requests per agent; a further one behaves as if the agent kept no history. */
   usageRequestsMax: 32,
-  /** For how long lines of a service wait for a node that has sent none yet, so that all are in the order of time, in milliseconds. */
+  /**
+   * How long a service's lines wait for a node that has sent none yet, to keep them in time order, in
+   * milliseconds.
+   */
   logMergeWaitMs: 3_000,
 } as const;
 

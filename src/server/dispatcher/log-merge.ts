@@ -9,7 +9,7 @@ import { dispatcherLimits } from './limits.ts';
 
 interface Waiting {
   readonly lines: readonly LogLine[];
-  /** Lines of these that were passed on. */
+  /** How many of them were passed on. */
   passed: number;
   readonly onTaken: () => void;
 }
@@ -73,7 +73,7 @@ export class LogMerge {
 
 export class MergedStream {
   readonly waiting: Waiting[] = [];
-  /** Something older may come from it than from the others. */
+  /** It may still send lines older than those of the other streams. */
   isBehind = true;
   hasEnded = false;
   readonly #clock: Clock;
@@ -86,7 +86,7 @@ export class MergedStream {
     this.#wait();
   }
 
-  /** Resolves when the reader has taken them. */
+  /** Resolves when the reader has consumed the lines. */
   async add(lines: readonly LogLine[]): Promise<void> {
     if (this.isBehind) this.#wait();
     if (lines.length === 0) return;
@@ -96,7 +96,7 @@ export class MergedStream {
     });
   }
 
-  /** It has sent what there was. */
+  /** It has sent its backlog. */
   onCurrent(): void {
     this.#stopWaiting();
     this.isBehind = false;

@@ -10,7 +10,7 @@ import type { LogSelection } from '../../protocol/agent/log-selection.ts';
 import type { LogSink } from '../../protocol/agent/logs.ts';
 
 export interface StreamSink extends LogSink {
-  /** All lines from before the stream was opened have come. Only from agents that can select. */
+  /** The backlog has been sent. Only from agents that can filter. */
   readonly onCurrent: () => void;
 }
 
@@ -55,7 +55,7 @@ export class LogStreams {
   readonly #send: (message: AgentDown) => void;
   #lastId = 0;
 
-  /** The agent selects lines itself, and takes `select`. */
+  /** The agent filters lines itself, and accepts `select`. */
   readonly canSelect: boolean;
 
   constructor(send: (message: AgentDown) => void, canSelect: boolean) {
@@ -67,7 +67,7 @@ export class LogStreams {
     return this.#streams.size;
   }
 
-  /** The answer closes the stream; its sink hears nothing more. */
+  /** Returns a function that closes the stream; the sink is not called after that. */
   open({ assignmentId, task, index, tail, follow, select }: StreamRequest, sink: StreamSink): () => void {
     return this.#begin(sink, index, (stream) => ({
       type: 'logs.open',
@@ -122,7 +122,7 @@ export class LogStreams {
     };
   }
 
-  /** False: the agent sent what it had no credit for (F1). A chunk of a stream closed meanwhile is nobody's. */
+  /** Returns false if the agent exceeded its credit (F1). Chunks of a closed stream are ignored. */
   onChunk({ streamId, lines, current, end, error }: Extract<AgentUp, { type: 'logs.chunk' }>): boolean {
     const stream = this.#streams.get(streamId);
     if (stream === undefined) return true;

@@ -7,12 +7,12 @@ import { logSubjectOf } from '../../protocol/agent/logs.ts';
 import type { View } from '../state/view.ts';
 
 export interface LogTarget {
-  /** Of the assignment. */
+  /** The id of the assignment. */
   readonly id: string;
   readonly index: number;
   readonly node: string;
   readonly state: AssignmentState;
-  /** Of an attempt: the name of its run. */
+  /** For an attempt: the name of its run. */
   readonly run?: string;
 }
 
@@ -41,7 +41,7 @@ export function logTargets(view: View, subject: string): readonly LogTarget[] {
 }
 
 /** False when no further log can come. */
-export function logsGoOn(view: View, subject: string): boolean {
+export function mayHaveMoreLogs(view: View, subject: string): boolean {
   const { kind, name } = logSubjectOf(subject);
   if (kind !== 'Run') return view.table(kind === 'Job' ? 'job' : 'service').get(name) !== undefined;
   const run = view.table('run').get(name);

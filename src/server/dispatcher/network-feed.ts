@@ -19,7 +19,7 @@ import { dispatcherLimits } from './limits.ts';
 import { isAwaited, keysOfChange, networkKeys, networkRow } from './network.ts';
 import type { Session } from './session.ts';
 
-type Told = Pick<Session, 'network' | 'hasRoom' | 'sendText'>;
+type Recipient = Pick<Session, 'network' | 'isWritable' | 'sendText'>;
 type NetworkMessage = Extract<AgentDown, { type: 'network' }>;
 
 interface FeedOptions {
@@ -36,29 +36,29 @@ export class NetworkFeed {
   readonly #options: FeedOptions;
   /** JSON texts by key; undefined before the first session. */
   #rows: Map<string, string> | undefined;
-  /** Of `#rows`, made when they are needed. */
+  /** The message and digest for all of `#rows`, built on demand. */
   #whole: { readonly message: Buffer; readonly digest: string } | undefined;
   #version: SetVersion = { epoch: 0, term: 0, version: 0 };
   readonly #touched = new Set<NetworkKey>();
-  /** They have `#rows`. */
-  readonly #current = new Set<Told>();
-  /** They get all rows next. */
-  readonly #behind = new Set<Told>();
+  /** Sessions that have `#rows`. */
+  readonly #current = new Set<Recipient>();
+  /** Sessions that get all rows next. */
+  readonly #behind = new Set<Recipient>();
   #cancel: (() => void) | undefined;
-  /** Sessions are being told, a few at a time (G6 of gateway.ts). */
-  #isTelling = false;
+  /** A broadcast is in progress, a few sessions at a time (G6 of dispatcher.ts). */
+  #isSending = false;
   #notBeforeMs = 0;
 
   constructor(options: FeedOptions) {
     this.#options = options;
   }
 
-  begin(session: Told): void {
+  begin(session: Recipient): void {
     this.#behind.add(session);
     this.#pumpLater();
   }
 
-  end(session: Told): void {
+  end(session: Recipient): void {
     this.#behind.delete(session);
     this.#current.delete(session);
   }
@@ -73,7 +73,7 @@ export class NetworkFeed {
     } else if (this.#touched.size > 0) this.#pumpLater();
   }
 
-  /** Another peer leads, or this one does so anew. */
+  /** The control term has changed. */
   reset(): void {
     this.#cancel?.();
     this.#cancel = undefined;
@@ -86,7 +86,7 @@ export class NetworkFeed {
 
   // F1
   #pumpLater(delayMs: number = dispatcherLimits.networkCollectMs): void {
-    if (this.#isTelling) return; // It follows.
+    if (this.#isSending) return; // The broadcast schedules the next one.
     const { clock } = this.#options;
     const earliestMs = this.#notBeforeMs - clock.monotonicMs();
     this.#cancel ??= clock.after(Math.max(delayMs, earliestMs), () => {
@@ -105,21 +105,21 @@ export class NetworkFeed {
       this.#whole = undefined;
       this.#version = { epoch: controlPlane.epoch, term, version: controlPlane.view.appliedIndex };
     }
-    this.#isTelling = true;
+    this.#isSending = true;
     if (changed.size > 0) {
       const message = textOf(this.#version, false, changed);
-      for (const session of this.#current) pacer.take(() => this.#tellChange(session, message));
+      for (const session of this.#current) pacer.take(() => this.#sendChange(session, message));
     }
-    for (const session of this.#behind) pacer.take(() => this.#tellAll(session));
+    for (const session of this.#behind) pacer.take(() => this.#sendAll(session));
     pacer.take(() => {
-      this.#isTelling = false;
+      this.#isSending = false;
       const endMs = clock.monotonicMs();
       this.#notBeforeMs = endMs + Math.min((endMs - startMs) * pauseFactor, pauseMaxMs);
       if (this.#behind.size + this.#touched.size > 0) this.#pumpLater();
     });
   }
 
-  /** Rows that differ from what was told last. */
+  /** Rows that differ from those last sent. */
   #takeChanges(): ReadonlyMap<string, string> {
     const { view } = this.#options.controlPlane;
     const keys = this.#rows === undefined ? networkKeys(view) : [...this.#touched];
@@ -137,16 +137,16 @@ export class NetworkFeed {
     return changed;
   }
 
-  #tellChange(session: Told, message: Buffer): void {
+  #sendChange(session: Recipient, message: Buffer): void {
     if (!this.#current.has(session)) return;
-    if (session.hasRoom) return session.sendText(message);
+    if (session.isWritable) return session.sendText(message);
     this.#current.delete(session); // F2
     session.network = undefined;
     this.#behind.add(session);
   }
 
-  #tellAll(session: Told): void {
-    if (!this.#behind.has(session) || !session.hasRoom) return;
+  #sendAll(session: Recipient): void {
+    if (!this.#behind.has(session) || !session.isWritable) return;
     const rows = this.#rows ?? new Map<string, string>();
     this.#whole ??= { message: textOf(this.#version, true, rows), digest: digestOfRows(rows) };
     const { message, digest } = this.#whole;

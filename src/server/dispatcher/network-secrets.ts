@@ -15,7 +15,7 @@ import { dispatcherLimits } from './limits.ts';
 import type { Deliver } from './secrets.ts';
 import type { Session } from './session.ts';
 
-type Told = Pick<Session, 'hasRoom' | 'send'>;
+type Recipient = Pick<Session, 'isWritable' | 'send'>;
 
 interface NetworkSecretsOptions {
   readonly pacer: Pacer;
@@ -27,28 +27,28 @@ interface NetworkSecretsOptions {
 export class NetworkSecrets {
   readonly #options: NetworkSecretsOptions;
   /** Every session, with its node. */
-  readonly #nodes = new Map<Told, string>();
-  /** They are to be told. */
-  readonly #waiting = new Set<Told>();
+  readonly #nodes = new Map<Recipient, string>();
+  /** Sessions that still need the secrets. */
+  readonly #waiting = new Set<Recipient>();
   /** Names and versions, as they were looked up last. */
   #wanted: ReadonlyMap<string, string> | undefined;
-  /** `#wanted` as a text, of those that sessions have or wait for. */
-  #told = '';
+  /** `#wanted` as text, as last sent or queued. */
+  #sent = '';
   #cancel: (() => void) | undefined;
-  #isTelling = false;
+  #isSending = false;
 
   constructor(options: NetworkSecretsOptions) {
     this.#options = options;
   }
 
-  begin(session: Told, node: string): void {
-    if (this.#options.controlPlane.view.security.cluster === undefined) return; // An open cluster has no secrets.
+  begin(session: Recipient, node: string): void {
+    if (this.#options.controlPlane.view.security.cluster === undefined) return; // An insecure cluster has no secrets.
     this.#nodes.set(session, node);
     this.#waiting.add(session);
     this.#pumpLater();
   }
 
-  end(session: Told): void {
+  end(session: Recipient): void {
     this.#nodes.delete(session);
     this.#waiting.delete(session);
   }
@@ -62,14 +62,14 @@ export class NetworkSecrets {
   reset(): void {
     this.#cancel?.();
     this.#cancel = undefined;
-    this.#told = '';
+    this.#sent = '';
     this.#wanted = undefined;
     this.#nodes.clear();
     this.#waiting.clear();
   }
 
   #pumpLater(delayMs: number = dispatcherLimits.networkCollectMs): void {
-    if (this.#isTelling) return; // It follows.
+    if (this.#isSending) return; // The broadcast schedules the next one.
     this.#cancel ??= this.#options.clock.after(delayMs, () => {
       this.#cancel = undefined;
       this.#pump();
@@ -81,20 +81,20 @@ export class NetworkSecrets {
     if (controlPlane.controlTerm() === undefined) return this.#pumpLater(limits.leaderRetryMs); // S1 of session.ts
     this.#wanted ??= proxySecrets(controlPlane.view);
     const text = JSON.stringify([...this.#wanted]);
-    if (text !== this.#told) for (const session of this.#nodes.keys()) this.#waiting.add(session);
-    this.#told = text;
-    this.#isTelling = true;
+    if (text !== this.#sent) for (const session of this.#nodes.keys()) this.#waiting.add(session);
+    this.#sent = text;
+    this.#isSending = true;
     const names = [...this.#wanted.keys()];
-    for (const session of this.#waiting) pacer.take(() => this.#tell(session, names)); // N1
+    for (const session of this.#waiting) pacer.take(() => this.#send(session, names)); // N1
     pacer.take(() => {
-      this.#isTelling = false;
+      this.#isSending = false;
       if (this.#waiting.size > 0 || (this.#wanted === undefined && this.#nodes.size > 0)) this.#pumpLater();
     });
   }
 
-  #tell(session: Told, names: readonly string[]): void {
+  #send(session: Recipient, names: readonly string[]): void {
     const node = this.#nodes.get(session);
-    if (node === undefined || !session.hasRoom) return; // N2
+    if (node === undefined || !session.isWritable) return; // N2
     const secrets = names.flatMap((name) => {
       const secret = this.#options.deliver(node, name);
       return secret === undefined ? [] : [[name, secret] as const];

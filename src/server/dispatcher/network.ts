@@ -1,4 +1,4 @@
-// What proxies need to know of the cluster: pure functions from the state to the rows of src/model/network/network-rows.ts.
+// Pure functions from the state to the rows that proxies need (src/model/network/network-rows.ts).
 
 import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
@@ -18,7 +18,7 @@ type NetworkView = Pick<
   'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService' | 'revisionsOf'
 >;
 
-/** Of everything that may have a row. */
+/** The keys of everything that may have a row. */
 export function networkKeys(view: NetworkView): readonly NetworkKey[] {
   return [
     ...keysIn('service', view.services.values()),
@@ -39,7 +39,7 @@ const zoneKeys = (setting: RowChange['after']): readonly NetworkKey[] =>
     ? localZones(setting.spec.data).map(({ zone }): NetworkKey => `zone/${zone}`)
     : [];
 
-/** Of rows that a change of an object may concern. */
+/** The keys of the rows that a change of an object may affect. */
 export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[] {
   const object = after ?? before;
   switch (object?.kind) {
@@ -79,7 +79,7 @@ export function networkRow(key: NetworkKey, view: NetworkView): Row | undefined 
   }
 }
 
-/** Adds where the services are reached on which a replica depends. */
+/** Adds the URLs of the services that a replica depends on. */
 export function withUrls(assigned: Assigned, { services }: Pick<View, 'services'>): Assigned {
   const { dependsOn } = services.get(assigned.service)?.spec ?? {};
   if (dependsOn === undefined || assigned.desired === 'stopped') return assigned;
@@ -129,7 +129,9 @@ function onDemandOf(
   return status.ready === 0 && current?.result === 'complete' ? 'waking' : 'awake';
 }
 
-/** An on-demand service wakes, or gets its first ready replica: proxies hold requests until they hear of it. */
+/**
+ * An on-demand service wakes, or gets its first ready replica: proxies hold requests until they learn of it.
+ */
 export function isAwaited({ before, after }: RowChange): boolean {
   if (before?.kind !== 'Service' || after?.kind !== 'Service' || !isOnDemand(after.spec)) return false;
   return isAsleep(before.spec) ? !isAsleep(after.spec) : before.status.ready === 0 && after.status.ready > 0;

@@ -26,7 +26,7 @@ export class ProxyReports {
     this.#host = host;
   }
 
-  tell(node: string, proxy: NodeProxy): void {
+  onReport(node: string, proxy: NodeProxy): void {
     this.#waiting = proxy;
     if (!this.#isPaused) void this.#report(node);
   }

@@ -32,14 +32,14 @@ const socketOptions = {
 interface RelayOptions {
   /** Finds the address of the leader. */
   readonly lookup: LookupFunction;
-  /** How this peer and the leader prove who they are. */
+  /** The TLS settings between this peer and the leader. */
   readonly security: () => Security | undefined;
 }
 
 interface Relayed {
   /** Its request. */
   readonly agent: Parameters<Upgrade>;
-  /** That of its certificate. */
+  /** The node of its certificate. */
   readonly node: string | undefined;
   /** Y4. */
   readonly refuse: () => void;
@@ -48,7 +48,7 @@ interface Relayed {
 export class Relay {
   readonly #options: RelayOptions;
   readonly #server = new WebSocketServer({ noServer: true, ...socketOptions });
-  /** Of the leader, for each request that is being accepted. */
+  /** The leader's capabilities, for each request that is being accepted. */
   readonly #capabilities = new WeakMap<Request, string>();
   readonly #leaders = new Set<WebSocket>();
 
@@ -116,5 +116,5 @@ function pass(from: WebSocket, to: WebSocket): void {
   from.on('ping', (data) => to.ping(data));
   from.on('pong', (data) => to.pong(data));
   from.on('error', () => {}); // `close` follows
-  from.on('close', () => to.close()); // After what was sent before it.
+  from.on('close', () => to.close()); // After the messages that were sent before.
 }

@@ -1,4 +1,5 @@
-// Which logs of attempts an agent has to keep. They outlive their assignments, and go with their runs (agent/logs/runs.ts).
+// Which logs of attempts an agent must keep. They outlive their assignments, and are deleted with their runs
+// (agent/logs/runs.ts).
 
 import type { RowChange, View } from '../state/view.ts';
 

@@ -8,10 +8,13 @@ import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { ClusterSecurity } from '../security/cluster-security.ts';
 import type { View } from '../state/view.ts';
 
-/** A secret for the agent of `node`; undefined if the cluster has none of that name, or the agent no box. */
+/** A secret for the agent of `node`; undefined if there is none of that name, or the agent has no box key. */
 export type Deliver = (node: string, name: string) => DeliveredSecret | undefined;
 
-/** Adds the secrets that a replica uses, for the agent of `node`. One that cannot be added is left out, and the agent says so. */
+/**
+ * Adds the secrets that a replica uses, for the agent of `node`. An unavailable one is left out, and the
+ * agent reports that.
+ */
 export type WithSecrets = (node: string, assigned: Assigned) => Assigned;
 
 export function deliverer(options: {

@@ -1,12 +1,13 @@
-// The logs of a service, job or run as one stream: its replicas' streams, joined, for as long as a reader stays.
-// Owns: the readers. Does not own: the agents' sessions, from which it opens a stream for each replica.
-//
-// L1. A reader that follows sees replicas that come later from their first line, and a replica whose node came back
-//     from where it was then, with what it wrote meanwhile.
-// L2. A reader that does not follow gets the end once every replica has sent what it had; replicas that have not started have
-//     nothing to send.
-// L3. A log whose node is away holds up no other: a line of orion's own says what is missing, once for each replica and node.
-// L4. Lines are in the order of time (log-merge.ts).
+// The logs of a service, job or run as one stream, merged from its replicas' streams for as long as a reader
+// stays.
+// Owns: the readers. Does not own: the agents' sessions, on which it opens a stream for each replica.
+// L1. A following reader gets new replicas from their first line, and resumes a replica whose node reconnects
+//     where it left off, including what it wrote meanwhile.
+// L2. For a reader that does not follow, the stream ends once every replica has sent its backlog; replicas
+//     that have not started have none.
+// L3. A disconnected node delays no other log: orion inserts a line that says what is missing, once per
+//     replica and node.
+// L4. Lines are in time order (log-merge.ts).
 
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
@@ -16,7 +17,7 @@ import { SeenLines } from '../../protocol/agent/seen-lines.ts';
 import type { View } from '../state/view.ts';
 import { LogMerge } from './log-merge.ts';
 import type { LogStreams, StreamSink } from './log-streams.ts';
-import { logsGoOn, type LogTarget, logTargets } from './log-targets.ts';
+import { mayHaveMoreLogs, type LogTarget, logTargets } from './log-targets.ts';
 
 export interface ServiceLogsOptions {
   readonly view: View;
@@ -39,7 +40,7 @@ export class ServiceLogs {
     this.#options = options;
   }
 
-  /** As {@link LogSource.open}, on a peer that has the agents. */
+  /** Like {@link LogSource.open}, on the peer that has the agents' sessions. */
   open(request: LogRequest, sink: LogSink): () => void {
     if (this.#readers.size >= limits.logStreamsMax) {
       throw new OrionError('BUSY', 'Too many open log streams: close one.');
@@ -100,12 +101,12 @@ class Reader {
   readonly #request: LogRequest;
   readonly #sink: LogSink;
   readonly #merge: LogMerge;
-  /** By assignment; of previous logs by node. */
+  /** By assignment; for previous logs, by node. */
   readonly #open = new Map<string, OpenStream>();
-  /** By assignment whose stream was open once, the lines that were sent. */
+  /** The lines already sent, for each assignment whose stream has been open. */
   readonly #seen = new Map<string, SeenLines>();
   readonly #finished = new Set<string>();
-  /** Assignments that were told to be missing, and not heard of since (L3). */
+  /** Assignments that were reported as missing, and have not returned since (L3). */
   readonly #missing = new Set<string>();
   #failure: OrionError | undefined;
   /** While streams are being opened no end is final: others may follow. */
@@ -151,7 +152,7 @@ class Reader {
     this.#sink.onEnd(error);
   }
 
-  /** Its streams are those of replicas, and not of nodes. */
+  /** Its streams belong to replicas, not to nodes. */
   get #hasReplicas(): boolean {
     return this.#request.previous !== true && this.#request.access !== true;
   }
@@ -170,7 +171,7 @@ class Reader {
   #isWanted({ id, index, node, state }: LogTarget): boolean {
     if (this.#request.replica !== undefined && index !== this.#request.replica) return false;
     if (state === 'pending') return false; // L2
-    // The agent of a node that came back stops what runs elsewhere by now.
+    // The agent of a node that has returned stops replicas that were replaced meanwhile.
     if (state === 'lost' && this.#options.streamsOf(node) !== undefined) return false;
     return !this.#open.has(id) && !this.#finished.has(id);
   }
@@ -178,7 +179,7 @@ class Reader {
   #openStream(target: LogTarget, isFirst: boolean): void {
     const { id, index, node, state, run } = target;
     const streams = state === 'lost' ? undefined : this.#options.streamsOf(node);
-    if (streams === undefined) return this.#tellMissing(id, target);
+    if (streams === undefined) return this.#reportMissing(id, target);
     if (this.#options.openStreams() >= limits.logStreamsMax) {
       this.#failure ??= new OrionError('BUSY', `The logs of replica ${index} are currently unavailable.`);
       return;
@@ -238,12 +239,12 @@ class Reader {
     open: (sink: StreamSink) => () => void,
     prepare = (lines: readonly LogLine[]): readonly LogLine[] => lines,
   ): void {
-    if (this.#state === 'ended') return; // By a node before this one.
+    if (this.#state === 'ended') return; // An earlier node ended it.
     if (this.#request.select !== undefined && !canSelect) return this.end(cannotSelect(node));
     const merged = this.#merge.begin();
-    // Others do not say when they have sent what there was.
+    // Other agents do not report the end of their backlog.
     if (this.#request.follow && !canSelect) merged.onCurrent();
-    let hasEnded = false; // A session that does not take the request ends within the call.
+    let hasEnded = false; // A session that rejects the request ends the stream within the call.
     const close = open({
       onLines: (lines) => merged.add(prepare(lines)),
       onCurrent: () => merged.onCurrent(),
@@ -260,7 +261,7 @@ class Reader {
     if (!hasEnded) this.#open.set(id, { node, index, close: closeAll });
   }
 
-  /** L3: a node that is not heard of may hold its session for a while. */
+  /** L3: an unresponsive node may keep its session for a while. */
   #leaveAway(): void {
     if (this.#request.follow) return;
     for (const [id, { node, index, close }] of this.#open) {
@@ -268,11 +269,11 @@ class Reader {
       close();
       this.#open.delete(id);
       this.#finished.add(id);
-      if (this.#hasReplicas) this.#tellMissing(id, { node, index });
+      if (this.#hasReplicas) this.#reportMissing(id, { node, index });
     }
   }
 
-  #tellMissing(id: string, { node, index }: { readonly node: string; readonly index: number }): void {
+  #reportMissing(id: string, { node, index }: { readonly node: string; readonly index: number }): void {
     if (this.#missing.has(id)) return;
     this.#missing.add(id);
     const { view, clock } = this.#options;
@@ -299,17 +300,17 @@ class Reader {
   ): void {
     this.#open.delete(id);
     const isAway = error?.code === 'NO_LEADER';
-    // A node that went away may come back with the replica; anything else said its last word.
+    // A disconnected node may return with the replica; any other end is final.
     if (!isAway) {
       this.#failure ??= error;
       this.#finished.add(id);
-    } else if (this.#hasReplicas) this.#tellMissing(id, place);
+    } else if (this.#hasReplicas) this.#reportMissing(id, place);
     this.#settle();
   }
 
   #settle(): void {
     if (this.#state !== 'open' || this.#isOpening || this.#open.size > 0) return;
     if (!this.#request.follow) return this.end(this.#failure);
-    if (!logsGoOn(this.#options.view, this.#request.service)) this.end();
+    if (!mayHaveMoreLogs(this.#options.view, this.#request.service)) this.end();
   }
 }

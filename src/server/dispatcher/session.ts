@@ -48,24 +48,27 @@ import type { FleetTraffic } from './traffic.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 
-/** What the gateway decides for its sessions. */
+/** What a session needs from the dispatcher. */
 export interface SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
   readonly log: Log;
-  /** Does what all agents may ask for at once. */
+  /** Paces work that all agents may request at once. */
   readonly pacer: Pacer;
-  /** The session speaks for this node from now on, unless it has ended meanwhile; or the reason why it may not. */
+  /**
+   * Assigns the node to this session, unless it has closed meanwhile. Resolves with the reason if that is
+   * refused.
+   */
   claim(session: Session, agent: AgentIdentity): Promise<string | undefined>;
   readonly withSecrets: WithSecrets;
-  readonly traffic: Pick<FleetTraffic, 'onTold'>;
-  readonly demand: Pick<FleetDemand, 'onTold'>;
+  readonly traffic: Pick<FleetTraffic, 'onReport'>;
+  readonly demand: Pick<FleetDemand, 'onReport'>;
   onLive(session: Session, node: string): void;
   onHeartbeat(node: string, used: Resources): void;
   onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
-  /** No change of an object causes it. */
+  /** Records an event that no change of an object causes. */
   onEvent(event: Event['spec']): void;
-  /** Public keys of its agent, which was asked for them. */
+  /** The agent sent the public keys that it was asked for. */
   onOffer(session: Session, node: string, machine: NewMachine): void;
   onClosed(session: Session, agent: AgentIdentity | undefined): void;
 }
@@ -79,10 +82,10 @@ interface Live {
   readonly kind: 'live';
   readonly agent: AgentIdentity;
   readonly reports: ReportQueue;
-  /** Of the last set or changes sent: what the next changes build on. */
+  /** The version of the last set or changes sent, on which the next changes build. */
   sentVersion: number;
   sentPeers: readonly string[];
-  /** Present while changes are held back (S1); the call ends the wait. */
+  /** Present while changes are held back (S1); cancels the wait. */
   cancelCatchUp: (() => void) | undefined;
 }
 
@@ -94,17 +97,17 @@ type State =
 
 export class Session {
   readonly term: number;
-  /** Of its agent: what is new goes only to one that named it. */
+  /** The agent's capabilities: newer messages go only to an agent that announced them. */
   readonly capabilities: ReadonlySet<Capability>;
-  /** Where its agent is, without a port. */
+  /** The agent's address, without a port. */
   readonly address: string;
-  /** The only one for which its agent may speak; undefined: any. */
+  /** The only node that the agent may act for; undefined: any. */
   readonly node: string | undefined;
-  /** Which one its agent is, for people. */
+  /** The agent's build, for display. */
   readonly build: { readonly version?: string; readonly level?: number };
   /** See `NodeStats.proxy`. */
   proxyBuild: string | null | undefined;
-  /** Digest of what its agent knows for its proxy (src/protocol/agent/network-digest.ts). */
+  /** Digest of the rows that the agent has for its proxy (src/protocol/agent/network-digest.ts). */
   network: string | undefined;
   readonly logs: LogStreams;
   readonly history: HistoryRequests;
@@ -114,12 +117,12 @@ export class Session {
   readonly #proxy: ProxyReports;
   /** The active level when its agent registered. */
   #level = 0;
-  #heardMs: number;
+  #lastMessageMs: number;
   #state: State = { kind: 'greeting' };
-  /** Runs of hooks whose end is being written. */
+  /** Hook runs whose result is being written. */
   readonly #endingHooks = new Set<string>();
   #isGoodbye = false;
-  /** Messages read and not taken yet; while there are any, no more is read. */
+  /** Messages read but not yet handled; reading is paused while there are any. */
   #waiting = 0;
 
   constructor(
@@ -138,9 +141,9 @@ export class Session {
     this.#proxy = new ProxyReports(this, host);
     this.#socket = socket;
     this.#openedMs = host.clock.monotonicMs();
-    this.#heardMs = this.#openedMs;
+    this.#lastMessageMs = this.#openedMs;
     socket.on('message', (data: Buffer, isBinary: boolean) => this.#onRead(data, isBinary));
-    socket.on('error', (error) => host.pacer.take(() => this.#drop(messageOf(error)))); // behind what was read
+    socket.on('error', (error) => host.pacer.take(() => this.#drop(messageOf(error)))); // after the messages already read
     socket.on('close', () => host.pacer.take(() => this.#closed()));
   }
 
@@ -148,7 +151,7 @@ export class Session {
     return this.#state.kind === 'live';
   }
 
-  /** The agent ended it. */
+  /** The agent closed it. */
   get isGoodbye(): boolean {
     return this.#isGoodbye;
   }
@@ -157,8 +160,8 @@ export class Session {
     return this.#state.kind === 'closed';
   }
 
-  /** Whether the agent answers a ping on this connection, within `dispatcherLimits.agentPongMs`. */
-  answers(): Promise<boolean> {
+  /** Whether the agent responds to a ping on this connection within `dispatcherLimits.agentPongMs`. */
+  respondsToPing(): Promise<boolean> {
     return new Promise((resolve) => {
       const settle = (isThere: boolean): void => {
         cancel();
@@ -176,18 +179,18 @@ export class Session {
     });
   }
 
-  /** Silent for too long by `nowMs`: nobody is there any more, or never said who they are. */
+  /** Whether the agent has been silent for too long by `nowMs`, or never sent its hello. */
   isOverdue(nowMs: number): boolean {
     if (this.#state.kind === 'greeting') return nowMs - this.#openedMs > dispatcherLimits.agentHelloMs;
-    return nowMs - this.#heardMs > limits.nodeDownMs;
+    return nowMs - this.#lastMessageMs > limits.nodeDownMs;
   }
 
-  /** A leader that slept has heard nobody, by no fault of theirs. */
+  /** Resets the silence timer after the leader itself was paused. */
   excuse(nowMs: number): void {
-    this.#heardMs = nowMs;
+    this.#lastMessageMs = nowMs;
   }
 
-  /** Its agent registered and reported at a lower level, at which apply dropped some of that. */
+  /** The agent registered and reported at a lower level, at which apply dropped some of its data. */
   get isIncomplete(): boolean {
     if (this.#state.kind !== 'live') return false;
     const { view } = this.#host.controlPlane;
@@ -204,7 +207,7 @@ export class Session {
     state.sentVersion = version;
     const known = changes.flatMap((change): AssignedChange[] => {
       if (change.type === 'delete') return [change];
-      return this.#toldOf(state, change.assignment).map((assignment) => ({ type: 'put', assignment }));
+      return this.#forAgent(state, change.assignment).map((assignment) => ({ type: 'put', assignment }));
     });
     this.#sendAssignments({ version, previous, complete: false, changes: known });
   }
@@ -226,8 +229,8 @@ export class Session {
     });
   }
 
-  /** S6. `peers`: the URLs of their APIs now. */
-  tellPeers(peers: readonly string[]): void {
+  /** S6. `peers`: the current URLs of their APIs. */
+  sendPeers(peers: readonly string[]): void {
     const state = this.#state;
     if (state.kind !== 'live' || !this.capabilities.has('tolerant')) return;
     if (peers.every((url) => state.sentPeers.includes(url))) return;
@@ -246,12 +249,12 @@ export class Session {
     this.#socket.send(text, { binary: false });
   }
 
-  /** False while what was sent last is still on its way out. */
-  get hasRoom(): boolean {
+  /** False under backpressure. */
+  get isWritable(): boolean {
     return this.#socket.bufferedAmount < limits.agentMessageBytesMax;
   }
 
-  /** Tells the agent where to go, and ends the session. */
+  /** Sends the agent the leader's address, and closes the session. */
   redirect(): void {
     const { controlPlane, pacer } = this.#host;
     this.#closed();
@@ -276,7 +279,7 @@ export class Session {
   }
 
   #drop(reason: string): void {
-    this.#host.log({ reason, node: this.#agent()?.nodeId }, 'an agent lost its session');
+    this.#host.log({ reason, node: this.#agent()?.nodeId }, 'agent session dropped');
     this.#closed();
     this.#socket.terminate();
   }
@@ -316,7 +319,7 @@ export class Session {
     if (message.type === 'status' && data.length > dispatcherLimits.agentStatusBytesMax) {
       return this.#drop('a report is too large for a command');
     }
-    this.#heardMs = this.#host.clock.monotonicMs();
+    this.#lastMessageMs = this.#host.clock.monotonicMs();
     this.#handle(message);
   }
 
@@ -341,19 +344,19 @@ export class Session {
         if (state.kind === 'live') this.#host.onUsage(state.agent.nodeId, message);
         return;
       case 'usage.history':
-        return this.history.onAnswer(message);
+        return this.history.onResponse(message);
       case 'hook.end':
         if (state.kind === 'live') this.#onHookEnd(state.agent, message);
         return;
       case 'proxy':
         this.proxyBuild = message.build;
-        if (state.kind === 'live') this.#proxy.tell(state.agent.nodeId, message.proxy);
+        if (state.kind === 'live') this.#proxy.onReport(state.agent.nodeId, message.proxy);
         return;
       case 'traffic':
-        if (state.kind === 'live') this.#host.traffic.onTold(state.agent.nodeId, message.traffic);
+        if (state.kind === 'live') this.#host.traffic.onReport(state.agent.nodeId, message.traffic);
         return;
       case 'demand':
-        if (state.kind === 'live') this.#host.demand.onTold(state.agent.nodeId, message.demand);
+        if (state.kind === 'live') this.#host.demand.onReport(state.agent.nodeId, message.demand);
         return;
       case 'credentials.offer':
         if (state.kind === 'live') this.#host.onOffer(this, state.agent.nodeId, message.machine);
@@ -362,7 +365,7 @@ export class Session {
         this.#isGoodbye = true;
         return this.end('goodbye');
       case 'shutdown':
-        if (state.kind === 'live') void this.#giveUp(state.agent);
+        if (state.kind === 'live') void this.#evictNode(state.agent);
         return;
       default:
         return unreachable(message);
@@ -372,7 +375,7 @@ export class Session {
   #onHookEnd({ nodeId: node }: AgentIdentity, message: Extract<AgentUp, { type: 'hook.end' }>): void {
     const { service, run, end } = message;
     if (run !== undefined) {
-      if (this.#endingHooks.has(run)) return; // The agent repeats it while the state does not have it.
+      if (this.#endingHooks.has(run)) return; // The agent repeats it until it is in the state.
       this.#endingHooks.add(run);
       const reported = reportHook(this, { node, service, run, end }, this.#host);
       return void reported.finally(() => this.#endingHooks.delete(run));
@@ -386,9 +389,9 @@ export class Session {
       return this.refuse(`protocol ${hello.protocol} is not supported: use ${agentProtocolVersion}`);
     }
     if (this.node !== undefined && this.node !== hello.nodeId) {
-      const remedy = 'start it with that --node-id, or let this machine join again';
+      const hint = 'start it with that --node-id, or let this machine join again';
       return this.refuse(
-        `its certificate is that of node "${this.node}", and it says that it is "${hello.nodeId}": ${remedy}`,
+        `its certificate is that of node "${this.node}", but it claims to be "${hello.nodeId}": ${hint}`,
       );
     }
     this.network = hello.network;
@@ -425,7 +428,7 @@ export class Session {
   }
 
   /** S5. */
-  async #giveUp({ nodeId: node }: AgentIdentity): Promise<void> {
+  async #evictNode({ nodeId: node }: AgentIdentity): Promise<void> {
     const { controlPlane, log } = this.#host;
     try {
       if (controlPlane.view.level >= 2) {
@@ -439,7 +442,10 @@ export class Session {
       }
       this.send({ type: 'shutdown' });
     } catch (error) {
-      log({ node, error: messageOf(error) }, 'the replicas of a node that shuts down could not be replaced');
+      log(
+        { node, error: messageOf(error) },
+        'failed to replace the replicas of a node that is shutting down',
+      );
       if (!this.isClosed) this.redirect();
     }
   }
@@ -472,7 +478,7 @@ export class Session {
 
   #sendSet({ agent, sentVersion: version }: Live): void {
     const rows = this.#host.controlPlane.view.assignmentsOfNode(agent.nodeId);
-    const set = assignedSet(rows).flatMap((one) => this.#toldOf({ agent }, one));
+    const set = assignedSet(rows).flatMap((one) => this.#forAgent({ agent }, one));
     this.#sendAssignments({ version, previous: 0, complete: true, set });
     if (this.capabilities.has('jobs')) {
       this.send({
@@ -484,11 +490,11 @@ export class Session {
     for (const message of hooksOfNode(agent.nodeId, this.#host.controlPlane.view)) this.send(message);
   }
 
-  /** Nothing of a replica that its agent must not run. */
-  #toldOf({ agent }: Pick<Live, 'agent'>, assigned: Assigned): Assigned[] {
+  /** The assignment as this agent gets it; none if the agent must not run the replica. */
+  #forAgent({ agent }: Pick<Live, 'agent'>, assigned: Assigned): Assigned[] {
     if (!mayReceive(this.capabilities, assigned)) return [];
-    const told = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
-    return [this.capabilities.has('network') ? withUrls(told, this.#host.controlPlane.view) : told];
+    const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
+    return [this.capabilities.has('network') ? withUrls(report, this.#host.controlPlane.view) : report];
   }
 
   #sendAssignments(

@@ -10,7 +10,10 @@ import { verdictOf } from '../../platform/pki/tls.ts';
 
 type Request = Parameters<WebSocketServer['handleUpgrade']>[0];
 
-/** The node; undefined for any. Throws UNAUTHENTICATED. `isConverting`: agents may still speak plain text with the peer between. */
+/**
+ * The node, or undefined for any. Throws UNAUTHENTICATED. `isConverting`: agents may still use plain text to
+ * the relaying peer.
+ */
 export function nodeOf({ socket, headers }: Request, isConverting: boolean): string | undefined {
   if (!('encrypted' in socket)) return undefined; // F2
   const verdict = verdictOf(socket);

@@ -11,17 +11,17 @@ interface TrafficOptions {
   readonly nowMs: () => number;
 }
 
-interface Told {
+interface Report {
   readonly traffic: Traffic;
   readonly atMs: number;
 }
 
-/** A report that is older says nothing of now. */
+/** An older report is stale. */
 const freshMs = 30_000;
 
 export class FleetTraffic {
   readonly #options: TrafficOptions;
-  readonly #told = new Map<string, Told>();
+  readonly #reports = new Map<string, Report>();
   /** By service. */
   readonly #sums = new Map<string, ServiceTraffic>();
 
@@ -29,21 +29,21 @@ export class FleetTraffic {
     this.#options = options;
   }
 
-  onTold(node: string, traffic: Traffic): void {
+  onReport(node: string, traffic: Traffic): void {
     const { view, nowMs } = this.#options;
-    this.#told.set(node, { traffic, atMs: nowMs() });
+    this.#reports.set(node, { traffic, atMs: nowMs() });
     for (const [service, one] of Object.entries(traffic.services)) {
-      if (view.services.get(service) === undefined) continue; // a proxy tells of it once more after its end
+      if (view.services.get(service) === undefined) continue; // a proxy reports it once more after its deletion
       const before = this.#sums.get(service);
       this.#sums.set(service, before === undefined ? one : sumOf(before, one));
     }
   }
 
   forget(node: string): void {
-    this.#told.delete(node);
+    this.#reports.delete(node);
   }
 
-  /** Undefined: no proxy tells. */
+  /** Undefined if no proxy has reported recently. */
   requestsPerSecond(service: string): number | undefined {
     const fresh = this.#fresh();
     if (fresh.length === 0) return undefined;
@@ -58,7 +58,7 @@ export class FleetTraffic {
     return this.#fresh().reduce((sum, { services }) => sum + (services[service]?.connections ?? 0), 0);
   }
 
-  /** By name, since this leader began. Those of services that are gone end here. */
+  /** Totals by service since this leader was elected. Drops those of deleted services. */
   get sums(): ReadonlyMap<string, ServiceTraffic> {
     const { services } = this.#options.view;
     for (const service of this.#sums.keys()) {
@@ -69,7 +69,7 @@ export class FleetTraffic {
 
   #fresh(): readonly Traffic[] {
     const nowMs = this.#options.nowMs();
-    return [...this.#told.values()].flatMap(({ traffic, atMs }) =>
+    return [...this.#reports.values()].flatMap(({ traffic, atMs }) =>
       nowMs - atMs <= freshMs ? [traffic] : [],
     );
   }

@@ -42,7 +42,7 @@ export interface TunnelsOptions {
 interface Tunnel {
   readonly client: WebSocket;
   readonly target: TunnelTarget;
-  /** Once it is joined. */
+  /** Set once the agent has connected. */
   agent?: WebSocket;
   /** The last frame was sent to the client (T3 of src/protocol/agent/tunnel.ts). */
   isOver: boolean;
@@ -65,7 +65,7 @@ export class Tunnels {
     this.#options = options;
   }
 
-  /** The replica that a client means; `index` undefined: any that is ready. Throws CONFLICT or BUSY. */
+  /** The replica that a client asks for; without `index`, any that is ready. Throws CONFLICT or BUSY. */
   find(service: string, index: number | undefined): TunnelTarget {
     const rows = this.#options.view
       .assignmentsOfService(service)
@@ -74,7 +74,7 @@ export class Tunnels {
     const who = index === undefined ? `No replica of ${service}` : `Replica ${index} of ${service}`;
     if (best === undefined) {
       const runs = index === undefined ? 'runs' : 'does not run';
-      throw new OrionError('CONFLICT', `${who} ${runs} now: \`orion why ${service}\` tells more.`);
+      throw new OrionError('CONFLICT', `${who} ${runs} now: run \`orion why ${service}\` for details.`);
     }
     const { node } = best.spec;
     const session = this.#options.sessionOf(node);
@@ -88,7 +88,7 @@ export class Tunnels {
     return { assignment: best.metadata.name, service, index: best.spec.index, node };
   }
 
-  /** Takes a client's connection. `caller`: who it is, for the audit. */
+  /** Accepts a client's connection. `caller` identifies it in the audit. */
   open(client: WebSocket, target: TunnelTarget, caller: string): void {
     const tunnel: Tunnel = { client, target, isOver: false };
     this.#open.add(tunnel);
@@ -105,12 +105,15 @@ export class Tunnels {
       cancel();
       const request = isBinary ? undefined : parsedRequest(data);
       if (request === undefined) return fail(tunnel, 'Invalid tunnel request.');
-      this.#tell(target, request, caller);
+      this.#audit(target, request, caller);
       this.#ask(tunnel, request);
     });
   }
 
-  /** Of the agent that was asked for a tunnel `id`. `node`: for which it speaks; undefined: any. Throws NOT_FOUND. */
+  /**
+   * Accepts the agent's connection for tunnel `id`. `node`: the node that it may act for; undefined: any.
+   * Throws NOT_FOUND.
+   */
   accept(id: string, node: string | undefined, [request, socket, head]: Parameters<Upgrade>): void {
     const awaited = this.#awaited.get(id);
     if (awaited === undefined || (node !== undefined && awaited.node !== node)) {
@@ -138,8 +141,8 @@ export class Tunnels {
   }
 
   /** J4 */
-  #tell({ service, index, node }: TunnelTarget, request: TunnelRequest, caller: string): void {
-    const what = deedOf(request);
+  #audit({ service, index, node }: TunnelTarget, request: TunnelRequest, caller: string): void {
+    const what = actionOf(request);
     this.#options.log({ caller, service, index, node, what }, 'client connected to a replica');
     const row = this.#options.view.services.get(service);
     if (row === undefined || request.kind === 'forward') return;
@@ -207,12 +210,12 @@ function fail(tunnel: Tunnel, reason: string): void {
   tunnel.isOver = true;
   client.close();
   client.removeAllListeners('message');
-  client.resume(); // Its answer to the close is read.
+  client.resume(); // Reads its response to the close.
   agent?.terminate();
 }
 
 /** J4 */
-function deedOf(request: TunnelRequest): string {
+function actionOf(request: TunnelRequest): string {
   switch (request.kind) {
     case 'exec':
       return `ran ${request.command[0]?.slice(0, limits.operationPathCharsMax)} in`;

@@ -18,7 +18,7 @@ import type {
 import type { View } from '../state/view.ts';
 import type { HistoryRequests } from './history-requests.ts';
 
-type Told = Extract<AgentUp, { type: 'usage' }>;
+type Report = Extract<AgentUp, { type: 'usage' }>;
 
 export interface FleetUsageOptions {
   readonly view: View;
@@ -31,21 +31,25 @@ export interface FleetUsageOptions {
 
 export class FleetUsage implements UsageSource {
   readonly #options: FleetUsageOptions;
-  readonly #told = new Map<
+  readonly #reports = new Map<
     string,
-    Pick<Told, 'disk' | 'gpus'> & { readonly replicas: ReadonlyMap<string, MeasuredReplica> }
+    Pick<Report, 'disk' | 'gpus'> & { readonly replicas: ReadonlyMap<string, MeasuredReplica> }
   >();
 
   constructor(options: FleetUsageOptions) {
     this.#options = options;
   }
 
-  onTold(node: string, { disk, gpus, replicas }: Told): void {
-    this.#told.set(node, { disk, gpus, replicas: new Map(replicas.map((one) => [one.assignmentId, one])) });
+  onReport(node: string, { disk, gpus, replicas }: Report): void {
+    this.#reports.set(node, {
+      disk,
+      gpus,
+      replicas: new Map(replicas.map((one) => [one.assignmentId, one])),
+    });
   }
 
   forget(node: string): void {
-    this.#told.delete(node);
+    this.#reports.delete(node);
   }
 
   now(): Usage {
@@ -61,13 +65,13 @@ export class FleetUsage implements UsageSource {
     };
   }
 
-  /** Over the ready replicas of `service`; undefined: no agent reports this figure. */
+  /** The average over the ready replicas of `service`; undefined if no agent reports this metric. */
   averageOf(service: string, figure: 'cpu' | 'memory' | 'eventLoopLagMs'): number | undefined {
     const values = this.#options.view
       .assignmentsOfService(service)
       .filter(isReady)
       .flatMap(
-        ({ metadata, spec }) => this.#told.get(spec.node)?.replicas.get(metadata.name)?.[figure] ?? [],
+        ({ metadata, spec }) => this.#reports.get(spec.node)?.replicas.get(metadata.name)?.[figure] ?? [],
       );
     return values.length === 0 ? undefined : values.reduce((sum, value) => sum + value, 0) / values.length;
   }
@@ -99,7 +103,7 @@ export class FleetUsage implements UsageSource {
   #nodeUsage(node: string, used: Resources): readonly NodeUsage[] {
     const row = this.#options.view.nodes.get(node);
     if (row === undefined) return [];
-    const { disk, gpus } = this.#told.get(node) ?? {};
+    const { disk, gpus } = this.#reports.get(node) ?? {};
     const { cpu, memory, gpus: all } = row.status.capacity;
     return [
       {
@@ -120,7 +124,7 @@ export class FleetUsage implements UsageSource {
   #replicaUsage({ metadata, spec, status }: Assignment): ReplicaUsage {
     const { service, index, node } = spec;
     const { assignmentId: assignment = metadata.name, ...used } =
-      this.#told.get(node)?.replicas.get(metadata.name) ?? {};
+      this.#reports.get(node)?.replicas.get(metadata.name) ?? {};
     const { limits: most } = spec.workload.resources;
     return {
       service,

@@ -15,7 +15,7 @@ import { timestamp } from '../state/timestamp.ts';
 import type { Storage } from '../storage/open.ts';
 import { carryOver, type Inherited } from './carry-over.ts';
 
-/** Between the highest index found and the first of what begins anew. */
+/** The gap between the highest index found and the first index of the new log. */
 const versionJump = 2 ** 32;
 
 export interface Beginning {
@@ -24,18 +24,18 @@ export interface Beginning {
   readonly voter: Member;
   /** Stores that will never belong to the cluster again. */
   readonly removed: readonly StoreId[];
-  /** What was found: the highest index and term of all, and the time of the last entry. */
+  /** The highest index and term found, and the time of the last entry. */
   readonly found: { readonly index: number; readonly term: number; readonly time: number };
   readonly inherited: Inherited;
-  /** What the audit tells of it: the command, and what it did. */
-  readonly told: Required<Pick<OperationRow, 'path' | 'message'>> & Pick<OperationRow, 'members'>;
+  /** The audit record: the command, and what it did. */
+  readonly audit: Required<Pick<OperationRow, 'path' | 'message'>> & Pick<OperationRow, 'members'>;
 }
 
 /**
- * Lets the log of `storage` begin behind the rows that are inherited, which become its state. Answers where. Throws
- * MALFORMED, with nothing switched, when they are not those that were written.
+ * Installs the inherited rows as the state of `storage`, and restarts its log after them. Returns that
+ * snapshot. Throws MALFORMED, with nothing switched, if the rows do not match their hash.
  */
-export async function beginBehind(storage: Storage, beginning: Beginning): Promise<Snapshot> {
+export async function bootstrapFrom(storage: Storage, beginning: Beginning): Promise<Snapshot> {
   const { log, state } = storage;
   const { found, voter, removed } = beginning;
   assert(voter.storeId === log.identity.storeId, 'the voter is this disk');
@@ -70,12 +70,12 @@ export async function beginBehind(storage: Storage, beginning: Beginning): Promi
     install: snapshot,
     mended: true,
   });
-  await storage.mismatchFlag.set(false); // No other peer is left to differ from. Last, since the flag is about the old state until then.
+  await storage.mismatchFlag.set(false); // Last, because the flag refers to the old state. No other peer is left to differ from.
   return snapshot;
 }
 
-/** As the audit has a user's write; it was asked for on this machine, and of no peer. */
-function operationOf({ told, found }: Beginning, index: number): OperationRow {
+/** The audit record, in the form of a user's write that was requested locally. */
+function operationOf({ audit, found }: Beginning, index: number): OperationRow {
   return {
     actor: 'anonymous',
     agent: `orion/${version}`,
@@ -87,11 +87,11 @@ function operationOf({ told, found }: Beginning, index: number): OperationRow {
     method: 'OFFLINE',
     status: 200,
     time: timestamp(Math.max(found.time, Date.now())),
-    ...told,
+    ...audit,
   };
 }
 
-/** A log holds genesis before anything else, and keeps it beside its base. */
+/** Genesis comes before any other entry, and is then kept with the base. */
 async function writeGenesis({ log }: Storage, genesis: Genesis, term: Term): Promise<void> {
   await log.joinCluster(genesis.clusterId);
   await log.persist({

@@ -19,11 +19,14 @@ import { ChunkBuilder, type EncodedRow, readChunk } from '../storage/snapshot-ch
 export interface Inherited {
   /** State hash of the rows in `chunks`. */
   readonly hash: string;
-  /** The same each time it is asked. */
+  /** Yields the same chunks on each call. */
   readonly chunks: () => AsyncIterable<BackupChunk>;
 }
 
-/** `at`: where the cluster begins anew, `by`: the operation that did it, at the same index. Throws MALFORMED when the rows are not those of `hash`. */
+/**
+ * `at`: where the new log starts; `by`: the operation that did it, at the same index. Throws MALFORMED if the
+ * rows do not match `hash`.
+ */
 export async function carryOver(
   inherited: Inherited,
   at: { readonly index: number; readonly time: number; readonly by: OperationRow },
@@ -37,7 +40,7 @@ export async function carryOver(
     for (const row of readChunk(chunk)) {
       const digest = digestOf(row);
       found = addDigests(found, digest);
-      if (goesOn(row)) kept = addDigests(kept, digest);
+      if (isKept(row)) kept = addDigests(kept, digest);
     }
   }
   if (hashOf(found) !== inherited.hash) {
@@ -51,7 +54,7 @@ async function* rewritten(
   added: readonly EncodedRow[],
 ): AsyncGenerator<BackupChunk, void, undefined> {
   yield chunkOf(0, added);
-  for await (const chunk of chunks) yield chunkOf(chunk.number + 1, readChunk(chunk).filter(goesOn));
+  for await (const chunk of chunks) yield chunkOf(chunk.number + 1, readChunk(chunk).filter(isKept));
 }
 
 function chunkOf(number: number, rows: readonly EncodedRow[]): BackupChunk {
@@ -61,5 +64,5 @@ function chunkOf(number: number, rows: readonly EncodedRow[]): BackupChunk {
 }
 
 const digestOf = ({ key, text }: EncodedRow): bigint => rowDigest(key, text.toString());
-/** Not the window; nor records as backups of format 2 have them, each in a row of its own. */
-const goesOn = ({ key }: EncodedRow): boolean => !/^(changes|change|operation)\//.test(key);
+/** Drops the window, and the one-record rows of backups of format 2. */
+const isKept = ({ key }: EncodedRow): boolean => !/^(changes|change|operation)\//.test(key);

@@ -10,8 +10,8 @@ import { lockDirectory } from '../storage/lock.ts';
 import { nodeDisk } from '../storage/node-disk.ts';
 
 /**
- * Prints the log in the data directory `directory`, a line each: for people, or as JSON. Throws `USAGE` where there is
- * none, `DIRECTORY_LOCKED` while its peer runs, `LOG_CORRUPT` at the end if something is damaged, or `DISK_FAILED`.
+ * Prints the log in the data directory, one line per item, as text or JSON. Throws `USAGE` if there is none,
+ * `DIRECTORY_LOCKED` while its peer runs, `LOG_CORRUPT` at the end if something is damaged, or `DISK_FAILED`.
  */
 export async function debugLog(options: {
   readonly directory: string;
@@ -22,7 +22,7 @@ export async function debugLog(options: {
   if (!existsSync(join(directory, 'log'))) {
     throw new OrionError('USAGE', `${directory} holds no log: name the data directory of a peer`);
   }
-  // A copy of a directory may come without a lock; then nobody can run on it either.
+  // A copied directory may have no lock, and then no peer runs on it.
   const isPeer = existsSync(join(directory, 'LOCK'));
   const lock = isPeer ? await lockDirectory(directory) : undefined;
   try {
@@ -32,7 +32,7 @@ export async function debugLog(options: {
       print(json ? JSON.stringify(item) : describe(item));
     }
     if (damaged > 0) {
-      const what = damaged === 1 ? 'a damage was' : `${damaged} damages were`;
+      const what = damaged === 1 ? '1 damaged place was' : `${damaged} damaged places were`;
       throw new OrionError('LOG_CORRUPT', `${what} found in ${directory}`);
     }
   } finally {
@@ -45,7 +45,7 @@ function describe(item: LogItem): string {
     case 'superblock': {
       const { peerId, storeId, clusterId = 'none yet', incarnation, runs, epoch, retired } = item.identity;
       const trust = item.impaired ? ', lost entries: awaiting repair' : '';
-      const age = retired ? ', has gone back in time: takes part in nothing' : '';
+      const age = retired ? ', rolled back to an old copy: retired' : '';
       return (
         `${basename(item.file)}: peer ${peerId}, store ${storeId}, cluster ${clusterId}, ` +
         `incarnation ${incarnation} (${runs[0] ?? 'no id'}), epoch ${epoch}${trust}${age}`
@@ -54,12 +54,16 @@ function describe(item: LogItem): string {
     case 'base': {
       const { index, term, configuration } = item.base;
       const voters = configuration?.voters.map(({ peerId }) => peerId).join(', ');
-      const what = index === 0 ? 'nothing is cut off' : `cut off up to ${index} (term ${term})`;
+      const what = index === 0 ? 'not compacted' : `compacted up to ${index} (term ${term})`;
       const who = voters === undefined ? '' : `, voters ${voters}`;
-      return `${basename(item.file)}: ${what}${who}; goes on with batch ${item.next}`;
+      return `${basename(item.file)}: ${what}${who}; continues with batch ${item.next}`;
     }
     case 'segment': {
-      const note = item.isLeftOver ? ', of before the base' : item.isLost ? ', behind damage: not read' : '';
+      const note = item.isLeftOver
+        ? ', left over from before the base'
+        : item.isLost
+          ? ', after damage: not read'
+          : '';
       return `${basename(item.file)}: ${item.bytes} bytes${note}`;
     }
     case 'batch':
@@ -87,7 +91,7 @@ function describe(item: LogItem): string {
 
 function describeBatch(item: Extract<LogItem, { kind: 'batch' }>): string {
   const { number, offset, bytes, hardState, truncateFrom, entries, isCopy } = item;
-  const truncation = truncateFrom === undefined ? '' : `, in the place of all from ${truncateFrom} on`;
+  const truncation = truncateFrom === undefined ? '' : `, truncates from ${truncateFrom}`;
   const copy = isCopy ? ', written again by a start' : '';
   return (
     `batch ${number} at byte ${offset}, ${bytes} bytes: term ${hardState.term}, vote ${hardState.vote ?? 'none'}, ` +

@@ -16,14 +16,14 @@ import { namesOf } from '../peer/membership/member-note.ts';
 import type { RestoredLog } from '../peer/ports.ts';
 import { chunksOf } from '../peer/snapshots/ports.ts';
 import { openStorage, type Storage } from '../storage/open.ts';
-import { beginBehind } from './begin.ts';
+import { bootstrapFrom } from './begin.ts';
 import { replay } from './replay.ts';
-import { lookAt } from './survivor.ts';
+import { inspectSurvivor } from './survivor.ts';
 
 /**
- * Looks at the directory of a peer that does not run and, with `apply`, makes it the one voter of its cluster. Throws
- * DIRECTORY_LOCKED while the peer runs, CONFIG_INVALID, NOT_FOUND for a directory without a cluster, or what opening it
- * throws.
+ * Inspects the directory of a stopped peer and, with `apply`, makes it the only voter of its cluster. Throws
+ * DIRECTORY_LOCKED while the peer runs, CONFIG_INVALID, NOT_FOUND for a directory without a cluster, or the
+ * errors of opening it.
  */
 export async function recover(options: RecoverOptions): Promise<Recovery> {
   const config = loadCluster(options.configFile, { joins: true, isEncrypted: true });
@@ -32,7 +32,7 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     throw new OrionError('CONFIG_INVALID', `${options.configFile} has no [[peer]] "${options.id}"`);
   }
   const peerId = asPeerId(listed.id);
-  const found = await lookAt(options.dataDir, listed.id);
+  const found = await inspectSurvivor(options.dataDir, listed.id);
   if (!options.apply) return { found, begun: undefined }; // Y1
   const storage = await openStorage({ directory: options.dataDir, peerId });
   try {
@@ -44,15 +44,15 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
     if (storage.state.snapshot === undefined) await flushNothing(storage, genesis);
     const source = await storage.state.openSnapshot();
     try {
-      const { index } = await beginBehind(storage, {
+      const { index } = await bootstrapFrom(storage, {
         genesis,
         voter: { storeId: identity.storeId, peerId, api: listed.api, raft: listed.raft },
         removed: removedBy(restored, genesis, identity.storeId),
         found: { index: restored.lastIndex, term: restored.hardState.term, time },
         inherited: { hash: source.snapshot.hash, chunks: () => chunksOf(source) },
-        told: {
+        audit: {
           path: 'orion cluster recover',
-          message: `${peerId} restarted the log after index ${restored.lastIndex}, in epoch ${epoch}.`,
+          message: `${peerId} began anew behind index ${restored.lastIndex}, in epoch ${epoch}.`,
           members: {
             before: namesOf(newestConfiguration(restored, genesis)),
             after: { learners: [], voters: [peerId] },
@@ -68,7 +68,7 @@ export async function recover(options: RecoverOptions): Promise<Recovery> {
   }
 }
 
-/** A state that never held an object was never written: from now on it is one, too. */
+/** A state that never held an object was never flushed; this writes an empty one. */
 function flushNothing({ log, state }: Storage, genesis: Genesis): Promise<void> {
   const { lastIndex: index, termRuns } = log.restored;
   const configuration = newestConfiguration(log.restored, genesis);
@@ -80,7 +80,7 @@ function newestConfiguration({ configurations, base }: RestoredLog, genesis: Gen
   return configurations.at(-1) ?? base.configuration ?? firstConfiguration(genesis);
 }
 
-/** Every store that was ever a member, but this one. */
+/** Every store that was ever a member, except this one. */
 function removedBy(restored: RestoredLog, genesis: Genesis, self: StoreId): readonly StoreId[] {
   const configuration = newestConfiguration(restored, genesis);
   const members = membersOf(configuration).map(({ storeId }) => storeId);

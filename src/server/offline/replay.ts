@@ -9,7 +9,10 @@ import { emptyStateHash } from '../state/state-hash.ts';
 import { State } from '../state/state.ts';
 import type { Storage } from '../storage/open.ts';
 
-/** Leaves the state on disk as of the last entry, and answers that entry's time. Throws `DISK_FAILED`, or `FORMAT_TOO_NEW` for the log of a newer build. */
+/**
+ * Flushes the state as of the last entry, and returns that entry's time. Throws `DISK_FAILED`, or
+ * `FORMAT_TOO_NEW` for the log of a newer build.
+ */
 export async function replay({ log, state: store, codec }: Storage): Promise<number> {
   const { lastIndex, base, genesis } = log.restored;
   const { snapshot, rows } = await store.load();

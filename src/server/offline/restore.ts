@@ -24,11 +24,11 @@ import { decodeRow } from '../state/row-codec.ts';
 import { securityKey } from '../state/row.ts';
 import { openStorage } from '../storage/open.ts';
 import { readChunk } from '../storage/snapshot-chunk.ts';
-import { beginBehind } from './begin.ts';
+import { bootstrapFrom } from './begin.ts';
 
 /**
- * Throws MALFORMED, FORMAT_TOO_NEW, CONFIG_INVALID, USAGE, FORBIDDEN (another recovery key) or DISK_FAILED, with nothing left behind.
- * `issue`: default in a process of its own.
+ * Throws MALFORMED, FORMAT_TOO_NEW, CONFIG_INVALID, USAGE, FORBIDDEN (wrong recovery key) or DISK_FAILED, and
+ * leaves nothing behind. By default `issue` runs in a separate process.
  */
 export async function restoreBackup(options: RestoreOptions, issue?: Issue): Promise<Restored> {
   const config = loadCluster(options.configFile, { joins: false, isEncrypted: true });
@@ -41,7 +41,7 @@ export async function restoreBackup(options: RestoreOptions, issue?: Issue): Pro
   const header = await verify(options.backupFile); // V1
   const security = await securityIn(options.backupFile);
   const recoveryKey = security && readKey(options.keyFile);
-  makeRoom(directory);
+  makeParent(directory);
   const partial = `${directory}.partial`;
   await rm(partial, { recursive: true, force: true });
   try {
@@ -55,15 +55,15 @@ export async function restoreBackup(options: RestoreOptions, issue?: Issue): Pro
       for (const { restore } of Object.values<Feature>(features)) {
         await restore?.(partial, header, () => readBackup(bytesOf(options.backupFile)));
       }
-      const { index } = await beginBehind(storage, {
+      const { index } = await bootstrapFrom(storage, {
         genesis,
         voter,
         removed: [],
         found: header,
         inherited: { hash: header.hash, chunks: () => chunksOf(options.backupFile) },
-        told: {
+        audit: {
           path: 'orion restore',
-          message: `${peerId} bootstrapped a new cluster from index ${header.index} of ${header.clusterId}.`,
+          message: `${peerId} began a new cluster with index ${header.index} of ${header.clusterId}.`,
         },
       });
       const others = config.peers.map(({ id }) => id).filter((id) => id !== listed.id);
@@ -72,7 +72,7 @@ export async function restoreBackup(options: RestoreOptions, issue?: Issue): Pro
         const peer = { name: listed.id, directory: partial, recoveryKey, nowMs: Date.now(), issue };
         await enrolRestoredPeer(security, peer);
       }
-      await rm(directory, { recursive: true, force: true }); // empty, if it is there at all
+      await rm(directory, { recursive: true, force: true }); // empty, if it exists
       await rename(partial, directory); // V2
       await syncDirectory(dirname(directory));
       return { header, clusterId: genesis.clusterId, index, others };
@@ -95,7 +95,7 @@ async function assertEmpty(directory: string): Promise<void> {
   }
 }
 
-function makeRoom(directory: string): void {
+function makeParent(directory: string): void {
   try {
     makeDirectories(dirname(directory));
   } catch (error) {
@@ -106,7 +106,7 @@ function makeRoom(directory: string): void {
 const unusable = (directory: string, error: unknown): OrionError =>
   new OrionError('USAGE', `${directory} cannot be used as a data directory: ${messageOf(error)}`);
 
-/** Reads all of it, and answers what it says of itself. */
+/** Reads and verifies the whole backup, and returns its header. */
 async function verify(file: string): Promise<BackupHeader> {
   let header: BackupHeader | undefined;
   for await (const part of readBackup(bytesOf(file))) if (part.kind === 'header') ({ header } = part);
@@ -114,7 +114,7 @@ async function verify(file: string): Promise<BackupHeader> {
   return header;
 }
 
-/** How the cluster of a sound backup was protected; undefined for an open one. */
+/** The security row of a verified backup; undefined for an insecure cluster. */
 async function securityIn(file: string): Promise<SecurityRow | undefined> {
   for await (const chunk of chunksOf(file)) {
     const row = readChunk(chunk).find(({ key }) => key === securityKey);
@@ -127,7 +127,7 @@ async function securityIn(file: string): Promise<SecurityRow | undefined> {
 function readKey(file: string | undefined): string {
   if (file === undefined) {
     const message =
-      'This backup is of a locked cluster: write its recovery key into a file, and name that with --key.';
+      'This backup is of a secure cluster: write its recovery key to a file, and pass that with --key.';
     throw new OrionError('USAGE', message);
   }
   try {
@@ -139,7 +139,7 @@ function readKey(file: string | undefined): string {
 
 async function* chunksOf(file: string): AsyncGenerator<BackupChunk, void, undefined> {
   for await (const part of readBackup(bytesOf(file))) {
-    if (part.kind === 'archive') return; // no chunk comes behind them
+    if (part.kind === 'archive') return; // no chunk follows the archives
     if (part.kind === 'chunk') yield part.chunk;
   }
 }

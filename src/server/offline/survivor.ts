@@ -14,7 +14,7 @@ import { isMismatchFlagSet } from '../storage/mismatch-flag.ts';
 import { nodeDisk } from '../storage/node-disk.ts';
 
 /** Throws NOT_FOUND for a directory without a cluster, DIRECTORY_LOCKED while its peer runs, or DISK_FAILED. */
-export async function lookAt(directory: string, id: string): Promise<Survivor> {
+export async function inspectSurvivor(directory: string, id: string): Promise<Survivor> {
   if (!existsSync(join(directory, 'log'))) throw belongsToNone(directory);
   const lock = await lockDirectory(directory);
   try {

@@ -65,11 +65,11 @@ export function noLeader({ phase, core, links, alarms, self }: Lifecycle): Orion
     .list()
     .filter(({ kind }) => kind === 'corruption')
     .map(({ peer }) => peer);
-  const sound = countQuorum(
+  const intact = countQuorum(
     core.status.configuration,
     ({ peerId, storeId }) => isReached(storeId) && !lost.includes(peerId),
   );
-  if (sound.have < sound.need) {
+  if (intact.have < intact.need) {
     return new OrionError(
       'NO_QUORUM',
       `entries were lost from the disks of ${lost.join(', ')}, so they cannot vote, and there is no quorum without them: ` +

@@ -40,7 +40,7 @@ export interface StateCheckOptions {
   /** The peers that this peer has links to. */
   readonly linked: () => readonly StoreId[];
   readonly send: (to: StoreId, message: PeerMessage) => boolean;
-  readonly alarms: Pick<Alarms, 'set' | 'stands'>;
+  readonly alarms: Pick<Alarms, 'set' | 'isActive'>;
   readonly mismatchFlag: Pick<MismatchFlag, 'isSet'>;
   /** Called when the result for this peer's own state changes. */
   readonly onStanding: (standing: Standing) => void;

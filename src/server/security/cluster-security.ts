@@ -40,7 +40,10 @@ export class ClusterSecurity {
     return view.security.cluster?.mode ?? (current === undefined ? 'open' : before);
   }
 
-  /** Those in use, the current one last. Empty in an open cluster, and until the state of this peer has them. */
+  /**
+   * The secrets in use, the current one last. Empty in an insecure cluster, and until this peer's state has
+   * them.
+   */
   get secrets(): readonly OpenSecret[] {
     const { view, credentials, peer } = this.#options;
     const { cluster } = view.security;
@@ -52,7 +55,7 @@ export class ClusterSecurity {
     return this.#opened.secrets;
   }
 
-  /** The current one, with which certificates are signed; undefined while this peer has not the current secret. */
+  /** The current signing CA; undefined while this peer lacks the current secret. */
   get signer(): Signer | undefined {
     const { cluster } = this.#options.view.security;
     const secret = this.secrets.at(-1);
@@ -61,7 +64,7 @@ export class ClusterSecurity {
   }
 }
 
-/** None while the state is that from before this peer joined anew, with another key. */
+/** Empty while the state predates this peer's rejoining with another key. */
 function opened(cluster: SecurityRow, peer: string, { box }: Credentials): readonly OpenSecret[] {
   try {
     return openSecrets(cluster, recipientOf(peer), box);

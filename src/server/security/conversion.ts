@@ -20,20 +20,20 @@ export interface ConversionOptions {
   readonly enrolment: Pick<Enrolment, 'look'>;
   readonly renewal: Pick<PeerRenewal, 'look'>;
   readonly locking: Pick<Locking, 'isWaiting'>;
-  /** Id of the peer that leads, as far as it is known. */
+  /** Id of the known leader. */
   readonly leader: () => string | null;
   readonly links: {
     /** The peers that are linked, and whether over TLS. */
     links(): ReadonlyMap<string, boolean>;
     renewLink(peer: string): void;
   };
-  /** Nobody may speak plain text any more. */
+  /** Called when plain text is no longer allowed. */
   readonly onLocked: () => void;
   readonly clock: Clock;
   readonly log: Log;
 }
 
-/** Between two looks while the cluster is not being locked, in milliseconds. */
+/** Polling interval while the cluster is not being locked, in milliseconds. */
 const restingMs = 1_000;
 
 export class Conversion {
@@ -41,7 +41,7 @@ export class Conversion {
   #mode: ClusterSecurity['mode'];
   #cancelTimer: () => void = () => {};
   #isStopped = false;
-  /** V1: those whose link was renewed, the last one last. */
+  /** V1: the peers whose link was renewed, in order. */
   readonly #renewed = new Set<string>();
 
   constructor(options: ConversionOptions) {
@@ -71,7 +71,7 @@ export class Conversion {
     if (this.#mode === 'locked' && before !== 'locked') onLocked();
     if (this.#mode === 'converting') this.#renewLink();
     try {
-      if (await enrolment.look()) await renewal.look(); // which tells the cluster
+      if (await enrolment.look()) await renewal.look(); // which records it in the cluster
     } catch (error) {
       log({ error: messageOf(error) }, 'this peer cannot install its credentials');
     }

@@ -23,10 +23,10 @@ export interface EnrolmentOptions {
   readonly directory: string;
   readonly view: Pick<View, 'security'>;
   readonly credentials: CredentialFile;
-  /** IP addresses of this machine, in an order that stays. */
+  /** IP addresses of this machine, in a stable order. */
   readonly addresses: () => readonly string[];
   readonly wallMs: () => number;
-  /** Default: in a process of its own. */
+  /** Default: in a separate process. */
   readonly issue?: Issue | undefined;
 }
 
@@ -49,18 +49,18 @@ export class Enrolment {
     return provedMachine(secretOfOffer(nonce), about, this.#keys.make()); // E1
   }
 
-  /** Does what has to be done now; answers whether this peer has other credentials. */
+  /** Takes the next step, if any. Returns whether this peer's credentials have changed. */
   async look(): Promise<boolean> {
     const { view, credentials } = this.#options;
     const { current } = credentials;
-    if (current === undefined) return this.#equip();
+    if (current === undefined) return this.#enrol();
     if (current.isConverting !== true || view.security.cluster?.mode !== 'locked') return false;
     const { isConverting: _over, ...locked } = current;
     credentials.replace(locked);
     return true;
   }
 
-  async #equip(): Promise<boolean> {
+  async #enrol(): Promise<boolean> {
     const { peer: name, view, credentials, addresses, wallMs, issue } = this.#options;
     const { cluster } = view.security;
     const keys = this.#keys.current;

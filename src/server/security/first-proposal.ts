@@ -19,7 +19,7 @@ export interface FirstProposalOptions {
   readonly onError: (error: unknown) => void;
 }
 
-/** Proposes the command on the leader, from the feature level on that knows it. */
+/** Proposes the command on the leader, once the feature level supports it. */
 export class FirstProposal extends LeaderLoop {
   readonly #options: FirstProposalOptions;
   #command: FirstCommand | undefined;

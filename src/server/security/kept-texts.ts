@@ -19,7 +19,7 @@ export class KeptTexts {
     this.#options = options;
   }
 
-  /** False in a cluster that is not locked, and while this peer has not its current keys. */
+  /** False unless the cluster is locked and this peer has its current keys. */
   get isReady(): boolean {
     const { view, security } = this.#options;
     const current = view.security.cluster?.secrets.at(-1)?.generation;
@@ -34,7 +34,7 @@ export class KeptTexts {
     return sealSecretFor({ generation, publicKey: keys.box.publicKey }, name, Buffer.from(text));
   }
 
-  /** Undefined when there is none of that name, or this peer has not the key for it. */
+  /** Undefined if there is none of that name, or this peer lacks the key. */
   open(name: string): string | undefined {
     return openOwnSecret(name, this.#options)?.toString();
   }

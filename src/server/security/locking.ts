@@ -48,16 +48,16 @@ export interface LockingOptions {
   readonly enrolment: Pick<Enrolment, 'offer'>;
   readonly wallMs: () => number;
   readonly log: Log;
-  /** Default: in a process of its own. */
+  /** Default: in a separate process. */
   readonly issue?: Issue | undefined;
 }
 
 /** What an agent gets. */
 export type AgentCredentials = Required<RenewResponse>;
 
-const lookMs = 2_000;
-/** An answer is owed by then. */
-const answerMs = 1_000;
+const pollMs = 2_000;
+/** The caller gets a response within this time. */
+const responseMs = 1_000;
 
 const passed = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
@@ -65,11 +65,11 @@ export class Locking {
   readonly #options: LockingOptions;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
-  /** L5: until its end was told. */
-  #founding:
+  /** L5: kept until its outcome has been returned. */
+  #setup:
     | { readonly recoveryKey: string; readonly outcome: Promise<{ readonly error: unknown } | undefined> }
     | undefined;
-  /** Told once. */
+  /** The last problem, so that it is logged once. */
   #problem = '';
 
   constructor(options: LockingOptions) {
@@ -81,7 +81,7 @@ export class Locking {
       void this.#admitPeers().finally(() => {
         if (!this.#isStopped) this.start();
       });
-    }, lookMs);
+    }, pollMs);
   }
 
   stop(): void {
@@ -89,7 +89,7 @@ export class Locking {
     clearTimeout(this.#timer);
   }
 
-  /** Begins, or with `finish` ends plain text. Throws CONFLICT, and what a write throws. */
+  /** Starts locking or, with `finish`, disables plain text. Throws CONFLICT, and the errors of a write. */
   async lock({ recoveryKey, finish, force }: LockBody, origin: Origin): Promise<void> {
     await this.#options.controlPlane.readBarrier();
     if (finish) return this.#finish(force, origin);
@@ -103,7 +103,7 @@ export class Locking {
       'CONFLICT',
       cluster.mode === 'locked'
         ? 'This cluster is locked already.'
-        : 'This cluster is being locked already: `orion cluster status` shows who still speaks plain text, and `orion cluster lock --finish` ends that.',
+        : 'This cluster is being locked already: `orion cluster status` shows which machines still use plain text, and `orion cluster lock --finish` disables it.',
     );
   }
 
@@ -126,7 +126,7 @@ export class Locking {
     return speaksPlain(this.#options.controlPlane.view, role, name);
   }
 
-  /** Credentials for the agent of `node`, which said `machine` over its session. */
+  /** Credentials for the agent of `node`, which sent `machine` over its session. */
   async enrolAgent(node: string, nonce: string, machine: NewMachine): Promise<AgentCredentials> {
     const { controlPlane, security, wallMs, issue } = this.#options;
     const { signer } = security;
@@ -146,26 +146,26 @@ export class Locking {
   /** L5. */
   async #begin(recoveryKey: string, origin: Origin): Promise<void> {
     const { view } = this.#options.controlPlane;
-    if (this.#founding?.recoveryKey !== recoveryKey) {
-      const outcome = this.#found(recoveryKey, origin).then(
+    if (this.#setup?.recoveryKey !== recoveryKey) {
+      const outcome = this.#setUp(recoveryKey, origin).then(
         () => undefined,
         (error: unknown) => (view.security.cluster?.recoveryKey === recoveryKey ? undefined : { error }),
       );
-      this.#founding = { recoveryKey, outcome };
+      this.#setup = { recoveryKey, outcome };
     }
-    const { outcome } = this.#founding;
-    const ended = await Promise.race([outcome.then((failure) => ({ failure })), passed(answerMs)]);
-    if (ended === undefined) return; // asked again soon
-    this.#founding = undefined;
+    const { outcome } = this.#setup;
+    const ended = await Promise.race([outcome.then((failure) => ({ failure })), passed(responseMs)]);
+    if (ended === undefined) return; // the caller retries soon
+    this.#setup = undefined;
     if (ended.failure !== undefined) throw ended.failure.error;
   }
 
   /** L1. */
-  async #found(recoveryKey: string, origin: Origin): Promise<void> {
+  async #setUp(recoveryKey: string, origin: Origin): Promise<void> {
     const { controlPlane, peer, wallMs, issue } = this.#options;
     const asked = controlPlane.cluster().peers.map(async (one) => {
       if (one.id === peer) return this.offer(randomHex(16));
-      return this.#ask(one).catch((error: unknown) => this.#tell(one, error));
+      return this.#ask(one).catch((error: unknown) => this.#logProblem(one, error));
     });
     const offers = (await Promise.all(asked)).filter((one) => one !== undefined);
     const domain = newDomain();
@@ -207,8 +207,8 @@ export class Locking {
       throw new OrionError('CONFLICT', message);
     }
     if (plain.length > 0 && !force) {
-      const remedy = 'Wait for them, or cut them off with `orion cluster lock --finish --yes`';
-      const message = `These machines still speak plain text: ${names}. ${remedy}: each of them has to join again then.`;
+      const hint = 'Wait for them, or cut them off with `orion cluster lock --finish --yes`';
+      const message = `These machines still speak plain text: ${names}. ${hint}: each of them has to join again then.`;
       throw new OrionError('CONFLICT', message);
     }
     await this.#propose({ kind: 'security.lock' }, origin);
@@ -230,12 +230,12 @@ export class Locking {
         const sealed = sealSecrets(secrets, signer.domain, offer.box);
         await this.#propose({ kind: 'machine.admit', machine, sealed });
       } catch (error) {
-        this.#tell(one, error);
+        this.#logProblem(one, error);
       }
     }
   }
 
-  /** The public keys of another member, from where the cluster knows it to be. */
+  /** Fetches the public keys of another member from its known address. */
   async #ask({ id, api }: PeerView): Promise<NewMachine> {
     const nonce = randomHex(16);
     const { status, body } = await nodeHttp.text(
@@ -255,7 +255,7 @@ export class Locking {
     throw new OrionError('CONFLICT', `${api} is not the peer "${id}", but "${machine.name}".`);
   }
 
-  #tell({ id, api }: PeerView, error: unknown): undefined {
+  #logProblem({ id, api }: PeerView, error: unknown): undefined {
     const problem = `${id} ${messageOf(error)}`;
     if (problem === this.#problem) return undefined;
     this.#problem = problem;
@@ -271,7 +271,7 @@ export class Locking {
   }
 }
 
-/** It signs its own certificate, and tells the cluster when that ends. */
+/** The peer signs its own certificate, and then records its expiry in the cluster. */
 const memberOf = ({ name, publicKey, box }: NewMachine, { fingerprint, expires }: Signer): JoinedMachine => ({
   role: 'peer',
   name,

@@ -6,7 +6,7 @@ import { openSecret } from '../../platform/pki/secrets.ts';
 import type { View } from '../state/view.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 
-/** Undefined: there is none, or this peer has not the key that opens it. */
+/** Undefined if there is none, or this peer lacks the key. */
 export function openOwnSecret(
   name: string,
   {

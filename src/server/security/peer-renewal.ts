@@ -29,11 +29,11 @@ export interface PeerRenewalOptions {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'propose' | 'freshness' | 'notReady' | 'peerApis'>;
   readonly security: ClusterSecurity;
   readonly credentials: CredentialFile;
-  /** IP addresses of this machine, in an order that stays. */
+  /** IP addresses of this machine, in a stable order. */
   readonly addresses: () => readonly string[];
   readonly clock: Clock;
   readonly log: Log;
-  /** Default: in a process of its own. */
+  /** Default: in a separate process. */
   readonly issue?: Issue;
 }
 
@@ -60,12 +60,12 @@ export class PeerRenewal {
     this.#cancelTimer();
   }
 
-  /** Does what has to be done now. */
+  /** Renews the certificate if that is due. */
   async look(): Promise<void> {
     const { credentials, log } = this.#options;
     if (credentials.current === undefined) return;
     try {
-      await this.#keepGood(credentials.current);
+      await this.#renew(credentials.current);
     } catch (error) {
       if (!isOrionError(error, 'UNREACHABLE', ...passingCodes)) {
         log({ error: messageOf(error) }, 'the certificate of this peer cannot be renewed');
@@ -73,7 +73,7 @@ export class PeerRenewal {
     }
   }
 
-  async #keepGood(current: Credentials): Promise<void> {
+  async #renew(current: Credentials): Promise<void> {
     const { controlPlane, security, credentials, addresses, clock, issue, peer, log } = this.#options;
     const { signer } = security;
     const { cluster } = controlPlane.view.security;
@@ -94,10 +94,10 @@ export class PeerRenewal {
     }
     const next = withTrust(current, trustOf(cluster), certificate);
     if (next !== current) credentials.replace(next);
-    await this.#tell(keyHashOf(leaf.publicKey), issuedOf(leaf, signer.fingerprint)); // R2
+    await this.#record(keyHashOf(leaf.publicKey), issuedOf(leaf, signer.fingerprint)); // R2
   }
 
-  async #tell(key: string, issued: IssuedCertificate): Promise<void> {
+  async #record(key: string, issued: IssuedCertificate): Promise<void> {
     const { controlPlane, peer } = this.#options;
     const row = controlPlane.view.security.credential('peer', peer);
     const isRight =

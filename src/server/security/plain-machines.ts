@@ -23,7 +23,7 @@ export function speaksPlain({ security }: Pick<View, 'security'>, role: MachineR
 export const isHere = ({ id, level }: Pick<PeerView, 'id' | 'level'>, self: string): boolean =>
   id === self || (level ?? null) !== null;
 
-/** Empty in an open and in a locked cluster. */
+/** Empty unless the cluster is being locked. */
 export function plainMachines(
   controlPlane: Pick<ControlPlane, 'view' | 'cluster'>,
 ): SecurityResponse['plain'] {

@@ -1,10 +1,13 @@
-// Commands about the security of the cluster, as the parts of a peer propose them.
+// Proposes commands about the security of the cluster.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 
-/** Throws what the state refuses; BUSY where it has moved on: another machine joined, or there is another secret. */
+/**
+ * Throws the state's refusal, or BUSY if the state has moved on: another machine joined, or the secret
+ * changed.
+ */
 export async function proposeSecurity(
   controlPlane: Pick<ControlPlane, 'propose'>,
   body: CommandBody,

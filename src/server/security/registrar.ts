@@ -63,7 +63,7 @@ export interface RegistrarOptions {
   readonly wallMs: () => number;
   /** Brings this peer's own certificate up to date. Never rejects. */
   readonly renewOwn: () => Promise<void>;
-  /** Default: in a process of its own. */
+  /** Default: in a separate process. */
   readonly issue?: Issue;
 }
 
@@ -74,7 +74,6 @@ export class Registrar {
     this.#options = options;
   }
 
-  /** What people see. */
   status(): SecurityResponse {
     const { controlPlane, security } = this.#options;
     const { cluster } = controlPlane.view.security;
@@ -103,7 +102,7 @@ export class Registrar {
     return sealSecretFor(key, name, secret);
   }
 
-  /** To whom secrets of services are sealed. */
+  /** The key to which service secrets are sealed. */
   #secretKey(): SecretKey | undefined {
     const { security } = this.#options;
     const current = security.secrets.at(-1);
@@ -182,13 +181,16 @@ export class Registrar {
     return { certificate, ...this.#trust() };
   }
 
-  /** Another authority and secret. With `finish`, those before are forgotten, though machines have not renewed their certificates. */
+  /**
+   * Creates a new CA and secret. `finish` drops the old ones, even if machines have not renewed their
+   * certificates.
+   */
   async rotate({ finish }: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse> {
     const { controlPlane, wallMs, issue, renewOwn } = this.#options;
     const signer = this.#signer();
     const { cluster } = controlPlane.view.security;
     const isInFlight = cluster !== undefined && cluster.authorities.length > 1;
-    await this.#resealSecrets(origin); // an earlier replacement may have left some
+    await this.#resealSecrets(origin); // an earlier rotation may have left some
     if (finish) {
       await this.#propose({ kind: 'security.forget' }, origin);
       await renewOwn(); // The caller's new token names the current CA alone.
@@ -287,7 +289,7 @@ export class Registrar {
     };
   }
 
-  /** Throws CONFLICT while the machine of `row` is there: another one wants its name. */
+  /** Throws CONFLICT while the machine of `row` is alive, because another one wants its name. */
   async #assertGone({ role, name }: CredentialRow): Promise<void> {
     const { controlPlane } = this.#options;
     if (role === 'peer') {

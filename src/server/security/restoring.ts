@@ -16,14 +16,17 @@ export interface RestoredPeer {
   readonly name: string;
   /** Its data directory. */
   readonly directory: string;
-  /** As people wrote it down. */
+  /** As the operator entered it. */
   readonly recoveryKey: string;
   readonly nowMs: number;
-  /** Default: in a process of its own. */
+  /** Default: in a separate process. */
   readonly issue?: Issue | undefined;
 }
 
-/** `cluster`: from the backup. Throws USAGE for text that is no recovery key, FORBIDDEN for that of another cluster. */
+/**
+ * `cluster`: from the backup. Throws USAGE for a malformed recovery key, FORBIDDEN for that of another
+ * cluster.
+ */
 export async function enrolRestoredPeer(cluster: SecurityRow, peer: RestoredPeer): Promise<void> {
   const { name, directory, nowMs, issue } = peer;
   const secrets = opened(cluster, peer.recoveryKey);

@@ -1,4 +1,5 @@
-// Seals the credentials of dashboard sessions, so that every peer can open them and nobody else can make one.
+// Seals the credentials of dashboard sessions, so that every peer can decrypt them and only peers can create
+// them.
 
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { seal, unseal } from '../../platform/pki/sealing.ts';

@@ -9,11 +9,11 @@ import { hash128 } from '../../lib/hash.ts';
 export interface TokenKeys {
   readonly privateKey: KeyObject;
   readonly publicKey: KeyObject;
-  /** Of the cluster secret that they derive from. */
+  /** The generation of the cluster secret that they derive from. */
   readonly generation: number;
 }
 
-/** What names the object of a token. */
+/** Identifies the object of a token. */
 export interface TokenSubject {
   readonly name: string;
   readonly uid: string;
@@ -22,7 +22,7 @@ export interface TokenSubject {
 type Verified = TokenSubject & Pick<TokenKeys, 'generation'>;
 
 const algorithm = 'EdDSA';
-/** Verified tokens that are remembered: a signature costs more than everything else that a small request needs. */
+/** Size of the cache of verified tokens: a signature check costs more than the rest of a small request. */
 const knownMax = 1_024;
 
 export class AccessTokens {
@@ -30,14 +30,14 @@ export class AccessTokens {
   /** By a digest of the token. */
   #known = new Map<string, Verified>();
 
-  /** `keys`: the ones that count now; the last one signs. */
+  /** `keys`: the currently valid keys; the last one signs. */
   constructor(keys: () => readonly TokenKeys[]) {
     this.#keys = keys;
   }
 
   /**
-   * The same token each time. `authority`: SHA-256 of the cluster's authority, in hex: by it, a client that has nothing but the token
-   * recognises the cluster.
+   * Deterministic. `authority`: SHA-256 of the cluster's CA, in hex, by which a client that has only the
+   * token recognises the cluster.
    */
   async sign(
     subject: TokenSubject & { readonly role: string; readonly expiresMs: number | undefined },
@@ -54,10 +54,12 @@ export class AccessTokens {
     return token.sign(key);
   }
 
-  /** Whose token it is; undefined for one that this cluster did not make. Its object says whether it has expired. */
+  /**
+   * The subject of a token; undefined if this cluster did not issue it. Expiry is checked against its object.
+   */
   async verify(token: string): Promise<Verified | undefined> {
     const digest = hash128(token);
-    const known = this.#known; // what is verified with these keys is not remembered beyond them
+    const known = this.#known; // a result for these keys must not be cached for later ones
     const before = known.get(digest);
     if (before !== undefined) return before;
     for (const { publicKey, generation } of this.#keys().toReversed()) {
@@ -79,7 +81,7 @@ export class AccessTokens {
 
 async function verified(token: string, publicKey: KeyObject): Promise<TokenSubject | undefined> {
   try {
-    const anyTime = new Date(0); // Its object has the date that counts.
+    const anyTime = new Date(0); // Expiry is checked against its object.
     const { payload } = await jwtVerify(token, publicKey, { algorithms: [algorithm], currentDate: anyTime });
     const { sub: name, jti: uid } = payload;
     return name === undefined || uid === undefined ? undefined : { name, uid };

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from 'node:crypto';
 
-/** Signed by the current authority, for these addresses, and not due. */
+/** Signed by the current CA, for these addresses, and not due for renewal. */
 export function isGood(
   leaf: X509Certificate,
   now: {
@@ -16,8 +16,8 @@ export function isGood(
 }
 
 /**
- * After a third of its lifetime: so a machine that was off for weeks returns with one that is valid. Also when it is not valid yet, since
- * the clock of its issuer was wrong.
+ * After a third of its lifetime, so that a machine that was off for weeks returns with a valid one. Also if
+ * it is not valid yet, because the issuer's clock was wrong.
  */
 function isDue({ validFrom, validTo }: X509Certificate, nowMs: number): boolean {
   const [fromMs, toMs] = [Date.parse(validFrom), Date.parse(validTo)];

@@ -42,7 +42,7 @@ export function createPeerSecurity(options: {
   readonly credentials: CredentialFile;
   /** To the other peers. */
   readonly links: ConversionOptions['links'];
-  /** Nobody may speak plain text any more. */
+  /** Called when plain text is no longer allowed. */
   readonly onLocked: () => void;
   readonly localCas: () => readonly string[];
   readonly log: Log;
@@ -73,7 +73,7 @@ export function createPeerSecurity(options: {
         const verdict = verdictOf(socket);
         if (verdict?.kind !== 'trusted') return undefined;
         const { role, name } = verdict.identity;
-        // A machine that was removed has a certificate, too.
+        // A removed machine still has its certificate.
         return view.security.credential(role, name)?.key === verdict.key ? { role, name } : undefined;
       },
       sessionSeal: new SessionSeal(() => security.secrets.map(({ keys }) => keys.session)),
@@ -120,7 +120,7 @@ export function createPeerSecurity(options: {
   };
 }
 
-/** Access tokens, by the secrets that this peer has open now. */
+/** Signs and verifies access tokens with the secrets that this peer can currently decrypt. */
 function tokensOf(security: ClusterSecurity): {
   readonly signToken: (token: Token) => Promise<string>;
   readonly verifyToken: CallerFacts['verifyToken'];

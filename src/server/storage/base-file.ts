@@ -105,14 +105,14 @@ export const isBase = (name: string): boolean => /^\d{10}\.base$/.test(name);
 export async function readBase(
   disk: Disk,
   path: string,
-): Promise<{ readonly record: BaseRecord | undefined; readonly sound: number }> {
+): Promise<{ readonly record: BaseRecord | undefined; readonly intact: number }> {
   const bytes = await onDisk(`reading ${path}`, () => readWhole(disk, path));
   const half = Math.floor((bytes?.length ?? 0) / 2);
   const copies = [bytes?.subarray(0, half), bytes?.subarray(half)].flatMap((copy) => {
     const found = copy === undefined ? undefined : unframe(magic, copy);
     return found === undefined ? [] : [asRecord(path, found)];
   });
-  return { record: copies[0], sound: copies.length };
+  return { record: copies[0], intact: copies.length };
 }
 
 function asRecord(path: string, found: unknown): BaseRecord {

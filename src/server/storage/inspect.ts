@@ -117,7 +117,7 @@ async function* inspectBases(options: {
   const files = options.names.filter(isBase).map((name) => join(options.directory, name));
   let newest: BaseRecord | undefined;
   for (const file of files.sort()) {
-    const { record, sound } = await readBase(options.disk, file);
+    const { record, intact } = await readBase(options.disk, file);
     if (record !== undefined) {
       newest = record;
       const { base, genesis, start } = record;
@@ -125,9 +125,9 @@ async function* inspectBases(options: {
     }
     if (record === undefined && newest !== undefined) {
       yield { kind: 'torn', file, offset: 0 }; // the one before is kept until it is written
-    } else if (sound < 2) {
+    } else if (intact < 2) {
       const offset = 0;
-      yield { kind: 'damage', file, offset, why: `${sound} of the two copies of the base can be read` };
+      yield { kind: 'damage', file, offset, why: `${intact} of the two copies of the base can be read` };
     }
   }
   return newest;

@@ -18,7 +18,7 @@ import { asideOf, findSegments, lastSequence, nameSegment, type Segment } from '
 /** Makes the loss of entries durable, before the repair changes any file (N1). */
 export type OnLoss = (fields: object) => Promise<void>;
 
-export interface Sound {
+export interface IntactLog {
   /** Without damage. */
   readonly recovered: Recovered;
   /** Segments to remove: they lie before the base, or hold no batch. */
@@ -34,7 +34,7 @@ export async function recoverIntact(options: {
   readonly directory: string;
   readonly record: BaseRecord;
   readonly onLoss: OnLoss;
-}): Promise<Sound> {
+}): Promise<IntactLog> {
   const { disk, directory, record } = options;
   const first = record.start.sequence;
   for (;;) {
@@ -77,10 +77,10 @@ async function repairLog(options: {
       truncateFrom: undefined,
       entries: [],
     });
-    const sound = (await contentOf(disk, damage.segment)).subarray(0, damage.offset);
+    const intact = (await contentOf(disk, damage.segment)).subarray(0, damage.offset);
     const file = await disk.openToWrite(nameSegment(directory, options.sequence, 0).path);
     try {
-      await file.write(Buffer.concat([sound, bytes]), 0);
+      await file.write(Buffer.concat([intact, bytes]), 0);
       await file.datasync();
     } finally {
       await file.close();

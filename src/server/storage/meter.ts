@@ -13,7 +13,7 @@ export class Meter implements Disk {
   /** Of files and of directories; a write through counts as one. */
   syncs = 0;
   /** Called when a write finds no space. Resolves with true to retry, or with false (the default) to fail. */
-  waitForRoom: () => Promise<boolean> = () => Promise.resolve(false);
+  waitForSpace: () => Promise<boolean> = () => Promise.resolve(false);
   readonly #disk: Disk;
 
   constructor(disk: Disk) {
@@ -69,7 +69,7 @@ export class Meter implements Disk {
       try {
         return await work();
       } catch (error) {
-        if (!isOutOfSpace(error) || !(await this.waitForRoom())) throw error;
+        if (!isOutOfSpace(error) || !(await this.waitForSpace())) throw error;
       }
     }
   }

@@ -66,7 +66,7 @@ export async function openStorageWhenSpaceIsFree(
           { directory, needs: storageLimits.diskFullBytes, error: messageOf(causeOf(error)) },
           waiting,
         );
-        await roomAt(options);
+        await waitForFreeSpace(options);
         if (signal.aborted) throw full;
       }
     }
@@ -78,7 +78,7 @@ export async function openStorageWhenSpaceIsFree(
 const waiting = 'the disk is full: this peer will start as soon as there is free space';
 
 /** Resolves once there is space, once the free space cannot be read, or soon after `signal` aborts. */
-async function roomAt(options: {
+async function waitForFreeSpace(options: {
   readonly directory: string;
   readonly clock: Pick<Clock, 'after'>;
   readonly signal: AbortSignal;

@@ -18,7 +18,7 @@ import { BaseFile, isBase } from './base-file.ts';
 import type { Disk } from './disk.ts';
 import { identityLost, onDisk } from './faults.ts';
 import { type LogChange, LogFiles } from './log-files.ts';
-import { type OnLoss, recoverIntact, type Sound } from './log-repair.ts';
+import { type OnLoss, recoverIntact, type IntactLog } from './log-repair.ts';
 import { matchLogToState, type StatePosition } from './log-state-match.ts';
 import { Meter } from './meter.ts';
 import { OpenLog } from './open-log.ts';
@@ -67,8 +67,8 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
     await superblock.setImpaired(true); // L4
     logger?.(fields, 'this disk lost entries: waiting for the leader to repair the log');
   };
-  const sound = await recoverIntact({ disk, directory, record, onLoss });
-  const { index, last, segments } = sound.recovered;
+  const intact = await recoverIntact({ disk, directory, record, onLoss });
+  const { index, last, segments } = intact.recovered;
   if (superblock.identity.clusterId !== undefined && index.lastIndex === 0 && index.genesis === undefined) {
     throw identityLost(directory, 'no part of the log is readable, not even the genesis record');
   }
@@ -78,14 +78,14 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
     directory,
     clock,
     segmentBytesMax,
-    lastSequence: sound.lastSequence,
+    lastSequence: intact.lastSequence,
     number: last?.header.number ?? record.start.number,
     previous: last?.header.previous ?? record.start.previous,
   });
   const hardState = last?.header.hardState ?? record.hardState;
   const { start } = record;
   const files = new LogFiles({ disk, directory, baseFile, segments, index, writer, start, hardState });
-  await settle({ files, sound, state: options.state, onLoss });
+  await settle({ files, intact, state: options.state, onLoss });
   const restored: RestoredLog = {
     hardState: files.hardState,
     base: index.base,
@@ -97,19 +97,19 @@ export async function openSegmentLog(options: SegmentLogOptions): Promise<LogSto
     impaired: superblock.impaired,
   };
   const space = new SpaceWatch({ disk, directory, clock });
-  disk.waitForRoom = () => space.waitForRoom();
+  disk.waitForSpace = () => space.waitForSpace();
   return new OpenLog({ restored, superblock, files, meter: disk, space });
 }
 
 /** Makes the recovered log durable, and removes files that no longer belong to it. */
 async function settle(options: {
   readonly files: LogFiles;
-  readonly sound: Sound;
+  readonly intact: IntactLog;
   readonly state: StatePosition | undefined;
   readonly onLoss: OnLoss;
 }): Promise<void> {
-  const { files, sound, state } = options;
-  const { index, last, segments } = sound.recovered;
+  const { files, intact, state } = options;
+  const { index, last, segments } = intact.recovered;
   await files.rewriteBase();
   const start = matchLogToState(index, state);
   if (start !== undefined) {
@@ -122,7 +122,7 @@ async function settle(options: {
     await files.append(copyOf(last)); // L2
     await files.remove(segments.dropCopied(last.header.number)); // L3
   }
-  await files.remove(sound.spare);
+  await files.remove(intact.spare);
 }
 
 /** Its entries are already in the log, so the copy truncates and replaces them. */

@@ -29,10 +29,10 @@ export class SpaceWatch {
   /** Bytes written at the time of the last poll. */
   #writtenBefore = 0;
   #isFull = false;
-  #isLooking = false;
+  #isPolling = false;
   /** Writes that found no space; each is called with whether to retry. */
   #waiting: ((again: boolean) => void)[] = [];
-  #cancelLook: () => void = () => undefined;
+  #cancelPoll: () => void = () => undefined;
 
   constructor(options: {
     readonly disk: Meter;
@@ -54,29 +54,29 @@ export class SpaceWatch {
    * space.
    */
   start(listener: (full: boolean) => void): void {
-    this.#cancelLook();
+    this.#cancelPoll();
     this.#listener = listener;
     if (this.#isFull) listener(true);
-    this.#lookAgain();
+    this.#pollAgain();
   }
 
   /** Something was written. */
   onWritten(): void {
     if (this.#free === undefined || this.#isFull) return;
     const left = this.#free - (this.#disk.bytesWritten - this.#writtenBefore);
-    if (left < storageLimits.diskFullBytes) void this.#look();
+    if (left < storageLimits.diskFullBytes) void this.#poll();
   }
 
   /** A3. Resolves with true at the next poll, or with false once there is no listener. */
-  waitForRoom(): Promise<boolean> {
+  waitForSpace(): Promise<boolean> {
     if (this.#listener === undefined) return Promise.resolve(false);
-    this.#tell(true);
+    this.#notify(true);
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
   stop(): void {
     this.#listener = undefined;
-    this.#cancelLook();
+    this.#cancelPoll();
     this.#release(false);
   }
 
@@ -84,15 +84,15 @@ export class SpaceWatch {
     for (const resolve of this.#waiting.splice(0)) resolve(again);
   }
 
-  #lookAgain(): void {
+  #pollAgain(): void {
     this.#release(true);
-    this.#cancelLook = this.#clock.after(limits.diskLookMs, () => this.#lookAgain(), 'periodic');
-    void this.#look();
+    this.#cancelPoll = this.#clock.after(limits.diskLookMs, () => this.#pollAgain(), 'periodic');
+    void this.#poll();
   }
 
-  async #look(): Promise<void> {
-    if (this.#isLooking || this.#listener === undefined) return;
-    this.#isLooking = true;
+  async #poll(): Promise<void> {
+    if (this.#isPolling || this.#listener === undefined) return;
+    this.#isPolling = true;
     const written = this.#disk.bytesWritten;
     try {
       this.#free = await this.#disk.freeBytes(this.#directory);
@@ -100,13 +100,13 @@ export class SpaceWatch {
     } catch {
       return; // The next write detects a failed disk.
     } finally {
-      this.#isLooking = false;
+      this.#isPolling = false;
     }
     const isFull = this.#free < (this.#isFull ? storageLimits.diskRoomBytes : storageLimits.diskFullBytes);
-    this.#tell(isFull);
+    this.#notify(isFull);
   }
 
-  #tell(isFull: boolean): void {
+  #notify(isFull: boolean): void {
     if (isFull === this.#isFull) return;
     this.#isFull = isFull;
     this.#listener?.(isFull);

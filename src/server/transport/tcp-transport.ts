@@ -192,8 +192,8 @@ class TcpPeerTransport implements TcpTransport {
     this.#servers.push(server);
     await new Promise<void>((resolve, reject) => {
       server.once('error', (error) => {
-        const remedy = 'stop the process that listens there, or give this peer another raft address';
-        const message = `cannot listen on ${listen}: ${error.message}; ${remedy}`;
+        const hint = 'stop the process that listens there, or give this peer another raft address';
+        const message = `cannot listen on ${listen}: ${error.message}; ${hint}`;
         reject(new OrionError('CONFIG_INVALID', message, { cause: error }));
       });
       server.listen({ host, port }, resolve);

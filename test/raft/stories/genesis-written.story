@@ -15,4 +15,4 @@ All founders that hear the same disks write the same bytes, so it does not matte
 While an old connection of c's former disk still stands, nobody can tell which one founds.
 
 > decide a founders=a,b,c heard=b,c,c2
-  a waits: a founder is heard with two disks: its older connection must end first
+  a waits: a founder is connected with two disks: waiting for its older connection to close

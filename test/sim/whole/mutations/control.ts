@@ -42,7 +42,7 @@ export const controlMutations: readonly Mutation[] = [
     source: 'S6 of src/server/dispatcher/session.ts; found in this project',
     file: 'src/server/dispatcher/dispatcher.ts',
     edits: [
-      { find: 'else session.tellPeers(peers);', replace: 'else session.tellPeers(peers.slice(0, 1));' },
+      { find: 'else session.sendPeers(peers);', replace: 'else session.sendPeers(peers.slice(0, 1));' },
     ],
   },
   {
