@@ -63,7 +63,7 @@ export async function openPeer(
     seed,
     requestId: () => randomUUID(),
     hash: hash128,
-    report: log,
+    logger: log,
     onFatal,
   });
   return { peer, transport };

@@ -118,7 +118,7 @@ export function openSiteStorage(site: Site): Promise<PeerStorage> {
     peerId,
     clock: systemClock,
     signal: site.signal,
-    report: log,
+    logger: log,
     onWait: async (reason) => {
       const waiting = buildWaitingApi({
         clusterName: config.name,
