@@ -1,20 +1,21 @@
-// Control runs the controllers, on the leader alone, within one term.
-// Owns: the queue of services to reconcile, commands in flight, the liveness of nodes. Does not own: decisions (the reconciler, the
-// scheduler), and the check of fences (apply).
-//
-// K1. Nothing is proposed before `start` or after `stop`, and late answers to an earlier run change nothing.
+// Runs the controllers on the leader, within one term.
+// Owns: the queue of services to reconcile, commands in flight, node liveness. Does not own: decisions (the
+// reconciler, the scheduler), and the check of fences (apply).
+// K1. Nothing is proposed before `start` or after `stop`, and late results of an earlier run change nothing.
 // K2. A service is not planned again until the commands of its last plan have settled.
-// K3. Callbacks only enqueue. One loop does the work, once for all changes that came meanwhile. The queue is a set of service names,
-//     so that it never holds more than there are services.
-// K4. Commands of services in flight are at most `controlCommandsMax`, those of nodes one a node. Planning goes on once half of them have
-//     settled: each pass looks at all nodes, whatever it places.
-// K5. Planning goes on for `controlTurnMs` at most before everything else has its turn: heartbeats must not wait for it.
-// K6. Replicas that fit no node are looked at again with the first change of nodes or room after a tick, and then once for all
-//     that change until the next one.
+// K3. Callbacks only enqueue. One loop does the work, once for all changes since its last turn. The queue is
+//     a set of service names, so it is never larger than the number of services.
+// K4. At most `controlCommandsMax` service commands are in flight, and one command per node. Planning resumes
+//     once half of them have settled, because each pass visits all nodes, however little it places.
+// K5. Planning yields after at most `controlTurnMs`, so that heartbeats do not wait for it.
+// K6. Replicas that fit no node are retried on the first change of nodes or capacity after a tick, and then
+//     once for all further changes until the next tick.
 // K7. If nothing has to change, nothing is proposed, however often all services are checked.
-// K8. Services with a higher priority are planned first: room that they wait for is not given to others.
-// K9. A plan may name a time at which it wants to be made anew: a rollout waits until replicas have been ready for a while.
-// K10. Jobs share the queue and the scheduling passes, under the name `job/NAME`. When the wall clock jumps, they are planned anew.
+// K8. Services with a higher priority are planned first, so capacity that they wait for is not given to
+//     others.
+// K9. A plan may request a time to be made again, such as when a rollout waits for replicas to stay ready.
+// K10. Jobs share the queue and the scheduling passes, under the name `job/NAME`. They are planned again when
+//      the wall clock jumps.
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';

@@ -1,9 +1,9 @@
-// Drains of nodes: how far each one is, what blocks it, and its deadline. The service reconciler moves the replicas (relocation.ts).
-// Pure: the node says all that is known of its drain, so that a new leader continues it.
-//
-// D1. A node is drained when nothing runs on it any more but replicas of services with `everyNode`.
-// D2. After the deadline the replicas that are left are asked to stop, in one entry.
-// D3. The condition Drained changes only with what it says: a drain that waits writes nothing.
+// Node drains: their progress, blockers and deadlines. The service reconciler moves the replicas
+// (relocation.ts).
+// Pure: the node's row holds the whole state of its drain, so a new leader continues it.
+// D1. A node is drained when it runs nothing but replicas of services with `everyNode`.
+// D2. After the deadline the remaining replicas are asked to stop, in one entry.
+// D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
 
 import type { Condition } from '../../model/metadata.ts';
 import type { Assignment, Node, Service } from '../../model/objects.ts';

@@ -1,7 +1,6 @@
-// Event rules: which events the change of an object causes. Pure functions of the row before and after the change.
-//
-// Equal occurrences give equal messages, so that they are counted as one event: no pids, no times, no log lines (which may also hold
-// secrets). Changes of settings and events cause no events.
+// The events that a change of an object causes. Pure functions of the row before and after the change.
+// Equal occurrences give equal messages, so that they are counted as one event: no pids, times or log lines
+// (which may also contain secrets). Changes of settings and events cause no events.
 
 import { orderedType } from '../../features/certificates/schema.ts';
 import { unreachable } from '../../lib/assert.ts';

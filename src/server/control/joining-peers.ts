@@ -1,9 +1,8 @@
-// Makes voters of peers that joined with an invitation, on the leader alone. They become learners at once, and voters as soon as that gives
-// an odd number: with two voters, the loss of either would stop the cluster.
-//
-// V1. Each step is written down with the credentials of the peer, so that the next leader continues.
-// V2. A peer that was a member and is none any more was removed: its credentials end.
-// V3. One change is under way at a time, and one that fails is tried again with a later look.
+// On the leader, promotes peers that joined with an invitation. They become learners immediately, and voters
+// as soon as that gives an odd number: with two voters, the loss of either would stop the cluster.
+// V1. Each step is recorded with the peer's credentials, so the next leader continues.
+// V2. A peer that was a member and no longer is has been removed: its credentials are revoked.
+// V3. One change is in flight at a time, and a failed one is retried later.
 
 import { isOrionError, messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';

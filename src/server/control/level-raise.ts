@@ -1,8 +1,7 @@
-// Raises the active level of the cluster, on the leader alone (src/model/level.ts, L2).
-//
-// V1. The level rises only while every member is connected and supports the higher one: a member that is off, or older, could not
-//     apply what would follow. It is upgraded or removed first.
-// V2. One command is in flight. One that fails is proposed again with a later tick.
+// On the leader, raises the active level of the cluster (src/model/level.ts, L2).
+// V1. The level rises only while every member is connected and supports the higher one: a member that is down
+//     or older could not apply later entries. It must be upgraded or removed first.
+// V2. One command is in flight. A failed one is proposed again at a later tick.
 
 import type { CommandBody } from '../../model/command.ts';
 import type { View } from '../state/view.ts';

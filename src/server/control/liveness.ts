@@ -1,16 +1,17 @@
-// The liveness of nodes, in the leader's memory: heartbeats never reach the log, only changes of a node's state do.
+// Node liveness, in the leader's memory: heartbeats never reach the log, only changes of a node's state do.
 // Owns: the time of each node's last heartbeat, and its session. Times are monotonic milliseconds, passed in.
-//
-// L1. A node is unknown after `nodeUnknownMs` of silence and down after `nodeDownMs`: its row says so, once.
-// L2. A leader that slept could hear nobody: the sleep is no silence of any node. Agents may have left the leader meanwhile,
-//     so each node has a full grace to come back, but only once until it is heard again: a leader that sleeps now and then
-//     still finds out which nodes are dead.
-// L3. A new leader gives every node a full grace, too. A node that was unknown before it led has been silent since: only
-//     `nodeUnknownMs` of its grace are left at least, in which a living agent finds the new leader. So a node is given up in
-//     time although leaders change.
-// L4. A node that is down comes back by registering, never by a heartbeat alone: only then is known what it still runs.
-// L5. A node whose machine shuts down is given up as soon as its agent has said goodbye: nothing runs there then. If the session ends
-//     otherwise, replicas may still be stopping.
+// L1. A node is unknown after `nodeUnknownMs` of silence and down after `nodeDownMs`; each is written to its
+//     row once.
+// L2. A pause of the leader does not count as silence of any node. Agents may have disconnected meanwhile, so
+//     each node gets a full grace period, but only one until its next heartbeat: a leader that pauses
+//     repeatedly still detects dead nodes.
+// L3. A new leader also gives every node a full grace period. A node that was already unknown has been silent
+//     since, and keeps only the rest of it, but at least `nodeUnknownMs`, in which a live agent finds the new
+//     leader. So a node is declared down in time even while leaders change.
+// L4. A node that is down returns by registering, never by a heartbeat alone: only registration shows what it
+//     still runs.
+// L5. A node whose machine shuts down is declared down as soon as its agent sends goodbye, when nothing runs
+//     there. If the session ends in another way, replicas may still be stopping.
 
 import { limits } from '../../lib/limits.ts';
 import type { Node, NodeState } from '../../model/objects.ts';

@@ -1,15 +1,16 @@
-// Bundles: records in the order of their entries, many to a row. There is a record for each write, and a row costs more than
-// what stands in it: a key, a digest, a place in LevelDB, a deletion.
-// Owns: which record stands in which row, their texts, what they add to the state hash, and which of them a flush has still
-// to write. Does not own: what a record says, nor how long it is kept (ChangeWindow, Operations).
-// A write that changes a value costs the state and its store 50 µs and 345 bytes with bundles, and 97 µs and 2,374 bytes with a row for
-// each record.
-//
-// K1. A bundle is full with `recordsMax` records or `bytesMax` bytes, and the next record begins another one: where bundles
-//     end follows from the records alone, the same on a peer that applied all of them and on one that loaded a state on the way.
-// K2. The text of a record is made once, when it comes; that of a bundle when it is full, and of the last one when the hash is
-//     asked for or a flush takes it.
-// K3. Bundles go whole, the oldest first. One that comes and goes between two flushes is never written.
+// Bundles: records in log order, many per row. There is a record for each write, and a row has more overhead
+// than content: a key, a digest, a place in LevelDB, a deletion.
+// Owns: which record is in which row, their texts, their contribution to the state hash, and which of them
+// are not flushed yet. Does not own: the content of a record, or its retention (ChangeWindow, Operations).
+// A write that changes a value costs the state and its store 50 µs and 345 bytes with bundles, and 97 µs and
+// 2,374 bytes with a row per record.
+// K1. A bundle is full at `recordsMax` records or `bytesMax` bytes, and the next record starts another.
+//     Boundaries depend only on the records, so they are the same on a peer that applied all of them and on
+//     one that loaded a snapshot.
+// K2. A record is serialised once, when it is added; a bundle when it is full, and the last one when the hash
+//     or a flush needs it.
+// K3. Bundles are dropped whole, oldest first. One that is created and dropped between two flushes is never
+//     written.
 
 import { assert, present } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';

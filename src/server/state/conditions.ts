@@ -1,4 +1,4 @@
-// Conditions of an object: sorted by type, each with the moment at which its status last turned.
+// The conditions of an object, sorted by type, each with the time of its last transition.
 
 import type { Condition } from '../../model/metadata.ts';
 import { byCodeUnits } from './row.ts';

@@ -1,7 +1,6 @@
-// Everything that a state holds: its objects and, beside them, the window of changes, operations, revisions.
-//
-// C1. It is made of rows in steps of a few milliseconds at most: as many as there may be hold up whoever shares the event loop for a
-//     quarter of a second.
+// Everything in a state: its objects, the window of changes, operations and revisions.
+// C1. It is built from rows in steps of a few milliseconds at most: at the maximum size, one step would block
+//     the event loop for a quarter of a second.
 
 import { present } from '../../lib/assert.ts';
 import { tableNames } from '../../model/kinds.ts';

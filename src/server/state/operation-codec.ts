@@ -1,6 +1,6 @@
-// What is remembered of a user's write, as the record of a bundle: its index, its id, and the columns below; where there is
-// more, behind them an object with the rest. What is the same as in the record before stands as 0: a client that writes
-// much writes from the same place in the same way.
+// Encodes a user's write as a record of a bundle: its index, its id, the columns below and, if there is more,
+// an object with the rest. A value that equals that of the previous record is stored as 0, because a busy
+// client writes from the same place in the same way.
 
 import type { OperationRow } from '../../model/records.ts';
 import { bundleText, canonicalText, decodeBundle } from './row-codec.ts';

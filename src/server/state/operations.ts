@@ -1,13 +1,14 @@
-// The operations: what became of users' writes, so that one that comes again is answered and not done again, and so that it
-// can be asked for. They are the audit, too.
-// Owns: their records and their bounds. Does not own: what is written there, and when (apply/operation.ts, State), rows (Bundles).
-//
-// Q1. One record for each user's write that was applied or refused: at least the last `operationsMax`, and less than a bundle
-//     more; or fewer, where they would take more than `operationsBytesMax`. The oldest go first, a bundle at a time. All of it
-//     follows from the rows: the same on every peer.
-// Q2. Every operation with an index above `start` is there. (Once some were forgotten there is never room for as many again,
-//     so that it need not be remembered that there were some.)
-// Q3. Of bundles that are full memory holds their texts, and hashes of the ids in them: most are never asked for.
+// Operations: the results of users' writes, so that a retry gets the stored result instead of being applied
+// again, and so that a result can be looked up. They are also the audit log.
+// Owns: their records and their limits. Does not own: what is written there, and when (apply/operation.ts,
+// State), rows (Bundles).
+// Q1. There is one record for each user's write that was applied or refused: at least the last
+//     `operationsMax`, and less than a bundle more; or fewer, if they would exceed `operationsBytesMax`. The
+//     oldest are dropped first, a bundle at a time. All of this depends only on the rows, so it is the same
+//     on every peer.
+// Q2. Every operation with an index above `start` is present. (Once some were dropped there is never space
+//     for as many again, so no record of that is needed.)
+// Q3. For full bundles, memory holds only their texts and the hashes of their ids: most are never requested.
 
 import { assert } from '../../lib/assert.ts';
 import { limits } from '../../lib/limits.ts';

@@ -1,10 +1,10 @@
-// The overlay on which one command runs: it reads through to the tables, and keeps what it writes to itself.
-// Why: a command is all or nothing; one that is refused, or meets a bug half-way, is forgotten with its overlay.
-// Owns: the writes of one entry, and the metadata that follows from it. Does not own: the tables.
-//
-// O1. The tables are never written here; `seal` says what to write.
-// O2. A row that ends up as it was is no change: its resourceVersion stays.
-// O3. A changed row has the entry's index as its resourceVersion, and its generation rises with its spec alone.
+// The overlay on which one command runs: reads go through to the tables, and writes stay in the overlay. That
+// makes a command atomic: one that is refused or hits a bug is discarded with its overlay.
+// Owns: the writes of one entry, and the metadata derived from it. Does not own: the tables.
+// O1. The tables are never written here; `seal` returns what to write.
+// O2. A row that ends up unchanged keeps its resourceVersion.
+// O3. A changed row has the entry's index as its resourceVersion, and its generation increases only with its
+//     spec.
 // O4. Derived status agrees with the rows it is derived from, in every entry (status.ts).
 
 import { assert } from '../../lib/assert.ts';

@@ -1,4 +1,4 @@
-// The revisions of services: what each asked for, version by version.
+// The revisions of services: the spec of each version.
 // Owns: their rows, by service. Does not own: what is written there, and when (apply, through the overlay).
 
 import { assert } from '../../lib/assert.ts';

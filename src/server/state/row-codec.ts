@@ -1,10 +1,10 @@
-// Rows as text, in one form alone: JSON without spaces, the keys of every object in the order of their code units, and
-// none whose value is undefined. On disk, on the way to another peer and in the state hash a row is this text.
+// The canonical text of a row: JSON without spaces, with the keys of every object sorted by code unit, and
+// without undefined values. It is used on disk, between peers and in the state hash.
 //
-// Why one form: peers compare their states by hash, so a row must be the same text on all of them, whoever built its objects in
-// which order. Why JSON: it gives back every string as it was, lone surrogates too, and people can read it.
+// Why canonical: peers compare their states by hash, so a row must have the same text on all of them, however
+// its objects were built. Why JSON: it preserves every string, including lone surrogates, and is readable.
 //
-// A bundle is `["KIND",FIRST,COUNT,[RECORD,…]]`, and stays this text in memory: most of them are never looked into.
+// A bundle is `["KIND",FIRST,COUNT,[RECORD,…]]`, and stays text in memory: most are never parsed.
 
 import { assert } from '../../lib/assert.ts';
 import { type BundleRow, byCodeUnits, type Row } from './row.ts';

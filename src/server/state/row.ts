@@ -1,6 +1,7 @@
-// A row: one thing that the state holds, as it keeps it in memory and as the state store writes it. An object is what the
-// API serves; a record is what the cluster remembers beside them.
-// Keys sort by table, then by name, in UTF-16 code units: the same order on every machine, whatever its locale.
+// A row: one item of the state, in memory and in the state store. It is an object, which the API serves, or a
+// record, which the cluster keeps for itself.
+// Keys sort by table, then by name, in UTF-16 code units: the same order on every machine, whatever its
+// locale.
 
 import type { Brand } from '../../lib/brand.ts';
 import type { MessageKey, MessageRow } from '../../model/jobs/queue-records.ts';

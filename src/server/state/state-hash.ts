@@ -1,14 +1,14 @@
-// The state hash: one number for all rows, whatever the order in which they came to be.
+// The state hash: one number for all rows, independent of the order in which they were written.
+// H1. It is the sum of the rows' digests modulo 2^128, so a change costs only the rows that it touches. A
+//     digest is the first half of SHA-256 over key, line feed and text (row-codec.ts); neither contains a
+//     line feed.
+// H2. Equal rows give equal hashes on every peer. Peers compare them, a store verifies what it loads against
+//     the hash that it wrote, and the hash identifies a snapshot.
 //
-// H1. It is the sum of the rows' digests modulo 2^128, so that a change costs as much as the rows it touches. A digest is the
-//     first half of SHA-256 over key, line feed and text (row-codec.ts); neither holds a line feed.
-// H2. Equal rows give equal hashes on every peer. Peers compare them, a store checks what it loads against the one
-//     that it wrote, and a snapshot is named by it.
+// Digests are cached, texts are not: keeping a row's text until its next write saves no CPU time.
 //
-// Digests are kept, texts are not: keeping the text of a row until the next write of the same row saved no processor time.
-//
-// Known: with digests of 128 bits, somebody who may choose rows could search for two sets of equal sum. The hash finds faults
-// of disks and of programs; it does not authenticate.
+// Known limit: with 128-bit digests, an attacker who can choose rows could search for two sets with equal
+// sums. The hash detects faults of disks and programs; it does not authenticate.
 
 import { digest128 } from '../../lib/hash.ts';
 import { specBytesOf } from '../../model/services/references.ts';

@@ -1,12 +1,13 @@
-// The replicated state: entries in, results and changes out. The same entries give the same rows on every peer.
-// Owns: the rows, the applied index, and which rows a flush has still to write. Does not own: the disk, the log.
-//
-// S1. Entries are applied strictly in order, and each advances `appliedIndex`, whatever becomes of its command.
-// S2. Applying asks no clock, no chance, no locale, and nothing outside the rows and the entry.
-// S3. Applying never throws for what a command says. A bug met on the way discards the command, answers INTERNAL with
-//     the index, the same on every peer, and leaves the rows as they were.
+// The replicated state machine: entries in, results and changes out. The same entries give the same rows on
+// every peer.
+// Owns: the rows, the applied index, and which rows are not flushed yet. Does not own: the disk, the log.
+// S1. Entries are applied strictly in order, and each advances `appliedIndex`, whatever the result of its
+//     command.
+// S2. Apply uses no clock, randomness or locale, and nothing outside the rows and the entry.
+// S3. Apply never throws because of a command's content. A bug discards the command, returns INTERNAL with
+//     the index, the same on every peer, and leaves the rows unchanged.
 // S4. A refused command changes no object.
-// S5. A user's operation is done once, however often it comes; what became of it is remembered (operations.ts).
+// S5. A user's operation is applied once, however often it is sent; its result is recorded (operations.ts).
 
 import { assert, present, unreachable } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/errors.ts';

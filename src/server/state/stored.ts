@@ -1,9 +1,8 @@
-// How an object stands in rows. At level 1 it is one row. From level 2 on an object with a large spec is two: its spec, which
-// seldom changes, and its head with all the rest. So a status report costs the status, however much a replica runs with: the head
-// alone is put into text, digested and written.
-//
-// B1. Which objects are split follows from their specs and the level alone: the same on every peer.
-// B2. The head stands at the key of the object, its spec at a key of its own.
+// How an object is stored in rows. At level 1 it is one row. From level 2 on, an object with a large spec is
+// two: the spec, which seldom changes, and a head with the rest. So a status report serialises, digests and
+// writes only the head, however large the spec is.
+// B1. Which objects are split depends only on their specs and the level, so it is the same on every peer.
+// B2. The head is stored under the object's key, and the spec under a separate key.
 
 import { recordLimits } from '../../lib/limits.ts';
 import type { Assignment, Service } from '../../model/objects.ts';

@@ -1,11 +1,10 @@
-// Tables of objects in memory: rows by name, read in the order of their names without sorting on a read.
-// Owns: the rows and what finds them. Does not own: who may write (only State does, in apply).
-//
-// T1. Iteration is in the order of names by code units, on every peer alike.
-// T2. A row is replaced, never changed; the service and the node of an assignment never change.
-// T3. The services that use a setting are found at once: settings are written often.
-// T4. A write moves the rows of one part, and a read after it copies whole parts: with one sorted list of 100,000 names a new
-//     row cost 15 µs, and each read after a write 30 ms.
+// In-memory tables of objects: rows by name, read in name order without sorting on a read.
+// Owns: the rows and their indexes. Does not own: who may write (only State does, in apply).
+// T1. Iteration is in the order of names by code unit, the same on every peer.
+// T2. A row is replaced, never mutated; the service and the node of an assignment never change.
+// T3. The services that use a setting are indexed, because settings are written often.
+// T4. A write moves the rows of one part, and the next read copies whole parts: with one sorted list of
+//     100,000 names, a new row costs 15 µs, and each read after a write 30 ms.
 
 import { assert, present } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';

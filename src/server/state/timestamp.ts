@@ -1,5 +1,5 @@
-// RFC 3339 from the milliseconds that a leader stamped. Arithmetic alone: what is replicated never asks a clock, and
-// nothing here can come to depend on a time zone.
+// Formats a leader's timestamp as RFC 3339, by arithmetic alone, so that replicated code cannot depend on a
+// clock or a time zone.
 
 import { assert } from '../../lib/assert.ts';
 

@@ -1,5 +1,5 @@
-// The read-only view of the state: all that controllers, the gateway and the API ever see of it.
-// What it answers is as of `appliedIndex`; rows are never changed in place, so that a row once read stays as it was.
+// The read-only view of the state for controllers, the dispatcher and the API. Its results are as of
+// `appliedIndex`; rows are never mutated, so a row that was read stays valid.
 
 import type { MessageKey, MessageRow, MessageState, QueueCounts } from '../../model/jobs/queue-records.ts';
 import type { RowOf, TableName } from '../../model/kinds.ts';

@@ -1,14 +1,15 @@
-// The window of changes: what the last entries changed, with the objects as they were before and after. Watches resume from
-// it, and objects are read as they were.
-// Owns: the records of changes and their bounds. Does not own: the objects as they are now (Tables), rows (Bundles).
-//
-// N1. It holds the last changes: of at least `changesMax` entries, if there were so many, and of less than a bundle more; or
-//     of fewer, where they would take more than `bytesMax` bytes. The oldest go first, a bundle at a time. The last bundle stays.
-// N2. Which records it holds follows from the entries alone: the same on a peer that applied all of them and on one that
-//     loaded a state on the way. Only what was before is in a record; what an object became follows from those behind it.
-// N3. Every change with an index above `start` is there.
-//     From level 2 on a record leaves out the spec of an object whose spec stayed: it follows from those behind it, too.
-// N4. An entry that changes more than `changeBytesMax` bytes is not told: the window begins anew behind it.
+// The window of changes: what the last entries changed, with the objects before and after. Watches resume
+// from it, and it serves reads of earlier versions.
+// Owns: the records of changes and their limits. Does not own: the current objects (Tables), rows (Bundles).
+// N1. It holds the changes of at least the last `changesMax` entries, if there were that many, and less than
+//     a bundle more; or fewer, if they would exceed `bytesMax` bytes. The oldest are dropped first, a bundle
+//     at a time. The last bundle stays.
+// N2. Its records depend only on the entries, so they are the same on a peer that applied all of them and on
+//     one that loaded a snapshot. A record has only the previous object; the new one is derived from later
+//     records.
+// N3. Every change with an index above `start` is present. From level 2 on, a record omits a spec that did
+//     not change, which is also derived from later records.
+// N4. An entry that changes more than `changeBytesMax` bytes is not recorded: the window restarts after it.
 
 import { assert, present } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';

@@ -1,5 +1,5 @@
-// Event rules for jobs and runs (see event-rules.ts). All events regard the job, and name neither run nor tick: a job that runs every
-// second is then a few counted events, and does not push the others out.
+// Event rules for jobs and runs (see event-rules.ts). All events refer to the job, and name neither run nor
+// tick, so a job that runs every second gives a few counted events and does not evict the others.
 
 import { missedWords } from '../../../model/jobs/jobs.ts';
 import type { Event, Job, Run } from '../../../model/objects.ts';

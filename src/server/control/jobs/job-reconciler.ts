@@ -1,9 +1,9 @@
-// The job reconciler: it returns the commands that fire the ticks of a job (ticks.ts) and place the attempts of its runs, oldest first.
-// Owns: since when failed attempts wait for their retries, within one term.
-//
-// B1. The back-off counts by the monotonic clock, from when this leader first saw the failure: no wall clock can stall a retry.
-// B2. A retry prefers nodes on which its task has not failed for a reason of the node.
-// B3. A run that cannot start says why, once.
+// Returns the commands that fire a job's ticks (ticks.ts) and place the attempts of its runs, oldest first.
+// Owns: the start of each failed attempt's backoff, within one term.
+// B1. The backoff uses the monotonic clock, from when this leader first saw the failure, so no wall clock can
+//     stall a retry.
+// B2. A retry prefers nodes on which its task has not failed because of the node.
+// B3. A run that cannot start reports why, once.
 // B4. Only placement waits for a scheduling plugin; ticks never do.
 
 import { backoffMs } from '../../../lib/backoff.ts';

@@ -1,11 +1,15 @@
-// The ticks of a job's schedule that are due by the leader's wall clock. Pure: the job's status has all that a leader needs to know.
+// The ticks of a job's schedule that are due by the leader's wall clock. Pure: the job's status has all that
+// a leader needs.
 //
-// Why not the time of log entries, or one mark for the last tick: both only rise. After one leader whose clock was a year ahead, the job
-// would be silent for a year. So a job has a few settled periods instead.
+// Why not the time of log entries, or one mark for the last tick: both only increase. After one leader whose
+// clock was a year ahead, the job would not run for a year. So a job has a few settled periods instead.
 //
-// S1. A tick in a settled period is never due, and periods only grow. So no tick fires twice, whatever clocks do.
-// S2. The schedule goes on from the last period that began before now. Of the ticks since, the latest fires, and the others are missed.
-// S3. Missed ticks that span more than `clockJumpMs` stay unsettled. If the clock was wrong and returns, they fire at their time.
+// S1. A tick in a settled period is never due, and periods only grow, so no tick fires twice, whatever clocks
+//     do.
+// S2. The schedule continues from the last period that started before now. Of the ticks since, the latest
+//     fires, and the others are missed.
+// S3. Missed ticks that span more than `clockJumpMs` stay unsettled. If the clock was wrong and is corrected,
+//     they fire on time.
 // S4. Between ticks there is no command.
 
 import { jobLimits } from '../../../lib/limits.ts';

@@ -1,5 +1,5 @@
-// The nodes as one scheduling pass goes on: their standings, less what the pass has placed (D1 of scheduler.ts).
-// Most passes look at few nodes, so a candidate is made when it is first asked for.
+// The nodes during one scheduling pass: their standings, minus what the pass has placed (D1 of scheduler.ts).
+// Most passes visit few nodes, so candidates are created on demand.
 
 import { present } from '../../../lib/assert.ts';
 import type { Service } from '../../../model/objects.ts';

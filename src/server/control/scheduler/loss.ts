@@ -1,7 +1,7 @@
-// What would become of the replicas of a node if it were gone: where each would be placed, or why nowhere. Pure: it runs the scheduler
-// on the rows without that node.
-//
-// L1. Higher priorities are placed first. What they push out (preemption.ts) is placed after them, and listed, too.
+// Simulates the loss of a node: where each of its replicas would be placed, or why it would not. Pure: it
+// runs the scheduler on the rows without that node.
+// L1. Higher priorities are placed first. Replicas that they preempt (preemption.ts) are placed after them,
+//     and also listed.
 // L2. At most `limits.dryRunReplicasMax` replicas are planned.
 // L3. The plan is made in steps, between which rows may change.
 

@@ -1,10 +1,10 @@
-// Scores of nodes from scheduling plugins (`placement.plugin`). The scheduler is synchronous and a plugin is another process, so the
-// leader asks before it plans a workload, and keeps the answer for a while.
-//
-// S1. A workload waits only for its own answer, and the plugin's runner limits that time.
-// S2. Without an answer, the built-in strategy decides alone, and an event says why.
-// S3. An answer holds for one generation of the workload. It expires with time, and when a node appears or changes its labels, but
-//     only after one plan: a cluster whose nodes change all the time still places replicas.
+// Node scores from scheduling plugins (`placement.plugin`). The scheduler is synchronous and a plugin is
+// another process, so the leader requests scores before it plans a workload, and caches them.
+// S1. A workload waits only for its own scores, and the plugin's runner limits that time.
+// S2. Without a response, the built-in strategy decides alone, and an event gives the reason.
+// S3. Scores are valid for one generation of the workload. They expire with time, and when a node appears or
+//     changes its labels, but only after one plan, so a cluster whose nodes change constantly still places
+//     replicas.
 
 import { pluginLimits } from '../../../features/plugins/limits.ts';
 import { messageOf } from '../../../lib/errors.ts';

@@ -1,9 +1,11 @@
-// Preemption: a replica that finds no room takes the room of replicas whose services have a lower priority.
-//
-// P1. Only a strictly lower priority gives way, so that a replica never takes back what it gave up.
-// P2. The lowest priorities go, so that what had to go pushes out as little as possible; of these, the fewest.
-// P3. A program that runs at most once is never stopped for another one: it could not be started again.
-// P4. The freed room is claimed until the replica is placed (scheduler.ts, D8), so that what was preempted does not return to it.
+// Preemption: a replica that fits no node takes the capacity of replicas whose services have a lower
+// priority.
+// P1. Only a strictly lower priority is preempted, so a replica never takes back what it gave up.
+// P2. The lowest priorities are preempted, so that they in turn preempt as little as possible; of these, the
+//     fewest replicas.
+// P3. A program that runs at most once is never preempted: it could not be started again.
+// P4. The freed capacity is reserved until the replica is placed (scheduler.ts, D8), so a preempted replica
+//     does not return to it.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { milli, portsOf, type Room, roomWithout, takenPorts } from '../../../model/scheduling/fit.ts';

@@ -1,4 +1,5 @@
-// Which of the nodes that fit a replica is the best one, by the strategy of its service. The rules are D2, D7 and D10 of scheduler.ts.
+// Ranks the nodes that fit a replica, by the strategy of its service. The rules are D2, D7 and D10 of
+// scheduler.ts.
 
 import { present, unreachable } from '../../../lib/assert.ts';
 import type { Service } from '../../../model/objects.ts';

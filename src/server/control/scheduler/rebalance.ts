@@ -1,9 +1,10 @@
-// Moves that make nodes even, without making them. Pure: each is planned on what the one before would leave.
-//
-// B1. Replicas move where their service has fewer of them: by the values of `spreadBy`, then by nodes. When all services are even,
-//     they move from nodes with more replicas to nodes with fewer.
-// B2. Each move makes one of these figures more even and none before it less, so that the moves end.
-// B3. Only settled services move, and only replicas that the scheduler may place freely and beside a replacement.
+// Plans moves that balance the nodes, without making them. Pure: each move is planned on the result of the
+// previous one.
+// B1. Replicas move to where their service has fewer: by the values of `spreadBy`, then by nodes. When all
+//     services are balanced, they move from nodes with more replicas to nodes with fewer.
+// B2. Each move improves one of these measures and worsens no earlier one, so planning terminates.
+// B3. Only settled services move, and only replicas that the scheduler may place freely and run next to a
+//     replacement.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';

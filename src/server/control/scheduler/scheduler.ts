@@ -1,23 +1,29 @@
-// The scheduler chooses a node for a replica, or explains why no node fits.
-// Owns: one pass over the nodes of the view. Does not own: the filters (src/model/scheduling/fit.ts), which apply checks again, what the pass knows of
-// each node (candidates.ts, search.ts), and the order of the nodes that fit (ranking.ts).
-//
-// D1. What was placed in a pass, or is on its way to be applied, is subtracted before the next replica is placed.
-// D2. The same view and the same questions give the same answers: ties are broken by name.
-// D3. A node without a live session takes nothing, whatever its row says. That is asked first: a new leader has no sessions yet, and
-//     all replicas of the cluster may be missing.
-// D4. Replicas of a service that are to be replaced hold their room, but do not count when the service is spread: a rollout
-//     ends as evenly as it began.
-// D5. A node on which the service could not start for a reason of the node is avoided (src/model/scheduling/avoidance.ts).
-// D6. Within a pass rooms only shrink. So a node is judged once for all services that ask the same of it, and again only when it has
-//     taken a replica. For each service, only the nodes are judged on which it stands or failed.
-// D7. With `spreadBy`, a replica goes to the value of that label with the fewest replicas of its service, and there to a node by the
-//     strategy. Nodes without the label count as one value.
-// D8. Room that is being freed for a replica (preemption.ts) is not given to one of lower priority.
-// D9. A replica waits for a node whose agent may return any moment, if it fits only there or would be spread better: the first agents
-//     that find a new leader do not take everything. The wait ends when the node is connected, or is not ready any more.
-// D10. Scores of a plugin rank the nodes that fit, after `spreadBy` and before the strategy. They never make a node fit.
-// D11. A bound replica goes only to the node that has its data; a released one goes there if it fits (src/model/services/binding.ts).
+// Chooses a node for a replica, or explains why no node fits.
+// Owns: one pass over the nodes of the view. Does not own: the filters (src/model/scheduling/fit.ts), which
+// apply checks again, the pass's data about each node (candidates.ts, search.ts), and the ranking of the
+// nodes that fit (ranking.ts).
+// D1. Replicas that were placed in a pass, or whose commands are in flight, are subtracted before the next
+//     one is placed.
+// D2. The same view and requests give the same results: ties are broken by name.
+// D3. A node without a live session gets nothing, whatever its row says. That is checked first: a new leader
+//     has no sessions yet, and all replicas of the cluster may be missing.
+// D4. Replicas that are to be replaced keep their capacity, but do not count when their service is spread, so
+//     a rollout ends as balanced as it began.
+// D5. A node on which the service could not start because of the node is avoided
+//     (src/model/scheduling/avoidance.ts).
+// D6. Within a pass free capacity only shrinks. So a node is evaluated once for all services with the same
+//     requirements, and again only after it has taken a replica. Per service, only the nodes on which it runs
+//     or has failed are evaluated.
+// D7. With `spreadBy`, a replica goes to the value of that label with the fewest replicas of its service, and
+//     there to a node by the strategy. Nodes without the label count as one value.
+// D8. Capacity that is being freed for a replica (preemption.ts) is not given to one of lower priority.
+// D9. A replica waits for a node whose agent may reconnect at any moment, if it fits only there or would be
+//     spread better, so the first agents that find a new leader do not get everything. The wait ends when the
+//     node connects, or is no longer ready.
+// D10. A plugin's scores rank the nodes that fit, after `spreadBy` and before the strategy. They never make a
+//      node fit.
+// D11. A bound replica goes only to the node that has its data; a released one goes there if it fits
+//      (src/model/services/binding.ts).
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../../../model/scheduling/avoidance.ts';

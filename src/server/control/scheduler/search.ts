@@ -1,5 +1,6 @@
-// The nodes as all services find them that ask the same of nodes, within one scheduling pass (D6 of scheduler.ts).
-// A node is judged when it is first looked at, and again when its room has shrunk. Replicas and barriers are those of one service at a time.
+// The search for a node, shared within one scheduling pass by all services with the same requirements (D6 of
+// scheduler.ts). A node is evaluated when it is first visited, and again when its free capacity has shrunk.
+// Replicas and barriers are those of one service at a time.
 
 import { present } from '../../../lib/assert.ts';
 import type { FitFilter, Room } from '../../../model/scheduling/fit.ts';

@@ -1,7 +1,6 @@
-// The standing of each node: its replicas and the room they leave, kept from one scheduling pass to the next.
-//
-// Only the standings of nodes whose rows have changed are added up again; of a node that has only gained replicas, only these. They stay
-// in the order of their use, so that a pass that spreads replicas looks at few of them.
+// The standing of each node: its replicas and its free capacity, cached between scheduling passes.
+// Only nodes whose rows have changed are recomputed; for a node that has only gained replicas, only those are
+// added. Standings stay sorted by usage, so a pass that spreads replicas visits few of them.
 
 import { present } from '../../../lib/assert.ts';
 import { firstWhere } from '../../../lib/first-where.ts';

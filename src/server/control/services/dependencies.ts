@@ -1,5 +1,5 @@
-// `dependsOn`: the first replicas of a service wait until the services that it names are available. Later nothing waits for them: a
-// database that restarts must not keep its clients down.
+// `dependsOn`: the first replicas of a service wait until the services that it names are available. Later
+// ones do not: a restarting database must not keep its clients down.
 
 import type { Service } from '../../../model/objects.ts';
 import { progressingType, stoppedReason } from '../../../model/services/progress.ts';

@@ -1,5 +1,6 @@
-// Which replica runs a hook of its service: a ready one of the current revision first, then any whose agent is there and knows hooks.
-// Its end is reported by that agent. If its node is down, the run is given up, but never started a second time.
+// Chooses the replica that runs a hook of its service: a ready one of the current revision first, then any
+// whose agent is connected and supports hooks. That agent reports the result. If its node is down, the run is
+// abandoned, and never started a second time.
 
 import type { Condition } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';

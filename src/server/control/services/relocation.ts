@@ -1,14 +1,15 @@
-// Relocation: replicas leave nodes that their placement does not permit any more, or that are drained.
-//
-// M1. The replacement starts first, on another node. The replica that it replaces then counts as an old one, and stops by the rules
-//     of rollouts (V3 in service-reconciler.ts).
-// M2. As many replicas of a service move at a time as its rollout may replace. If that may start none beside the old ones, or must
-//     never run two copies, the replica stops first, once there is a node for its replacement. Replicas that are missing for other reasons
-//     count as well.
-// M3. While no node takes its replacement, a replica stays.
-// M4. One that does not serve has nothing to wait for: it stops at once, and starts elsewhere.
-// M5. A move that a new revision has overtaken is completed, so that two copies do not run until the rollout comes to them.
-// M6. A replica that stops first, such as one with data, has its replacement prepared before (handover.ts).
+// Relocation: replicas leave nodes that their placement no longer permits, or that are being drained.
+// M1. The replacement starts first, on another node. The replica that it replaces then counts as an old one,
+//     and stops by the rules of rollouts (V3 in service-reconciler.ts).
+// M2. As many replicas of a service move at a time as its rollout may replace. If the rollout allows no
+//     surge, or must never run two copies, the replica stops first, once there is a node for its replacement.
+//     Replicas that are missing for other reasons also count.
+// M3. A replica stays while no node fits its replacement.
+// M4. A replica that does not serve stops immediately, and starts elsewhere.
+// M5. A move that a new revision has overtaken is completed, so that two copies do not keep running until the
+//     rollout reaches them.
+// M6. A replica that stops first, such as one with data, has its replacement prepared beforehand
+//     (handover.ts).
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { meetsPlacement } from '../../../model/scheduling/fit.ts';

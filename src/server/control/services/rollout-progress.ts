@@ -1,15 +1,19 @@
-// How far a rollout is: which of its replicas are healthy, what holds it back, and whether it has taken too long.
-// All of it follows from the state and the clock, so that the next leader continues where this one ended.
-//
-// P1. A new replica is healthy once it has been ready for `healthySeconds`, on a node that is ready. Where it replaces
-//     nothing that served, it is so at once: in a first deployment, and after the rollout. So is one whose port stayed closed and that
-//     counts as ready since it ran for long enough: more time would tell no more.
-// P2. A canary holds the rollout back until it was ready for long enough, or until a user promotes it. A revert has none.
-// P3. A rollout is late if a replica that was started is not ready, or one fits no node, `deadlineSeconds` after the last progress: a replica
-//     was started or became ready, or a user asked for something. A pause and a healthy canary do not count as delay. Nor does a
-//     download, pull or build while it advances, or the wait of a prepared replica for the old one to stop.
-// P4. A new leader judges no delay before it has led for `limits.rolloutGraceMs`: until then agents may have news.
-// P5. The clocks of leaders differ. A time that lies in the future by the clock of this one counts as the moment at which it began to lead.
+// The progress of a rollout: which replicas are healthy, what blocks it, and whether it has missed its
+// deadline. All of it is derived from the state and the clock, so the next leader continues it.
+// P1. A new replica is healthy once it has been ready for `healthySeconds` on a ready node. If it replaces
+//     nothing that served (in a first deployment, and after the rollout), it is healthy immediately. So is
+//     one whose port stayed closed and that counts as ready because it ran for long enough: waiting longer
+//     would show nothing.
+// P2. A canary blocks the rollout until it has been ready for long enough, or a user promotes it. A revert
+//     has no canary.
+// P3. A rollout is late if a started replica is not ready, or one fits no node, `deadlineSeconds` after the
+//     last progress: a replica started or became ready, or a user made a request. A pause and a healthy
+//     canary do not count as delay. Nor does a download, pull or build while it advances, or a prepared
+//     replica's wait for the old one to stop.
+// P4. A new leader enforces no deadline until it has led for `limits.rolloutGraceMs`, because agents may
+//     still have reports.
+// P5. The clocks of leaders differ. A time that is in the future by this leader's clock counts as the moment
+//     at which it became leader.
 
 import { limits } from '../../../lib/limits.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';

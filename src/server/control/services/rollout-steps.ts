@@ -1,14 +1,18 @@
-// The next steps of a service towards its spec: missing replicas start, and a new revision replaces the one before.
-//
-// S1. An empty slot gets exactly one replica, whatever holds the rollout back.
-// S2. An old replica stops once the new one of its index is healthy. At most `surge` new replicas run beside the old ones that they
-//     replace, and at most `unavailable` indexes are without a healthy replica because their old one stopped first.
-// S3. An old replica that has the port or the room of its successor goes first, one index at a time, whatever `unavailable` says. So it is
-//     if two services wait for each other's room (exchange.ts). Indexes that nothing serves come first.
+// The next steps of a service towards its spec: missing replicas start, and a new revision replaces the
+// previous one.
+// S1. An empty slot gets exactly one replica, whatever blocks the rollout.
+// S2. An old replica stops once the new one of its index is healthy. At most `surge` new replicas run next to
+//     the old ones that they replace, and at most `unavailable` indexes lack a healthy replica because their
+//     old one stopped first.
+// S3. An old replica that holds the port or the capacity that its successor needs stops first, one index at a
+//     time, regardless of `unavailable`. The same applies if two services wait for each other's capacity
+//     (swap-deadlock.ts). Indexes without a serving replica come first.
 // S4. Nothing more is replaced while the rollout is paused, has failed, or waits for its canary.
-// S5. With `recreate`, all old replicas end before a new one starts. An old replica with data ends before its successor starts.
-// S6. Wherever an old replica goes first, its successor is prepared before (handover.ts).
-// S7. A bound replica that waits for its node does not keep others from starting, but counts as missing for the rollout.
+// S5. With `recreate`, all old replicas exit before a new one starts. An old replica with data exits before
+//     its successor starts.
+// S6. Whenever an old replica stops first, its successor is prepared beforehand (handover.ts).
+// S7. A bound replica that waits for its node does not keep others from starting, but counts as missing for
+//     the rollout.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';

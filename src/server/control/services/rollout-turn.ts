@@ -1,7 +1,8 @@
-// The turns of a rollout: it goes back when it fails, and goes on when its canary has proven itself. Each is one command.
-//
-// T1. A rollout that fails goes back to the last complete revision if its rules say so, and if the cluster can still run that one.
-// T2. It goes back once: a revert that fails stops where it is. So does a rollout that is paused.
+// The transitions of a rollout: it reverts when it fails, and continues when its canary has passed. Each is
+// one command.
+// T1. A failed rollout reverts to the last complete revision if its rules say so, and if the cluster can
+//     still run that one.
+// T2. It reverts once: a failed revert stops where it is. So does a paused rollout.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { revertTarget } from '../../../model/services/revert.ts';

@@ -1,18 +1,20 @@
-// The service reconciler: it compares a service with its spec, and returns the commands that bring the two together.
-// Pure: it reads the whole view. The same view gives the same commands, and a service that matches its spec gives none.
-//
-// V1. Each index that is asked for gets one replica, and all others are stopped (rollout-steps.ts).
-// V2. A replica whose program ended for good keeps its slot, so that it does not run a second time. So does a replica that runs at most
-//     once and whose node went silent: it may have run.
-// V3. A new revision replaces the one before step by step (rollout-steps.ts), as far as its rules allow (rollout-progress.ts).
-// V4. A rollout that fails goes back to the last complete revision, or stops where it is (rollout-turn.ts).
-// V5. A replica that cannot start for a reason of its node is tried on another one, and its node is avoided for a while.
-// V6. A replica moves that is on a node that its placement does not permit any more, or that is drained, or beside another one though
-//     they are to stand `apart` (relocation.ts).
-// V7. A replica that finds no room takes that of services with a lower priority (preemption.ts).
+// Compares a service with its spec, and returns the commands that reconcile the two.
+// Pure: it reads the whole view. The same view gives the same commands, and a service that matches its spec
+// gives none.
+// V1. Each requested index gets one replica, and all others are stopped (rollout-steps.ts).
+// V2. A replica whose program has exited permanently keeps its slot, so that it does not run a second time.
+//     So does a replica that runs at most once and whose node went silent: it may have run.
+// V3. A new revision replaces the previous one step by step (rollout-steps.ts), as far as its rules allow
+//     (rollout-progress.ts).
+// V4. A failed rollout reverts to the last complete revision, or stops where it is (rollout-turn.ts).
+// V5. A replica that cannot start because of its node is tried on another one, and its node is avoided for a
+//     while.
+// V6. A replica moves if its placement no longer permits its node, the node is being drained, or it shares a
+//     node with another replica despite `apart` (relocation.ts).
+// V7. A replica that fits no node preempts services with a lower priority (preemption.ts).
 // V8. The first replicas wait for the services that `dependsOn` names (dependencies.ts).
-// V9. The conditions of a changed spec are applied before its first new replica. A creation marks the spec as observed, and readers would
-//     take the conditions of the spec before for those of this one.
+// V9. The conditions of a changed spec are applied before its first new replica. Creating one marks the spec
+//     as observed, and readers would mistake the previous spec's conditions for those of this one.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';

@@ -1,13 +1,12 @@
-// Services that want each other's room: two that exchange their fixed ports in one apply, three that pass them on in a circle.
-// A rollout stops an old replica once the new one runs. In such a circle no new one can start before some old one has
-// gone, so one service has to go first.
-//
+// Deadlocks between services that need each other's capacity: two that swap their fixed ports in one apply,
+// or three that rotate them. A rollout stops an old replica once the new one runs, but in such a cycle no new
+// one can start until an old one has stopped, so one service has to go first.
 // X1. A service that only waits for others to roll out keeps its old replica until then.
-// X2. In a circle in which nobody can go on, one service alone gives way: the first by name whose old replica is in the way of
-//     another one of the circle, or if each waits for several, the first by name. All services of the circle find the same one, each
-//     by itself.
-// X3. No replica waits for old ones of its own service in other slots; nor for a rollout that nothing brings forward; nor for a lower
-//     priority, whose room it takes (preemption.ts).
+// X2. In a cycle in which no service can proceed, exactly one yields: the first by name whose old replica
+//     blocks another one of the cycle or, if each waits for several, the first by name. All services of the
+//     cycle independently find the same one.
+// X3. No replica waits for old replicas of its own service in other slots, for a rollout that cannot advance,
+//     or for a lower priority, which it preempts (preemption.ts).
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isLive, priorityOf } from '../../../model/services/replica.ts';

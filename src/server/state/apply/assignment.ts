@@ -1,17 +1,19 @@
 // Assignments: placed and stopped by the controllers, observed by agents.
-//
-// A1. A slot (service uid, revision, index) is held by at most one live assignment. One that it replaces may run beside it
-//     (succession.ts).
-// A2. What runs is what an agent reported, and nothing else; an older report than the last is ignored.
-// A3. An assignment that was asked to stop stays until its end is reported: its ports and room are in use till then. From
-//     level 2 on, a crash does not count as that end: its agent may have started it again before it heard of the stop.
-// A4. A lost assignment comes back only when its node registers (node.ts): until then its reports are ignored.
-// A5. Changed health checks and a changed `onIsolation` apply to the replicas of the current revision, without a restart.
-// A6. From level 2 on, an assignment says whether it is ready, and since when by the clock of the leader.
-// A7. A replica gives its room up to a service of higher priority alone.
-// A8. No replica of a service that is recreated starts while another one stands in for it, or one of another revision.
-// A9. From level 3 on, a bound replica is placed only on its node, and starts only after the last one with its data has ended.
-//     A held replica may be placed before that: A8 and A9 then apply to its release.
+// A1. A slot (service uid, revision, index) is held by at most one live assignment. The one that it replaces
+//     may run next to it (succession.ts).
+// A2. The observed status comes only from an agent's reports; a report older than the last is ignored.
+// A3. An assignment that was asked to stop stays, with its ports and capacity, until its end is reported.
+//     From level 2 on, a crash does not count as that end: its agent may have restarted it before it received
+//     the stop.
+// A4. A lost assignment returns only when its node registers (node.ts); until then its reports are ignored.
+// A5. Changed health checks and a changed `onIsolation` apply to the replicas of the current revision,
+//     without a restart.
+// A6. From level 2 on, an assignment records whether it is ready, and since when by the leader's clock.
+// A7. A replica is preempted only by a service of higher priority.
+// A8. No replica of a service with `recreate` starts while another one still stands in for it, or one of
+//     another revision remains.
+// A9. From level 3 on, a bound replica is placed only on its node, and starts only after the last one with
+//     its data has exited. A held replica may be placed before that: A8 and A9 then apply to its release.
 
 import { assert } from '../../../lib/assert.ts';
 import type { AssignmentReport, CommandResult, NewReplica } from '../../../model/command.ts';

@@ -1,4 +1,4 @@
-// `dependsOn` of the services in a manifest: each name is known, and no service waits for itself.
+// Validates `dependsOn` of the services in a manifest: each name exists, and there is no cycle.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';

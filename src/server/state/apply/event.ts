@@ -1,7 +1,7 @@
-// Events: what happened, as the leader's recorder tells it. For people; nothing is decided by them.
-//
-// E1. The same said again of the same object is counted, not kept twice: the name of an event follows from what it says.
-// E2. At most `eventLimits.keptMax` are kept; those last seen longest ago go first.
+// Events, as written by the leader's recorder. They are for operators; no decision depends on them.
+// E1. A repeated event of the same object is counted, not stored twice: an event's name is derived from its
+//     content.
+// E2. At most `eventLimits.keptMax` are kept; the least recently seen are dropped first.
 
 import { digest128 } from '../../../lib/hash.ts';
 import { eventLimits } from '../../../lib/limits.ts';

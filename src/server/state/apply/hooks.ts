@@ -1,9 +1,10 @@
-// Runs of `afterDeploy` and `onFailure`: each stands in the status of its service from the result of the rollout until its end is known.
-//
-// H1. A revision is complete once, and its row says that its failure was told: so it asks for each hook once. A revert deploys
-//     nothing new, and asks for no `afterDeploy`.
-// H2. A run is given to one node. It is taken back only if that node says that it never started it.
-// H3. At most `limits.hookRunsMax` runs are kept of a service. One whose end nobody will know goes first.
+// Runs of `afterDeploy` and `onFailure`: each is in its service's status from the result of the rollout until
+// its own result is known.
+// H1. A revision completes once, and its row records that its failure was reported, so it requests each hook
+//     once. A revert deploys nothing new, and requests no `afterDeploy`.
+// H2. A run is assigned to one node. It is taken back only if that node reports that it never started it.
+// H3. At most `limits.hookRunsMax` runs are kept per service. One whose result will never be known is dropped
+//     first.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Service } from '../../../model/objects.ts';

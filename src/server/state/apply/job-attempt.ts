@@ -1,10 +1,11 @@
-// Attempts of runs. Each is an assignment while it may run, and an entry in the history of its run for as long as that is kept.
-//
-// T1. A task gets another attempt only if it has none, or if `retries` permit one. The agent starts each at most once.
-// T2. An assignment is deleted in the entry that records its end: it reserves room until then.
-// T3. An attempt on a node that is down is `unknown`. If the node returns, the attempt goes on if it still runs and has no successor.
-//     Otherwise its agent is told to stop it, and answers how it ended.
-// T4. An attempt that its agent gave back without a start, at a drain or shutdown, does not count.
+// Attempts of runs. Each is an assignment while it may run, and an entry in its run's history for as long as
+// the run is kept.
+// T1. A task gets another attempt only if it has none, or if `retries` permits one. The agent starts each at
+//     most once.
+// T2. An assignment is deleted in the entry that records its end: it reserves capacity until then.
+// T3. An attempt on a node that is down is `unknown`. If the node returns, the attempt continues if it still
+//     runs and has no successor. Otherwise its agent is asked to stop it, and reports how it ended.
+// T4. An attempt that its agent returned without starting it, at a drain or shutdown, does not count.
 
 import type { AssignmentReport, CommandResult } from '../../../model/command.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';

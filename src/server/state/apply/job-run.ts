@@ -1,8 +1,8 @@
-// Runs of jobs: created, cancelled and removed. job-attempt.ts has what happens to their attempts.
-//
-// U1. Every change of a run goes through `putRun`, so that the status of its job and the consequences of its end are in the same entry.
-// U2. A job keeps `keep` finished runs: the newest ones, and its last failure if there is room for two. A further one stays while it
-//     blocks others, so that a user can cancel it.
+// Runs of jobs: created, cancelled and removed. Their attempts are in job-attempt.ts.
+// U1. Every change of a run goes through `putRun`, so the status of its job and the consequences of its end
+//     are in the same entry.
+// U2. A job keeps `keep` finished runs: the newest ones, and its last failure if it keeps at least two. A
+//     further one stays while it blocks others, so that a user can cancel it.
 
 import { present } from '../../../lib/assert.ts';
 import { jobLimits } from '../../../lib/limits.ts';

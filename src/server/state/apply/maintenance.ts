@@ -1,9 +1,10 @@
-// Maintenance of nodes, from level 2 on: what people ask of a node, and what its drain comes to.
-//
-// M1. All that is known of a drain stands in the node, so that the next leader continues it.
-// M2. A label that people gave takes precedence over the agent's. Labels of the agent are removed where it is started.
-// M3. A replica that runs at most once and is evicted keeps its slot, so that it does not run a second time.
-// M4. An agent may report a replica as stopped before the leader hears of the shutdown. Its program has not ended by itself, so it moves.
+// Node maintenance, from level 2 on: operators' requests for a node, and the result of its drain.
+// M1. The whole state of a drain is in the node's row, so the next leader continues it.
+// M2. An operator's label takes precedence over the agent's. The agent's labels are removed where the agent
+//     is started.
+// M3. An evicted replica that runs at most once keeps its slot, so that it does not run a second time.
+// M4. An agent may report a replica as stopped before the leader learns of the shutdown. Its program did not
+//     exit by itself, so it moves.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Node } from '../../../model/objects.ts';

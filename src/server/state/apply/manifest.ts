@@ -1,10 +1,9 @@
-// A manifest: what one file asks for, made so in one entry, or refused as a whole.
-//
-// M1. A service belongs to the owner that applied it first; nobody else's manifest touches it.
-// M2. A repeated manifest changes nothing, whatever the order of its keys. It only ends the notice of a failed rollout (R6 of
-//     revision.ts).
+// Applies a manifest atomically, in one entry, or refuses all of it.
+// M1. A service belongs to the owner that applied it first; no other owner's manifest touches it.
+// M2. A repeated manifest changes nothing, whatever the order of its keys. It only clears the notice of a
+//     failed rollout (R6 of revision.ts).
 // M3. Only owners named in the request are pruned.
-// M4. Every setting and every secret that a service uses is there, and fits.
+// M4. Every setting and secret that a service uses exists, and is within the limits.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';

@@ -1,14 +1,16 @@
-// Nodes: registered by their agents' sessions, judged alive or not by the leader, deleted by users.
-//
-// N1. On a node that is down nothing is live: what should run there is lost, what should stop there is gone.
-// N2. What ended for good stays as it was reported, whatever becomes of its node: it is not run a second time.
-// N3. A lost replica comes back only where its slot is free; else it is dropped, and its agent stops it.
-// N4. From level 2 on, a lost replica that runs at most once outlives its node's row, and stays when its node returns without it:
-//     another one would run it again. Its agent is told to stop it, and answers how it ended.
-// N5. Cordon, drain and labels of a node (maintenance.ts) stay when its agent registers again.
-// N6. The architecture of a node is its label `arch`, unless its agent or a person gives it another one.
-// N7. What should stop is gone if the node registers without it. Its agent may be starting it, however: from level 2 on, it stays until
-//     the agent answers (A3 of assignment.ts).
+// Nodes: registered by their agents' sessions, marked alive or down by the leader, deleted by users.
+// N1. Nothing is live on a node that is down: replicas that should run there are lost, and those that should
+//     stop are removed.
+// N2. A replica that has exited permanently stays as reported, whatever happens to its node: it is not run a
+//     second time.
+// N3. A lost replica returns only if its slot is free; otherwise it is dropped, and its agent stops it.
+// N4. From level 2 on, a lost replica that runs at most once outlives its node's row, and stays when its node
+//     returns without it, because a replacement would run it again. Its agent is asked to stop it, and
+//     reports how it ended.
+// N5. A node's cordon, drain and labels (maintenance.ts) survive a new registration.
+// N6. A node's architecture is its label `arch`, unless its agent or an operator sets another value.
+// N7. A replica that should stop is removed if the node registers without it. But its agent may be starting
+//     it, so from level 2 on it stays until the agent reports (A3 of assignment.ts).
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandResult } from '../../../model/command.ts';

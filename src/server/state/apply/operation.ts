@@ -1,11 +1,11 @@
-// What is remembered of a user's write, and what one hears that comes again.
-//
-// N1. The same operation with another request is refused; nothing is written for it.
-// N2. A repeat is answered as the first was: same status, and the object as that write left it, for as long as the window of
-//     changes goes back so far. Afterwards it is answered with the object as it is, under its own version; if that is gone, the
-//     repeat hears so, and that it was applied. An answer is no row: peers of different versions may answer differently.
-// N3. A key that says since when it may have been used is refused when that is longer ago than is remembered: nobody could
-//     tell whether it was.
+// The record of a user's write, and the response to a retry.
+// N1. The same operation with a different request is refused, and nothing is written for it.
+// N2. A retry gets the first response: the same status, and the object as that write left it, while the
+//     window of changes reaches back that far. After that it gets the current object, under its own version;
+//     if that is gone, the response says so, and that the write was applied. A response is not a row, so
+//     peers of different versions may respond differently.
+// N3. A key whose earliest possible use predates the retained operations is refused, because there is no way
+//     to know whether it was used.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandBody, CommandResult, EntryResult, Origin } from '../../../model/command.ts';

@@ -1,4 +1,5 @@
-// What a request would leave: every service and route as it would be, with the place of those that stand in the request.
+// The result of a request: every service and route as it would be, with the position of those that are in the
+// request.
 
 import type { Manifest, ManifestRoute, ManifestService } from '../../../model/command.ts';
 import type { Job, Route, Service, ServiceSpec } from '../../../model/objects.ts';

@@ -1,4 +1,5 @@
-// What apply writes for the rules of src/model/security/privileges.ts: the inheritance of objects that are older, and the rules for agents.
+// What apply writes for the rules of src/model/security/privileges.ts: the privileges that older objects
+// inherit, and the rules for agents.
 
 import type { Metadata } from '../../../model/metadata.ts';
 import type { Job, Service } from '../../../model/objects.ts';

@@ -1,13 +1,15 @@
-// Revisions: every version of what a service runs, with who asked for it and what became of it.
-//
-// R1. `status.revision` and the newest row of a service rise together, in one entry, with condition Progressing: from then
-//     on it speaks of the new revision. Replicas of older ones are replaced by the rollout.
-// R2. The last `limits.revisionsMax` rows of a service are kept, and go with it.
-// R3. A rollout that is complete stays complete, whatever its replicas do later; one that failed may still complete; one
+// Revisions: every version of what a service runs, with its author and its result.
+// R1. `status.revision` and a service's newest row advance together, in one entry, with the Progressing
+//     condition, which from then on refers to the new revision. The rollout replaces replicas of older ones.
+// R2. The last `limits.revisionsMax` rows of a service are kept, and are deleted with it.
+// R3. A complete rollout stays complete, whatever its replicas do later; a failed one may still complete; one
 //     that another revision overtook is superseded.
-// R4. The row of the current revision says how the service was last asked to be in it: labels, placement, replicas, too.
-// R5. From level 2 on, the last complete revision is kept, too, however many failed since: a failed rollout goes back to it.
-// R6. A revision that a failed rollout brought back says so until a user asks for what it is, or changes it.
+// R4. The row of the current revision has the spec that was last requested in it, including labels, placement
+//     and replicas.
+// R5. From level 2 on, the last complete revision is also kept, however many have failed since: a failed
+//     rollout reverts to it.
+// R6. A revision that a failed rollout restored is marked as such until a user applies the same spec, or
+//     changes it.
 // R7. A later revision wakes a sleeping service: only a replica can show whether the revision works.
 
 import { limits } from '../../../lib/limits.ts';

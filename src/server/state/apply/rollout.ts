@@ -1,9 +1,8 @@
-// Rollouts under way: what users ask of them, and how a failed one goes back to what ran before.
-//
-// L1. A revert is a revision of its own, made in one entry. It takes over the replicas that still run exactly what it asks for:
-//     they are neither stopped nor started.
-// L2. Of several such replicas with one index it takes over one, a ready one first (A1 of assignment.ts).
-// L3. A pause and a promotion end with their rollout: the next revision begins without them.
+// Rollouts in progress: users' requests for them, and the revert of a failed one.
+// L1. A revert is a new revision, made in one entry. It adopts the replicas that still run exactly its spec,
+//     without stopping or starting them.
+// L2. Of several such replicas with one index it adopts one, preferably a ready one (A1 of assignment.ts).
+// L3. A pause and a promotion end with their rollout: the next revision starts without them.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandResult, RolloutAction } from '../../../model/command.ts';

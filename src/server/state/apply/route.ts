@@ -1,8 +1,7 @@
-// Routes: applied with manifests, deleted on their own.
-//
-// T1. One host and path has one route, and a name belongs to the owner that applied it first.
-// T2. What a route names is there when it is made or changed. Its service can go later: then the route answers 503, and applying it
-//     again changes nothing.
+// Routes: applied with manifests, deleted separately.
+// T1. Each host and path has one route, and a name belongs to the owner that applied it first.
+// T2. Everything that a route names exists when it is created or changed. Its service may be deleted later:
+//     the route then responds with 503, and applying it again changes nothing.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';

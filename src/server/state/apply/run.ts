@@ -1,4 +1,4 @@
-// Which family of commands applies what.
+// Dispatches each command to its apply function.
 
 import type { Command, CommandResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';

@@ -1,8 +1,8 @@
-// Secrets of services. Apply sees them sealed: the object says that there is one, and a record beside it has what it says.
-//
-// E1. A secret that a service uses is not deleted, and not made so large that the service could not run.
-// E2. A secret that is set again is, in the same entry, a new revision of every service that uses it. Whether it says the same as before,
-//     nobody can tell.
+// Secrets of services. Apply sees them only sealed: the object shows that one exists, and a separate record
+// holds its content.
+// E1. A secret that a service uses cannot be deleted, or made so large that the service could not run.
+// E2. Setting a secret again creates, in the same entry, a new revision of every service that uses it: apply
+//     cannot tell whether the content has changed.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Job, Secret } from '../../../model/objects.ts';

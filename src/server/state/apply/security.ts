@@ -1,13 +1,14 @@
-// How the cluster is protected, and which machines belong to it (src/model/security/security.ts).
-//
-// Y1. An invitation is taken in the entry in which a machine joins: of two machines that come with it, one joins.
-// Y2. Each secret is sealed for each peer: a peer that joins while another secret begins has to ask again.
-// Y3. An authority is forgotten once every machine has a certificate of the current one, or on request.
-// Y4. A secret is forgotten on request alone: access tokens that people have were signed with it.
-// Y5. It is kept as long as a secret of a service is sealed with it.
-// Y6. An invitation leads to one other, however often its machines ask: the one that they did not hear of is forgotten. So there are never
-//     more open ones than were made.
-// Y7. From level 3 on, an ordinary rotation ends no token. Forgetting on request ends all that the earlier keys could vouch for.
+// The security of the cluster, and the machines that belong to it (src/model/security/security.ts).
+// Y1. An invitation is consumed in the entry in which a machine joins: of two machines that present it, one
+//     joins.
+// Y2. Each secret is sealed for each peer: a peer that joins while a new secret is introduced has to retry.
+// Y3. A CA is dropped once every machine has a certificate from the current one, or on request.
+// Y4. A secret is dropped only on request, because it signed access tokens that users still have.
+// Y5. It is kept as long as a service secret is sealed with it.
+// Y6. An invitation leads to one other, however often its machines retry: the one that they did not receive
+//     is dropped. So there are never more open invitations than were created.
+// Y7. From level 3 on, an ordinary rotation revokes no token. Dropping the old keys on request revokes
+//     everything that they could vouch for.
 
 import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';

@@ -1,4 +1,4 @@
-// Services, beyond what a manifest does to them: scale, undo, restart, delete, and what the controllers have to say.
+// Service commands other than manifests: scale, undo, restart, delete, and the controllers' updates.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Service } from '../../../model/objects.ts';

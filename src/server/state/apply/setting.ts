@@ -1,7 +1,7 @@
 // Settings: named texts that users put and delete, and that services use.
-//
-// T1. A setting that a service or job uses is not deleted, and not made such that its user could not run.
-// T2. Another text is, in the same entry, a new revision of every service that uses it: its replicas are replaced.
+// T1. A setting that a service or job uses cannot be deleted, or changed so that its user could not run.
+// T2. A changed text creates, in the same entry, a new revision of every service that uses it, which replaces
+//     its replicas.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Job, Service, Setting } from '../../../model/objects.ts';

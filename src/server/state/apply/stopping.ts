@@ -1,7 +1,7 @@
-// Services that users stop and start again. Their number of replicas stays as it is.
-//
-// S1. Only these two commands change `spec.stopped`: an apply, an undo and a revert leave it as it is. So no revision holds it.
-// S2. A rollout that was under way goes on when the service is started; its deadline counts from then.
+// Stopping and starting services. Their number of replicas stays the same.
+// S1. Only these two commands change `spec.stopped`: an apply, an undo and a revert leave it alone, so no
+//     revision contains it.
+// S2. A rollout in progress resumes when the service is started; its deadline counts from then.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';

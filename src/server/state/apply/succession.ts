@@ -1,8 +1,8 @@
-// Succession: a replica that is replaced beside its successor, which has taken its slot.
-//
-// U1. An assignment names its `successor`, and that one names it in `replaces`. A successor can have a successor in turn: of such a
-//     line the last one holds the slot.
-// U2. An assignment that stops or is lost leaves the line, and its neighbours close up. So a replica whose successor is gone holds its slot again.
+// Succession: a replica that still runs next to its successor, which has taken its slot.
+// U1. An assignment names its `successor`, which names it in `replaces`. A successor can have a successor in
+//     turn; the last of such a chain holds the slot.
+// U2. An assignment that stops or is lost leaves the chain, and its neighbours are linked. So a replica whose
+//     successor is gone holds its slot again.
 
 import type { Assignment } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';

@@ -1,4 +1,4 @@
-// Access tokens: what remains of one in the state, so that it can be listed and revoked. The token itself is never stored.
+// The records of access tokens, so that they can be listed and revoked. The token itself is never stored.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Token } from '../../../model/objects.ts';

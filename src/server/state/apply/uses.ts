@@ -1,4 +1,4 @@
-// What a command must know of the settings and secrets that services use. Each setting is measured once for a command.
+// Facts about the settings and secrets that services use. Each setting is measured once per command.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';

@@ -1,4 +1,4 @@
-// What every family of commands shares: how one is refused, and the preconditions of HTTP.
+// Helpers for all commands: refusals, and HTTP preconditions.
 
 import type { ErrorCode, Issue } from '../../../lib/errors.ts';
 import type { CommandBody, CommandResult, PlannedOn, Preconditions } from '../../../model/command.ts';
