@@ -38,21 +38,21 @@ import { reconcileService } from './services/service-reconciler.ts';
 
 export interface ControlOptions {
   readonly view: View;
-  /** Has a command applied in `term`, or throws an OrionError. Resolves once the view has it. */
+  /** Applies a command in `term`, or throws an OrionError. Resolves once the view has it. */
   readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   /** Milliseconds since 1970. */
   readonly wallMs: () => number;
-  /** Calls `callback` once everything else had its turn. */
+  /** Calls `callback` after yielding to the event loop. */
   readonly soon: (callback: () => void) => void;
-  /** A bug of a controller, or of apply: the service concerned is tried again, later and later. */
+  /** A bug in a controller or in apply. The service concerned is retried with backoff. */
   readonly onError: (error: unknown) => void;
   /** Default: `placement.plugin` has no effect. */
   readonly scores?: PluginScores;
 }
 
-/** All that one term of control remembers: a new one starts from nothing (K1). */
+/** The state of one term of control; each term starts empty (K1). */
 interface Run {
   readonly term: number;
   /** When it began, in milliseconds since 1970. */
@@ -65,17 +65,22 @@ interface Run {
   readonly inFlight: Map<string, readonly Reservation[]>;
   commandsInFlight: number;
   readonly nodesInFlight: Set<string>;
-  /** Services whose plan failed: how often in a row, and when to look again. */
+  /** Services whose plan failed: the number of consecutive failures, and the time of the retry. */
   readonly retries: Map<string, { readonly attempt: number; readonly dueMs: number | undefined }>;
   /** When time alone may change the plan of a service (K9), by the monotonic clock. */
   readonly dueMs: Map<string, number>;
   /** Services with a replica that fits no node. */
   readonly unplaced: Set<string>;
-  /** Room that those wait for, by service. */
+  /** The capacity that those are waiting for, by service. */
   readonly claims: Map<string, Claim>;
-  /** Whether those were looked at since the last tick, and whether nodes or room have changed since (K6). */
+  /**
+   * Whether those were retried since the last tick, and whether nodes or capacity have changed since (K6).
+   */
   newRoom: 'unseen' | 'seen' | 'due';
-  /** A node is not ready any more: replicas that waited for it (D9 of scheduler.ts) are placed elsewhere with the next tick. */
+  /**
+   * A node is no longer ready: replicas that waited for it (D9 of scheduler.ts) are placed elsewhere at the
+   * next tick.
+   */
   hasLostNode: boolean;
   readonly standings: Standings;
   readonly jobs: JobReconciler;
@@ -85,19 +90,19 @@ interface Run {
   isAwake: boolean;
 }
 
-/** A replica has ended: its ports, its cpu and its memory are free. */
+/** A replica has ended: its ports, CPU and memory are free. */
 function givesRoomBack({ before, after }: RowChange): boolean {
   if (before?.kind !== 'Assignment' || !isReserving(before)) return false;
   return after?.kind !== 'Assignment' || !isReserving(after);
 }
 
-/** Its replicas may have to leave it, or need not any more. */
+/** Whether its replicas may have to leave it, or no longer have to. */
 function mayMoveReplicas(before: Node, after: Node): boolean {
   const isDrainNew = (before.spec.drain === undefined) !== (after.spec.drain === undefined);
   return isDrainNew || before.metadata.labels !== after.metadata.labels;
 }
 
-/** K10: attempts that are planned and not applied yet reserve room, too. */
+/** K10: attempts that are planned but not yet applied also reserve capacity. */
 const withJobs = (view: View): SchedulingView => ({
   nodes: view.nodes,
   assignmentsOfNode: (name) => view.assignmentsOfNode(name),
@@ -118,7 +123,7 @@ export class Control {
     this.#options = options;
   }
 
-  /** Begins to decide for the cluster in `term`. Every node has a full grace, and no session yet. */
+  /** Takes control of the cluster in `term`. Every node has a full grace period, and no session yet. */
   start(term: number): void {
     const nowMs = this.#options.nowMs();
     const wallMs = this.#options.wallMs();
@@ -177,7 +182,7 @@ export class Control {
         isAvailable(after) &&
         !(before?.kind === 'Service' && isAvailable(before))
       ) {
-        this.#onNewRoom(run); // those that depend on it wait like those without room
+        this.#onNewCapacity(run); // its dependents wait like unplaced services
       }
       if (row?.kind === 'Job') this.#enqueue(run, [serviceNameOf(row.metadata.name)]);
       if (row?.kind === 'Run') this.#enqueue(run, [serviceNameOf(row.spec.job)]);
@@ -186,10 +191,10 @@ export class Control {
         const replicas = this.#options.view.assignmentsOfNode(after.metadata.name);
         this.#enqueue(run, new Set(replicas.map(({ spec }) => spec.service)));
       }
-      // A node takes nothing before its session is open, which is told apart.
+      // A node is unusable until its session is open, which is reported separately.
       const isUsable = row?.kind === 'Node' && run.liveness.sessions.has(row.metadata.name);
       if (after?.kind === 'Node' && after.status.state !== 'ready') run.hasLostNode = true;
-      if (isUsable || givesRoomBack({ before, after })) this.#onNewRoom(run);
+      if (isUsable || givesRoomBack({ before, after })) this.#onNewCapacity(run);
     }
   }
 
@@ -197,10 +202,10 @@ export class Control {
     const run = this.#run;
     if (run === undefined) return;
     run.liveness.sessionOpened(node, this.#options.nowMs());
-    this.#onNewRoom(run);
+    this.#onNewCapacity(run);
   }
 
-  /** `isGoodbye`: the agent ended it. */
+  /** `isGoodbye`: the agent closed it. */
   sessionClosed(node: string, isGoodbye = false): void {
     this.#run?.liveness.sessionClosed(node, isGoodbye);
   }
@@ -209,7 +214,7 @@ export class Control {
     this.#run?.liveness.heartbeat(node, this.#options.nowMs());
   }
 
-  /** To be called several times a second, at even distances: a late tick counts as a sleep of this process. */
+  /** Call at even intervals, several times a second: a late tick counts as a pause of this process. */
   tick(): void {
     const run = this.#run;
     if (run === undefined) return;
@@ -232,7 +237,7 @@ export class Control {
       this.#enqueueJobs(run); // K10
     const isRoomDue = run.newRoom === 'due';
     run.newRoom = 'unseen';
-    if (isRoomDue) this.#onNewRoom(run);
+    if (isRoomDue) this.#onNewCapacity(run);
     if (run.hasLostNode) this.#enqueue(run, run.unplaced);
     run.hasLostNode = false;
     if (nowMs - run.resyncedMs >= controlLimits.controlResyncMs) {
@@ -253,7 +258,7 @@ export class Control {
   }
 
   /** K6. */
-  #onNewRoom(run: Run): void {
+  #onNewCapacity(run: Run): void {
     if (run.unplaced.size === 0) return;
     if (run.newRoom === 'unseen') this.#enqueue(run, run.unplaced);
     run.newRoom = run.newRoom === 'unseen' ? 'seen' : 'due';
@@ -381,7 +386,7 @@ export class Control {
     run.nodesInFlight.delete(node); // a refused one is due again with the next tick
   }
 
-  /** True when it was applied, false when it should be planned anew; never throws. */
+  /** True if it was applied, false if it should be planned again. Never throws. */
   async #propose(run: Run, command: ControlCommand): Promise<boolean> {
     try {
       const fenced = Object.assign({}, command, { fence: { term: run.term } }); // a spread takes six times as long

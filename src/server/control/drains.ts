@@ -16,18 +16,18 @@ import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
 import type { SchedulingPass } from './scheduler/scheduler.ts';
 
-/** Obstacles that the condition of a node names; of the others it gives the number. */
+/** Obstacles that a node's condition lists; the rest are only counted. */
 const obstaclesShownMax = 5;
 
 interface Draining {
   readonly view: View;
-  /** Made when it is needed: most drains have nothing new to say. */
+  /** Created on demand: most drains have nothing new to report. */
   readonly pass: () => SchedulingPass;
   /** Milliseconds since 1970. */
   readonly wallMs: number;
 }
 
-/** The next command for a node that is drained; undefined while there is nothing to do, and for other nodes. */
+/** The next command for a draining node; undefined if there is nothing to do, or the node is not draining. */
 export function stepOfDrain(node: Node, draining: Draining): DrainCommand | undefined {
   const { drain } = node.spec;
   if (drain === undefined) return undefined;
@@ -68,7 +68,7 @@ function conditionOf(
   return { type, status: 'False', reason, message: drainMessageOf(parts) };
 }
 
-/** Why a replica does not move; undefined while it does, or only waits for its turn. */
+/** Why a replica does not move; undefined while it is moving or queued. */
 function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining): string | undefined {
   const { spec } = assignment;
   if (!isLive(assignment) || spec.evicted === true) return undefined; // it is being stopped

@@ -85,7 +85,7 @@ function ofService({ before, after }: Change<Service>): readonly EventSpec[] {
     const what = isEveryNode ? 'to a replica on every node' : `from every node to ${replicas} replica(s)`;
     events.push(normal(subject, 'Scaled', what));
   } else if (replicas !== before.spec.replicas && after.spec.scale === undefined) {
-    // Of what the load decides, apply tells with the reason (state/apply/scaling.ts).
+    // Apply records autoscaling itself, with the reason (state/apply/scaling.ts).
     events.push(normal(subject, 'Scaled', `from ${before.spec.replicas} to ${replicas} replica(s)`));
   }
   const isStopped = after.spec.stopped === true;
@@ -116,7 +116,7 @@ function ofConditions({ before, after }: { before: Service; after: Service }): r
   return events;
 }
 
-/** The condition `type`, when it says something else than before, whatever lines of a log it adds. */
+/** The condition `type` if it has changed, ignoring any log lines in its message. */
 function turned(type: string, before: Service, after: Service): Condition | undefined {
   const find = ({ status }: Service): Condition | undefined =>
     status.conditions.find((condition) => condition.type === type);
@@ -143,7 +143,7 @@ function ofAssignment({ before, after }: Change<Assignment>): readonly EventSpec
   return ofState(after);
 }
 
-/** Of a replica whose process goes on. */
+/** For a replica whose process keeps running. */
 function ofReadiness({ before, after }: { before: Assignment; after: Assignment }): readonly EventSpec[] {
   const { ready, reason, message = '' } = after.status;
   if (!isLive(after)) return [];
@@ -176,7 +176,7 @@ function ofState(assignment: Assignment): readonly EventSpec[] {
     case 'running':
       return [normal(subject, 'Running', `${where} runs`)];
     case 'exited':
-      if (status.reason === 'STOPPED') return []; // told when its row goes
+      if (status.reason === 'STOPPED') return []; // reported when its row is deleted
       if (status.reason === 'ISOLATED') {
         return [warning(subject, 'Isolated', `${where} was stopped: its node did not reach the leader`)];
       }
@@ -218,7 +218,7 @@ function ofNode({ before, after }: Change<Node>): readonly EventSpec[] {
   }
 }
 
-/** What the proxy of a node cannot serve since now. */
+/** New problems of a node's proxy. */
 function ofProxy(before: Node, after: Node): readonly EventSpec[] {
   const known = before.status.proxy?.problems ?? [];
   return (after.status.proxy?.problems ?? [])
@@ -226,7 +226,7 @@ function ofProxy(before: Node, after: Node): readonly EventSpec[] {
     .map((problem) => warning(about(after, 'node'), 'ProxyProblem', problem));
 }
 
-/** What people ask of a node, and its end. */
+/** Operators' requests for a node, and its shutdown. */
 function ofMaintenance(before: Node, after: Node): readonly EventSpec[] {
   const subject = about(after, 'node');
   const state = shownNodeState(after);
@@ -254,11 +254,11 @@ function ofMaintenance(before: Node, after: Node): readonly EventSpec[] {
 export interface MemberFact {
   readonly id: string;
   readonly voter: boolean;
-  /** Of services. */
+  /** It lacks service files. */
   readonly lacksFiles?: boolean;
 }
 
-/** What a change of members means; nothing when there is none. */
+/** The events of a membership change, if there is one. */
 export function memberEvents(
   before: readonly MemberFact[],
   after: readonly MemberFact[],

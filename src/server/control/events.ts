@@ -48,7 +48,7 @@ export class EventRecorder {
   #run: Run | undefined;
   #dropped = 0;
   /** The last term whose leader was recorded: a slow leader may lose and regain control within one term. */
-  #toldTerm: number | undefined;
+  #recordedTerm: number | undefined;
 
   constructor(options: EventRecorderOptions) {
     this.#options = options;
@@ -59,8 +59,8 @@ export class EventRecorder {
     const nowMs = this.#options.nowMs();
     const members = this.#options.members();
     this.#run = { term, pending: new Map(), isSending: false, sentMs: nowMs, members, membersMs: nowMs };
-    if (this.#toldTerm !== term) this.#add(leaderElected(this.#options.self));
-    this.#toldTerm = term;
+    if (this.#recordedTerm !== term) this.#add(leaderElected(this.#options.self));
+    this.#recordedTerm = term;
   }
 
   // R3
@@ -83,7 +83,7 @@ export class EventRecorder {
     const run = this.#run;
     if (run === undefined) return;
     const nowMs = this.#options.nowMs();
-    this.#lookAtMembers(run, nowMs);
+    this.#checkMembers(run, nowMs);
     if (run.isSending || run.pending.size === 0) return;
     if (nowMs - run.sentMs < eventLimits.everyMs) return; // R1
     run.sentMs = nowMs;
@@ -93,8 +93,8 @@ export class EventRecorder {
     else void this.#send(run, events);
   }
 
-  /** Changes of members stand in the log alone, not in a row. */
-  #lookAtMembers(run: Run, nowMs: number): void {
+  /** Membership changes are only in the log, not in a row. */
+  #checkMembers(run: Run, nowMs: number): void {
     if (nowMs - run.membersMs < eventLimits.everyMs) return;
     const before = run.members;
     run.members = this.#options.members();
@@ -120,7 +120,7 @@ export class EventRecorder {
       const body = { kind: 'event.record' as const, fence: { term: run.term }, events };
       const { result } = await this.#options.propose(run.term, body);
       if (result.kind === 'refused') this.#dropped += events.length;
-      else this.#tellDropped();
+      else this.#reportDropped();
     } catch (error) {
       this.#dropped += events.length; // R2
       if (!isOrionError(error)) this.#options.onError(error);
@@ -128,7 +128,7 @@ export class EventRecorder {
     run.isSending = false;
   }
 
-  #tellDropped(): void {
+  #reportDropped(): void {
     if (this.#dropped === 0) return;
     const count = this.#dropped;
     this.#dropped = 0;

@@ -33,7 +33,7 @@ const votersMax = 5;
 export class JoiningPeers extends LeaderLoop {
   readonly #options: JoiningPeersOptions;
   #lookedMs = Number.NEGATIVE_INFINITY;
-  /** Told once. */
+  /** The last problem, so that it is logged once. */
   #problem = '';
 
   constructor(options: JoiningPeersOptions) {
@@ -66,7 +66,7 @@ export class JoiningPeers extends LeaderLoop {
   }
 }
 
-/** What brings the peers of `credentials` closer to a vote; undefined while there is nothing to do. */
+/** The next step towards making the peers of `credentials` voters; undefined if there is nothing to do. */
 export function nextStep(
   term: number,
   credentials: readonly CredentialRow[],

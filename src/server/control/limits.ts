@@ -7,12 +7,12 @@ export const controlLimits = {
   controlCommandsMax: 128,
   /** New replicas that share one entry of the log. */
   controlBatchMax: 16,
-  /** Between two looks of the controllers at every service, whether or not it changed, in milliseconds. */
+  /** Interval at which every service is reconciled, whether or not it changed, in milliseconds. */
   controlResyncMs: 5_000,
   /** The first wait before a service whose command was refused is planned again, in milliseconds. */
   controlRetryMs: 50,
   /** The longest such wait, in milliseconds. */
   controlRetryMaxMs: 2_000,
-  /** How long the controllers plan before everything else has its turn, in milliseconds, and up to one service more. */
+  /** How long the controllers plan before they yield, in milliseconds; the last service may exceed it. */
   controlTurnMs: 3,
 } as const;

@@ -18,22 +18,22 @@ import type { Node, NodeState } from '../../model/objects.ts';
 import type { NodeStateCommand } from './plan.ts';
 
 interface Silence {
-  /** It counts from here on. */
+  /** The start of the silence. */
   sinceMs: number;
-  /** The node was heard at that moment; else it was given a grace, which is no sign of life. */
+  /** `sinceMs` is the time of a heartbeat, not the start of a grace period. */
   isHeard: boolean;
-  /** The grace after a sleep was given (L2). */
+  /** It has had its grace period after a pause (L2). */
   isExcused: boolean;
 }
 
-/** Ticks that are further apart are a sleep of this process. */
+/** A longer gap between ticks is a pause of this process. */
 const sleepMs = limits.nodeUnknownMs / 2;
 
 export class Liveness {
   readonly #sessions = new Set<string>();
   /** A copy, made on the first read after a change. */
   #sessionsNow: ReadonlySet<string> | undefined;
-  /** Nodes whose agents said goodbye, and have no session since. */
+  /** Nodes whose agents sent goodbye and have not reconnected. */
   readonly #parted = new Set<string>();
   readonly #silences = new Map<string, Silence>();
   readonly #startMs: number;
@@ -47,7 +47,7 @@ export class Liveness {
     this.#tickedMs = now.monotonicMs;
   }
 
-  /** Names of the nodes with a live session, as of now: the set never changes. */
+  /** An immutable snapshot of the names of the nodes with a live session. */
   get sessions(): ReadonlySet<string> {
     this.#sessionsNow ??= new Set(this.#sessions);
     return this.#sessionsNow;
@@ -57,10 +57,10 @@ export class Liveness {
     this.#sessions.add(node);
     this.#sessionsNow = undefined;
     this.#parted.delete(node);
-    this.#heard(node, nowMs);
+    this.#recordHeartbeat(node, nowMs);
   }
 
-  /** `isGoodbye`: the agent ended it. */
+  /** `isGoodbye`: the agent closed it. */
   sessionClosed(node: string, isGoodbye = false): void {
     this.#sessions.delete(node);
     this.#sessionsNow = undefined;
@@ -68,10 +68,10 @@ export class Liveness {
   }
 
   heartbeat(node: string, nowMs: number): void {
-    if (this.#sessions.has(node)) this.#heard(node, nowMs);
+    if (this.#sessions.has(node)) this.#recordHeartbeat(node, nowMs);
   }
 
-  /** The states that have changed by `nowMs`: at most one command for each node of `nodes`, all that there are. */
+  /** The state changes by `nowMs`: at most one command per node. `nodes` must be all nodes. */
   tick(nowMs: number, nodes: Iterable<Node>): NodeStateCommand[] {
     const elapsedMs = nowMs - this.#tickedMs;
     if (elapsedMs > sleepMs) this.#excuse(nowMs, elapsedMs);
@@ -81,7 +81,7 @@ export class Liveness {
     for (const node of nodes) {
       const { metadata, status } = node;
       known.add(metadata.name);
-      const state = this.#judge(node, nowMs);
+      const state = this.#stateOf(node, nowMs);
       if (state === status.state) continue;
       commands.push({
         kind: 'node.state',
@@ -98,7 +98,7 @@ export class Liveness {
     return commands;
   }
 
-  #heard(node: string, nowMs: number): void {
+  #recordHeartbeat(node: string, nowMs: number): void {
     this.#silences.set(node, { sinceMs: nowMs, isHeard: true, isExcused: false });
   }
 
@@ -111,7 +111,7 @@ export class Liveness {
     }
   }
 
-  #judge(node: Node, nowMs: number): NodeState {
+  #stateOf(node: Node, nowMs: number): NodeState {
     const { name } = node.metadata;
     const { state } = node.status;
     if (state === 'down') return 'down'; // L4
@@ -127,7 +127,7 @@ export class Liveness {
     return this.#sessions.has(name) && silence.isHeard ? 'ready' : state;
   }
 
-  /** L3: how long a node had been silent when this leader began, as far as that counts. */
+  /** L3: the silence before this leader's start that counts against a node. */
   #silentBeforeMs({ status }: Node): number {
     if (status.state !== 'unknown') return 0;
     const ready = status.conditions.find(({ type }) => type === 'Ready');

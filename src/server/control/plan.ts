@@ -41,7 +41,7 @@ export function creation(service: Service, index: number, node: string): CreateC
   return { kind: 'assignment.create', ...rolloutKey(service), index, node };
 }
 
-/** The plan of one service as it is proposed at `level`: creations that follow each other share an entry of the log. */
+/** The plan of one service as it is proposed at `level`: consecutive creations share a log entry. */
 export function batched(commands: readonly ControlCommand[], level: number): readonly ControlCommand[] {
   if (level < commandLevels['assignment.createSome']) return commands;
   const result: ControlCommand[] = [];

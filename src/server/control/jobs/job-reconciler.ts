@@ -34,7 +34,10 @@ export class JobReconciler {
   readonly #scores: PluginScores | undefined;
   /** B1: by job, then by assignment. */
   readonly #failedSinceMs = new Map<string, ReadonlyMap<string, number>>();
-  /** When nothing is due for a version of a job, by the wall clock: cron expressions are too slow for each look at an idle job. */
+  /**
+   * The wall-clock period in which nothing is due for a version of a job: evaluating cron expressions on
+   * every pass is too slow.
+   */
   readonly #idle = new WeakMap<Job, { readonly fromMs: number; readonly nextMs: number }>();
 
   constructor(view: View, scores?: PluginScores) {
@@ -101,7 +104,7 @@ export class JobReconciler {
     return plan;
   }
 
-  /** B1. Answers how much longer the retry of an attempt has to wait, in milliseconds. */
+  /** B1. Returns the remaining backoff of an attempt, in milliseconds. */
   #backOffs(job: string, runs: readonly Run[], nowMs: number): (attempt: Attempt) => number {
     const known = this.#failedSinceMs.get(job);
     const failed = runs.flatMap((run) =>
@@ -149,7 +152,7 @@ function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: Sc
 /** B2. */
 function place(job: Service, { metadata, spec, status }: Run, task: number, pass: SchedulingPass): Placement {
   if (bindingOf(job, task) !== undefined) return pass.place(job, task);
-  const turn = spec.number - 1 + task; // `roundRobin` goes on from run to run.
+  const turn = spec.number - 1 + task; // `roundRobin` continues from run to run.
   // The scheduler would take the binding of the task with that number.
   const service =
     job.status.bindings === undefined ? job : { ...job, status: { ...job.status, bindings: [] } };

@@ -18,7 +18,7 @@ import { lastTicksBetween, ticksBetween } from '../../../model/jobs/schedule.ts'
 import type { Job, JobSpec } from '../../../model/objects.ts';
 import type { TickCommand } from '../plan.ts';
 
-/** A period in milliseconds since 1970; both ends belong to it. */
+/** An inclusive period in milliseconds since 1970. */
 interface Span {
   readonly from: number;
   readonly to: number;
@@ -65,7 +65,8 @@ function advanceOf(
 ): Advance | undefined {
   const current = spans.findLast(({ from }) => from <= wallMs);
   if (status.nextTick === undefined || current === undefined) {
-    // The schedule is new, or began by a clock that was ahead. The margin is for later leaders whose clocks are a little behind.
+    // The schedule is new, or was started by a clock that was ahead. The margin is for later leaders whose
+    // clocks are slightly behind.
     const to = Math.min(wallMs, Date.parse(metadata.updatedAt));
     return { settles: { from: to - jobLimits.clockJumpMs, to }, missed: [] };
   }

@@ -17,7 +17,7 @@ import { type Slot, slotsOf } from '../services/slots.ts';
 import { preempt } from './preemption.ts';
 import { type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
 
-/** Nodes looked at, for one replica each, in one step. */
+/** Node evaluations per step. */
 const stepNodes = 1_000;
 
 /**
@@ -78,7 +78,7 @@ function planSlot(
   const live = old.filter(isLive);
   const placement = pass.place(service, index, live);
   if (placement.kind === 'placed') return { ...replica, ...nodeOf(placement) };
-  // Where an old replica is in the way of the new one, it goes first; that of another service goes with its own rollout.
+  // An old replica that blocks the new one stops first; one of another service stops with its own rollout.
   const afterOwn = pass.wouldPlace(service, index, live);
   if (afterOwn.kind === 'placed') return { ...replica, ...nodeOf(afterOwn) };
   const afterOthers = pass.wouldPlace(service, index, [...pass.leaving.values()].flat());

@@ -14,7 +14,7 @@ import { controlLimits } from '../limits.ts';
 import { preempt } from './preemption.ts';
 import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';
 
-/** Nodes looked at, for one replica each, in one step. */
+/** Node evaluations per step. */
 const stepNodes = 1_000;
 
 interface Homeless {

@@ -31,7 +31,7 @@ interface Entry {
   state: 'asked' | 'answered' | 'used';
   expiresMs: number;
   score: Score | undefined;
-  /** The last one that an event reported. */
+  /** The last failure that an event reported. */
   failure: string | undefined;
 }
 
@@ -45,7 +45,10 @@ export class PluginScores {
     this.#options = options;
   }
 
-  /** Whether `workload` can be planned now. If not, its plugin is being asked: call again with the next tick. */
+  /**
+   * Whether `workload` can be planned now. If not, a request to its plugin is in flight: call again at the
+   * next tick.
+   */
   prepare(workload: Service): boolean {
     const { plugin } = workload.spec.placement;
     if (plugin === undefined) return true;

@@ -13,7 +13,7 @@ import { isReserving, priorityOf } from '../../../model/services/replica.ts';
 import type { PreemptCommand } from '../plan.ts';
 import type { SchedulingPass, SchedulingView } from './scheduler.ts';
 
-/** Nodes that are tried after the best one: what a filter needs beside cpu, memory and ports is found out there. */
+/** Nodes that are tried, best first: filters other than CPU, memory and ports are only checked then. */
 const triesMax = 8;
 
 interface Victim {
@@ -26,7 +26,7 @@ interface Preemption {
   readonly commands: readonly PreemptCommand[];
 }
 
-/** Makes room for replica `index` of `service`, in the place of `own`; undefined if none can be made. */
+/** Frees capacity for replica `index` of `service`, which replaces `own`; undefined if that is impossible. */
 export function preempt(
   service: Service,
   { index, own }: { readonly index: number; readonly own: readonly Assignment[] },
@@ -63,7 +63,10 @@ export function preempt(
 
 const highest = (victims: readonly Victim[]): number => Math.max(...victims.map(({ priority }) => priority));
 
-/** The fewest of `lower` without which `service` has cpu, memory, ports and graphics processors on a node; undefined if all are too few. */
+/**
+ * The fewest of `lower` whose removal gives `service` its CPU, memory, ports and GPUs on a node; undefined if
+ * all of them are not enough.
+ */
 function victimsIn(room: Room, service: Service, lower: readonly Victim[]): Victim[] | undefined {
   const { cpu, memory } = service.spec.resources;
   const lacking = {
@@ -96,7 +99,7 @@ interface Lacking {
   readonly gpus: number;
 }
 
-/** The one that gives most of what is lacking; of equals, the one with the lowest priority. */
+/** The victim that frees most of what is lacking; on a tie, the one with the lowest priority. */
 function mostUseful(victims: Iterable<Victim>, lacking: Lacking): Victim | undefined {
   let best: { readonly victim: Victim; readonly use: number } | undefined;
   for (const victim of victims) {

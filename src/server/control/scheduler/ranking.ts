@@ -15,7 +15,7 @@ export interface Ranked {
   readonly value: { readonly own: number };
 }
 
-/** `fitting` stands in the order of names: of equals the first name wins. */
+/** `fitting` is sorted by name, so the first name wins a tie. */
 export function choose<T extends Ranked>(
   fitting: readonly T[],
   service: Service,
@@ -74,8 +74,9 @@ interface Ranking<T> {
 }
 
 /**
- * Gives the answers of `choose` for the strategy `spread`, mostly after a look at a few nodes, since it keeps them in the order of their
- * use. Within a pass use only grows: a rank that is out of date stands too early, and moves back when it is met.
+ * Gives the same results as `choose` for the strategy `spread`, but usually visits only a few nodes, because
+ * it keeps them sorted by usage. Within a pass usage only grows, so a stale rank is too early, and is moved
+ * back when it is reached.
  */
 export class LeastUsed<T extends Ranked> {
   readonly #ranking: Ranking<T>;
@@ -108,7 +109,7 @@ export class LeastUsed<T extends Ranked> {
       best = place;
       if (best.own === 0 && best.value.own === fewest) return best;
     }
-    // A value without a node that fits would make every choice look at all nodes.
+    // A value without a fitting node would make every choice visit all nodes.
     if (ranks.length < before)
       this.#values = [...new Set(ranks.map(({ position }) => placeAt(position).value))];
     return best;

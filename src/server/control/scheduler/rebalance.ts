@@ -24,7 +24,7 @@ interface Place {
   total: number;
 }
 
-/** How full a node is for a service, the most important figure first (B1). */
+/** How full a node is for a service, the most important measure first (B1). */
 type Fullness = readonly [value: number, own: number, total: number];
 
 /** `liveNodes`: undefined on a peer that does not lead, and there all ready nodes count. */
@@ -118,7 +118,7 @@ function nextMove(
     total + more,
   ];
   const fitting = targets.filter(({ node, room }) => misfit(service, node, room) === undefined);
-  // Of each value the fullest node: if none of its replicas gains by a move, no other one there does.
+  // The fullest node of each value: if none of its replicas gains by a move, no other one there does.
   const fullest = new Map<string | undefined, Place>();
   for (const place of places) {
     if (!own.has(place.node.metadata.name)) continue;

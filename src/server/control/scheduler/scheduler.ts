@@ -52,13 +52,13 @@ export type Placement = { readonly kind: 'placed'; readonly node: string } | Unp
 
 interface Unplaced {
   readonly kind: 'unplaced';
-  /** As `2 node(s) lack cpu, 1 node(s) are not ready`. */
+  /** Such as `2 node(s) lack cpu, 1 node(s) are not ready`. */
   readonly explanation: string;
-  /** Some node would have room if others gave theirs back. */
+  /** Some node would fit if other replicas released capacity. */
   readonly lacksRoom: boolean;
   /** The agent of some ready node may connect any moment: a new leader has no sessions yet. */
   readonly isProvisional: boolean;
-  /** Such a node will take the replica (D9): nothing has to make room for it. */
+  /** Such a node will take the replica (D9), so no capacity has to be freed. */
   readonly isDeferred?: true;
 }
 
@@ -83,13 +83,13 @@ export interface SchedulingView extends Pick<View, 'nodes' | 'assignmentsOfNode'
   readonly services: Pick<View['services'], 'get'>;
 }
 
-/** Room that is being freed for a replica of `service` on `node`. */
+/** Capacity that is being freed for a replica of `service` on `node`. */
 export interface Claim {
   readonly service: Service;
   readonly node: string;
 }
 
-/** A node that lacks nothing but room. */
+/** A node that lacks only capacity. */
 export interface FullNode {
   readonly node: string;
   readonly room: Room;
@@ -105,7 +105,7 @@ export interface SchedulingOptions {
   readonly claims?: ReadonlyMap<string, Claim>;
   /** Milliseconds since 1970. */
   readonly wallMs: number;
-  /** Of earlier passes over the same view, and told of its changes. */
+  /** Cached from earlier passes over the same view, and kept up to date with its changes. */
   readonly standings?: Standings;
   /** D10. Default: the strategy decides alone. */
   readonly scores?: Pick<PluginScores, 'of'> | undefined;
@@ -114,7 +114,7 @@ export interface SchedulingOptions {
 export class SchedulingPass {
   readonly #options: SchedulingOptions;
   #candidates: Candidates | undefined;
-  /** By what the service asks of nodes (D6). */
+  /** By the service's requirements (D6). */
   readonly #searches = new Map<string, Search>();
   /** The last one that was used, and whose replicas it counts. */
   #last: { readonly service: Service; readonly search: Search } | undefined;
@@ -130,7 +130,7 @@ export class SchedulingPass {
     return this.#options.wallMs;
   }
 
-  /** A node for replica `index` of `service` in the place of `replaced`; it counts as placed from here on. */
+  /** Chooses a node for replica `index` of `service`, which replaces `replaced`. It then counts as placed. */
   place(service: Service, index: number, replaced: readonly Assignment[] = []): Placement {
     const search = this.#searchFor(service);
     const wanted = { index, replaced };
@@ -145,13 +145,13 @@ export class SchedulingPass {
     return { kind: 'placed', node: nameOf(chosen) };
   }
 
-  /** The same, were the assignments `freed` gone; nothing is placed. */
+  /** Like `place`, as if the assignments `freed` were gone, and without placing anything. */
   wouldPlace(service: Service, index: number, freed: readonly Assignment[]): Placement {
     const search = this.#searchFor(service);
     const wanted = { index, replaced: freed };
     const chosen = this.#choose(search, service, wanted);
     if (chosen !== undefined) return { kind: 'placed', node: nameOf(chosen) };
-    // No node has room as it is: only those can have room on which something is freed.
+    // No node fits as it is, so only those on which something is freed can.
     const fitting: Place[] = [];
     for (const [node, gone] of byNode(freed)) {
       const place = search.placeOn(node);
@@ -166,7 +166,7 @@ export class SchedulingPass {
       : { kind: 'placed', node: nameOf(best) };
   }
 
-  /** Nodes on which replica `index` of `service` would fit if others gave enough room back. */
+  /** Nodes on which replica `index` of `service` would fit if other replicas released enough capacity. */
   fullNodes(service: Service, index: number): readonly FullNode[] {
     return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
       const reason = this.#misfit(service, candidate, candidate.room);
@@ -181,7 +181,10 @@ export class SchedulingPass {
     return avoidedNodes(service, this.#options.wallMs);
   }
 
-  /** By node: replicas whose room will be free. They are being stopped, or a rollout that goes on replaces them. */
+  /**
+   * By node: replicas whose capacity will be freed, because they are stopping or an advancing rollout
+   * replaces them.
+   */
   get leaving(): ReadonlyMap<string, readonly Assignment[]> {
     const { view } = this.#options;
     const standing = (): readonly Assignment[] =>
@@ -225,14 +228,14 @@ export class SchedulingPass {
     );
   }
 
-  /** D4: while `judge` runs, replicas that are to be replaced do not count. */
-  #withoutReplaced<T>(search: Search, service: Service, { replaced }: Wanted, judge: () => T): T {
-    if (replaced.length === 0) return judge();
+  /** D4: while `evaluate` runs, replicas that are to be replaced do not count. */
+  #withoutReplaced<T>(search: Search, service: Service, { replaced }: Wanted, evaluate: () => T): T {
+    if (replaced.length === 0) return evaluate();
     const left = replaced.flatMap((row) => {
       const isOwn = row.spec.service === service.metadata.name && isLive(row);
       return (isOwn && search.placeOn(row.spec.node)) || [];
     });
-    return search.without(left, judge);
+    return search.without(left, evaluate);
   }
 
   #unplaced(search: Search, service: Service, index: number): Unplaced {
@@ -299,7 +302,7 @@ export class SchedulingPass {
     return this.#misfitOfNode(service, candidate, room);
   }
 
-  /** As far as the rows of the node say. */
+  /** Based only on the node's rows. */
   #misfitOfNode(service: Service, { standing: { node } }: Candidate, room: Room): Reason | undefined {
     return misfit(service, node, this.#unclaimed(service, node.metadata.name, room), commonFilters);
   }
@@ -330,7 +333,7 @@ export class SchedulingPass {
     return nodes;
   }
 
-  /** Made on the first question: most passes have nothing to place. */
+  /** Created on first use: most passes have nothing to place. */
   #all(): Candidates {
     if (this.#candidates !== undefined) return this.#candidates;
     const { view, reservations, standings = new Standings() } = this.#options;
@@ -399,7 +402,10 @@ function stateOfBoundNode(
     : `cannot take it (${filter.name}: ${detail})`;
 }
 
-/** Of `places` those where replica `index` may stand (D11). A service on every node has one for each (src/model/scheduling/every-node.ts). */
+/**
+ * The `places` on which replica `index` may run (D11). A service on every node has one per index
+ * (src/model/scheduling/every-node.ts).
+ */
 function permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
   const required = nodeOfIndex(service, index) ?? boundNode(service, index);
   const node = required ?? bindingOf(service, index)?.node;

@@ -9,13 +9,13 @@ import { LeastUsed, type Ranked } from './ranking.ts';
 
 export type Reason = Pick<FitFilter, 'explain'>;
 
-/** A node as one service finds it. */
+/** A node from the point of view of one service. */
 export interface Place extends Ranked {
   readonly candidate: Candidate;
   own: number;
   readonly value: { own: number };
-  /** The room in which it was judged last. */
-  judged: Room | undefined;
+  /** The free capacity at its last evaluation. */
+  evaluated: Room | undefined;
   /** Why no such service fits. */
   misfit: Reason | undefined;
   /** Why this service may not use a node that others may. */
@@ -27,7 +27,7 @@ export interface SearchOptions {
   readonly spreadBy: string | undefined;
   /** Why no such service fits a node as it is now. */
   readonly misfit: (candidate: Candidate) => Reason | undefined;
-  /** Nodes that would fit, were their agents connected. */
+  /** Nodes that would fit if their agents were connected. */
   readonly awaited: readonly Candidate[];
 }
 
@@ -83,7 +83,7 @@ export class Search {
     return this.#leastUsed.choose(isOpen);
   }
 
-  /** For how many nodes each reason stands against a replica of the service. */
+  /** For each reason, the number of nodes that it excludes. */
   reasons(): ReadonlyMap<Reason, number> {
     const barriers = this.all.map((place) => (this.#fits(place) ? place.barrier : undefined));
     const counts = new Map<Reason, number>();
@@ -92,16 +92,16 @@ export class Search {
     return counts;
   }
 
-  /** A replica of the service stands on `place`. */
+  /** Counts a replica of the service on `place`. */
   count(place: Place): void {
     addReplicas(place, 1);
     this.#counted.push(place);
   }
 
-  /** While `judge` runs, one replica on each of `places` does not count. */
-  without<T>(places: readonly Place[], judge: () => T): T {
+  /** While `evaluate` runs, one replica on each of `places` does not count. */
+  without<T>(places: readonly Place[], evaluate: () => T): T {
     for (const place of places) addReplicas(place, -1);
-    const verdict = judge();
+    const verdict = evaluate();
     for (const place of places) addReplicas(place, 1);
     return verdict;
   }
@@ -121,9 +121,9 @@ export class Search {
 
   #fits(place: Place): boolean {
     const { candidate } = place;
-    if (place.misfit === undefined && place.judged !== candidate.room) {
+    if (place.misfit === undefined && place.evaluated !== candidate.room) {
       place.misfit = this.#options.misfit(candidate);
-      place.judged = candidate.room;
+      place.evaluated = candidate.room;
     }
     return place.misfit === undefined;
   }
@@ -135,7 +135,7 @@ export class Search {
     const candidate = candidates.at(position);
     const label = spreadBy === undefined ? undefined : candidate.standing.node.metadata.labels[spreadBy];
     const value = present(this.#values.get(label), 'the values of all nodes are known');
-    const place = { candidate, own: 0, value, judged: undefined, misfit: undefined, barrier: undefined };
+    const place = { candidate, own: 0, value, evaluated: undefined, misfit: undefined, barrier: undefined };
     this.#places.set(position, place);
     return place;
   }

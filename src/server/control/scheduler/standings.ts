@@ -29,7 +29,9 @@ export interface Rank {
 
 const byRank = (a: Rank, b: Rank): number => byUse(a.use, b.use) || a.position - b.position;
 
-/** Puts `rank` among `ranks`, which are in order. Where nodes fill evenly, one that has just taken a replica is the last. */
+/**
+ * Inserts `rank` into the sorted `ranks`. When nodes fill evenly, one that has just taken a replica is last.
+ */
 export function putInOrder<T extends Rank>(ranks: T[], rank: T): void {
   const last = ranks.at(-1);
   if (last === undefined || byRank(last, rank) < 0) ranks.push(rank);
@@ -41,7 +43,7 @@ export function putInOrder<T extends Rank>(ranks: T[], rank: T): void {
     );
 }
 
-/** A node and what its replicas leave of it, as the rows of the state have them. */
+/** A node and its free capacity, according to the rows of the state. */
 export interface Standing extends Rank {
   readonly name: string;
   readonly node: Node;
@@ -65,10 +67,13 @@ type NodesView = Pick<View, 'nodes' | 'assignmentsOfNode'>;
 
 export class Standings {
   #known: StandingsNow | undefined;
-  /** By position, the nodes whose rows have changed: their new replicas, or undefined if all have to be added up again. */
+  /**
+   * By position, the nodes whose rows have changed: their new replicas, or undefined if all must be
+   * recomputed.
+   */
   #stale = new Map<number, Assignment[] | undefined>();
 
-  /** To be told of every change of the view. */
+  /** Must be called for every change of the view. */
   onChanges(changes: readonly RowChange[]): void {
     for (const { before, after } of changes) {
       const row = after ?? before;

@@ -37,7 +37,7 @@ export function heldCreation(
 
 export const hasHeld = ({ current }: Slot): boolean => current !== undefined && isHeld(current);
 
-/** Its node is ready, too: the old replica must not stop for a successor that may never start. */
+/** Its node must also be ready: the old replica must not stop for a successor that may never start. */
 const isPrepared = ({ current }: Slot, { nodes }: View): boolean =>
   current?.status.preparation === 'done' && nodes.get(current.spec.node)?.status.state === 'ready';
 

@@ -59,6 +59,6 @@ function runnerOf({ metadata, status }: Service, view: View): Assignment | strin
 
 function startedOf({ status }: Service, waiting: string | undefined): HookSteps['started'] {
   if (waiting !== undefined) return { type, status: 'False', reason: 'Waiting', message: waiting };
-  const wasSaid = status.conditions.some((condition) => condition.type === type);
-  return wasSaid ? { type, status: 'True', reason: 'NoneWaits', message: 'no hook waits' } : undefined;
+  const hasCondition = status.conditions.some((condition) => condition.type === type);
+  return hasCondition ? { type, status: 'True', reason: 'NoneWaits', message: 'no hook waits' } : undefined;
 }

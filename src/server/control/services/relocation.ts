@@ -24,8 +24,8 @@ import type { Obstacle } from './service-conditions.ts';
 import { isSettled, type Slot } from './slots.ts';
 
 /**
- * Whether a replica is to leave its node. What happens on a node that is not ready is not known: it comes back, or is given up. A
- * program that runs at most once stays where it began.
+ * Whether a replica has to leave its node. Never for a node that is not ready, whose state is unknown until
+ * it returns or is declared down. A program that runs at most once stays where it started.
  */
 export function isMisplaced(service: Service, current: Assignment, view: Pick<View, 'nodes'>): boolean {
   if (current.spec.workload.restart === 'never' || isEnded(current)) return false;
@@ -62,7 +62,7 @@ interface Relocating {
   readonly pass: SchedulingPass;
 }
 
-/** The next replicas that move. Nothing else of the service is on its way. */
+/** The next replicas to move. Nothing else of the service is in progress. */
 export function relocate({ service, misplaced, view, pass }: Relocating): {
   readonly commands: readonly ControlCommand[];
   readonly obstacle: Obstacle | undefined;

@@ -28,26 +28,26 @@ export interface RolloutProgress {
   readonly rules: RolloutRules;
   /** Of the current revision; undefined in a state from before revisions were kept. */
   readonly revision: RevisionRow | undefined;
-  /** The current revision was complete once: what happens to its replicas now is no matter of the rollout. */
+  /** The current revision has completed once: later changes of its replicas do not concern the rollout. */
   readonly isOver: boolean;
   readonly isHealthy: (replica: Assignment) => boolean;
-  /** The canary has yet to prove itself: only as many replicas as it has are replaced. */
+  /** The canary has not passed yet: only its number of replicas is replaced. */
   readonly isCanary: boolean;
   /** Why no further replica is replaced. `proven`: the canary was ready for long enough. */
   readonly hold: 'paused' | 'canary' | 'proven' | undefined;
-  /** Why it is late, in one sentence, with what a replica says of itself. */
+  /** Why it is late, in one sentence, with a replica's own message. */
   readonly delay: string | undefined;
   /** When time alone may change any of this, in milliseconds since 1970. */
   readonly lookAgainMs: number | undefined;
 }
 
-interface Judging {
+interface ProgressInput {
   readonly service: Service;
   readonly slots: readonly Slot[];
   readonly view: Pick<View, 'level' | 'nodes' | 'revisionsOf'>;
   /** Milliseconds since 1970. */
   readonly wallMs: number;
-  /** Since when this leader leads, in milliseconds since 1970. */
+  /** When this peer became the leader, in milliseconds since 1970. */
   readonly ledSinceMs: number;
 }
 
@@ -57,14 +57,14 @@ type TimeOf = (text: string | undefined) => number;
 /** Replicas that one entry has placed share their time. */
 const parseTime = rememberLast(Date.parse);
 
-export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Judging): RolloutProgress {
+export function progressOf({ service, slots, view, wallMs, ledSinceMs }: ProgressInput): RolloutProgress {
   const { metadata, spec, status } = service;
   const current = currentOf(slots);
   const rules = rolloutRules(spec, view.level, current.some(hasImageCheck));
   const timeOf: TimeOf = (text) => {
     const timeMs = text === undefined ? 0 : parseTime(text);
     if (timeMs <= wallMs) return timeMs;
-    return ledSinceMs <= wallMs ? ledSinceMs : 0; // P5; its own clock was set back, if that lies in the future, too
+    return ledSinceMs <= wallMs ? ledSinceMs : 0; // P5; if that is also in the future, its own clock was set back
   };
   const revisions = view.revisionsOf(metadata.name).filter((row) => row.serviceUid === metadata.uid);
   const revision = revisions.find((row) => row.revision === status.revision);
@@ -125,7 +125,7 @@ function hasClosedPort(one: Assignment): boolean {
   return Date.parse(status.readySince ?? '') - Date.parse(metadata.createdAt) >= limits.closedPortMs;
 }
 
-/** P2; undefined while replicas are still missing to it, or none is left to be held back. */
+/** P2; undefined while the canary lacks replicas, or no replica is left to hold back. */
 function canaryOf(
   slots: readonly Slot[],
   {
@@ -133,7 +133,7 @@ function canaryOf(
     isHealthy,
     wallMs,
     timeOf,
-  }: Pick<RolloutProgress, 'rules' | 'isHealthy'> & Pick<Judging, 'wallMs'> & { readonly timeOf: TimeOf },
+  }: Pick<RolloutProgress, 'rules' | 'isHealthy'> & Pick<ProgressInput, 'wallMs'> & { readonly timeOf: TimeOf },
 ): { readonly hold: 'canary' | 'proven'; readonly provenMs?: number } | undefined {
   const { replicas = 0, seconds } = rules.canary ?? {};
   const tried = currentOf(slots);

@@ -33,9 +33,9 @@ export interface Planning {
   readonly service: Service;
   readonly slots: readonly Slot[];
   readonly rollout: RolloutProgress;
-  /** A new replica has failed for good: what is old stays (S4). */
+  /** A new replica has failed permanently: old replicas stay (S4). */
   readonly hasFailed: boolean;
-  /** Old replicas whose successors are there already. */
+  /** Old replicas whose successors already exist. */
   readonly succeeded: readonly Assignment[];
   readonly view: View;
   readonly pass: SchedulingPass;
@@ -43,15 +43,15 @@ export interface Planning {
 
 export interface Steps {
   readonly commands: readonly ControlCommand[];
-  /** Replicas that find no room, and for which nobody gives any back. */
+  /** Replicas that fit no node, and for which no capacity is being freed. */
   readonly obstacles: readonly Obstacle[];
-  /** A replica waits for room that others give back. */
+  /** A replica waits for capacity that others are releasing. */
   readonly isWaiting: boolean;
-  /** Nothing is missing, on its way, or left to be replaced. */
+  /** Nothing is missing, in progress, or left to be replaced. */
   readonly isSteady: boolean;
 }
 
-/** What becomes of one index, or of several. */
+/** The commands for one or more indexes. */
 interface Step {
   readonly commands: readonly ControlCommand[];
   readonly obstacle?: Obstacle;
@@ -65,7 +65,7 @@ export function stepsFor(planning: Planning): Steps {
   const commands: ControlCommand[] = [];
   /** Indexes between their old replica and a healthy new one. */
   const moving = new Set<number>();
-  const isEveryNode = service.spec.everyNode === true; // a node without room holds up no other
+  const isEveryNode = service.spec.everyNode === true; // a full node blocks no other
   const obstacles: Obstacle[] = [];
   let isWaiting = false;
   /** A replica found no node, so the next ones would not either. */
@@ -169,7 +169,10 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
   return { commands };
 }
 
-/** `mayStart`: a new replica may run beside the old one. `mayStop`: the old one may stop first. `isFirst`: nothing else moves. */
+/**
+ * `mayStart`: a new replica may run next to the old one. `mayStop`: the old one may stop first. `isFirst`:
+ * nothing else moves.
+ */
 function replace(
   slot: Slot,
   planning: Planning,

@@ -14,7 +14,7 @@ import { failureText } from './service-conditions.ts';
 interface Turning {
   readonly service: Service;
   readonly rollout: RolloutProgress;
-  /** New replicas that failed for good. */
+  /** New replicas that have failed permanently. */
   readonly failed: readonly Assignment[];
   readonly view: Pick<View, 'revisionsOf' | 'table'>;
 }

@@ -24,23 +24,23 @@ import { currentOf, type Slot } from './slots.ts';
 export interface Obstacle {
   readonly index: number;
   readonly explanation: string;
-  /** A node may have room for it once its agent has connected: what was said before stands until that is known. */
+  /** A node may fit it once its agent has connected; the previous condition stays until that is known. */
   readonly isProvisional: boolean;
 }
 
 type Statement = Omit<Condition, 'lastTransitionTime'>;
 
-/** What the reconciler found, beside the slots. */
+/** The reconciler's findings, in addition to the slots. */
 export interface Findings {
   readonly obstacle: Obstacle | undefined;
   /** Replicas that are to leave their nodes. */
   readonly misplaced: readonly Assignment[];
   readonly nodes: View['nodes'];
-  /** Replicas that failed for a reason of their nodes, and are tried on others. */
+  /** Replicas that failed because of their nodes, and are tried on others. */
   readonly retried: readonly Assignment[];
-  /** What is to be said of the nodes that the service avoids. */
+  /** The condition about the nodes that the service avoids. */
   readonly usable: Statement | undefined;
-  /** What is to be said of hooks that wait. */
+  /** The condition about waiting hooks. */
   readonly started: Statement | undefined;
   readonly rollout: RolloutProgress;
   /** Why the rollout failed that the current revision reverts; empty if it reverts none. */
@@ -53,20 +53,20 @@ export function reportOn(service: Service, slots: readonly Slot[], findings: Fin
   const conditions = [placed(service, findings.obstacle), asRevert(how, findings)];
   if (findings.usable !== undefined) conditions.push(findings.usable);
   if (findings.started !== undefined) conditions.push(findings.started);
-  return sayingOf(service, conditions);
+  return conditionsCommand(service, conditions);
 }
 
 /** The same while the first replicas wait for the service `dependency`. */
 export function reportWait(service: Service, dependency: string): ConditionsCommand[] {
   const message = `the first replicas wait for the service ${dependency}`;
-  return sayingOf(service, [{ ...rollingOut(service.status.revision), reason: dependencyMissing, message }]);
+  return conditionsCommand(service, [{ ...rollingOut(service.status.revision), reason: dependencyMissing, message }]);
 }
 
 /** The same of a service that is stopped. */
 export const reportStop = (service: Service): ConditionsCommand[] =>
-  sayingOf(service, [stoppedAs(service.metadata.name)]);
+  conditionsCommand(service, [stoppedAs(service.metadata.name)]);
 
-function sayingOf(service: Service, conditions: readonly Statement[]): ConditionsCommand[] {
+function conditionsCommand(service: Service, conditions: readonly Statement[]): ConditionsCommand[] {
   const { name, uid, generation } = service.metadata;
   const { revision } = service.status;
   const isKnown = conditions.every((condition) => stands(service, condition));
@@ -116,7 +116,8 @@ function progressing(
     return { type, status: 'False', reason: 'DeadlineExceeded', message: rollout.delay };
   }
   const said = service.status.conditions.find((condition) => condition.type === type);
-  // Between two tries a crash loop is no progress: what was said stands until the replica runs. So it is between two nodes.
+  // The pause between two attempts of a crash loop, or between two nodes, is no progress: the condition stays
+  // until the replica runs.
   const isBetweenNodes = usable?.status === 'False' && current.length < slots.length;
   if (
     said?.status === 'False' &&
@@ -142,7 +143,7 @@ function progressing(
   return { ...rollingOut(revision), message: failureOf(crashed, next) };
 }
 
-/** A revert tells of the failure before it, unless it fails itself. */
+/** A revert reports the failure that caused it, unless it fails itself. */
 function asRevert(statement: Statement, { rollout, revertedFor }: Findings): Statement {
   if (rollout.revision?.reverts === undefined || statement.status === 'False') return statement;
   const isComplete = statement.reason === rolledOut(rollout.revision.revision).reason;
@@ -169,7 +170,7 @@ function held({ metadata, status }: Service, { hold, rules }: RolloutProgress): 
   return { ...rollingOut(revision), reason: 'Canary', message };
 }
 
-/** How a replica failed, with the lines that it wrote last. */
+/** How a replica failed, with its last log lines. */
 export function failureText(assignment: Assignment): string {
   const { spec, status } = assignment;
   const how = messageOfReplica(assignment) || (status.exitCode && `exit code ${status.exitCode}`);
@@ -177,7 +178,7 @@ export function failureText(assignment: Assignment): string {
   return [what, status.reason, how].filter(Boolean).join(': ');
 }
 
-/** One sentence: the lines that it wrote last stand with the replica. */
+/** One sentence; the last log lines stay in the replica's status. */
 function failureOf(assignment: Assignment, what: string): string {
   const { spec, status } = assignment;
   const said = messageOfReplica(assignment);

@@ -39,17 +39,18 @@ import { roomToCome } from './swap-deadlock.ts';
 
 export interface ServicePlan {
   readonly commands: readonly ControlCommand[];
-  /** True when a replica fits no node: worth another look when a node changes. */
+  /** True if a replica fits no node, so the service should be planned again when a node changes. */
   readonly unplaced: boolean;
-  /** Room that a replica waits for. */
+  /** Capacity that a replica waits for. */
   readonly claim?: Claim | undefined;
   /** When time alone may change the plan, in milliseconds since 1970. */
   readonly lookAgainMs?: number | undefined;
 }
 
 /**
- * Plans for the service `name`. `pass` is told of what is placed. `ledSinceMs`: when this leader began, in milliseconds since 1970. A
- * service that is gone needs nothing: its replicas were asked to stop in the entry that deleted it.
+ * Plans the service `name`, and records its placements in `pass`. `ledSinceMs`: when this peer became the
+ * leader, in milliseconds since 1970. A deleted service needs nothing: the entry that deleted it asked its
+ * replicas to stop.
  */
 export function reconcileService(
   name: string,
@@ -118,7 +119,7 @@ function inOrder(
   { stops, steps, conditions }: Readonly<Record<'stops' | 'steps' | 'conditions', readonly ControlCommand[]>>,
   isRetrying: boolean,
 ): readonly ControlCommand[] {
-  // The row of a failed replica goes when it is stopped: what it showed of its node is written down before.
+  // Stopping a failed replica deletes its row, so what it showed about its node is recorded first.
   if (isRetrying) return [...conditions, ...stops, ...steps];
   const isChanged = status.observedGeneration > 0 && status.observedGeneration < metadata.generation;
   return isChanged ? [...stops, ...conditions, ...steps] : [...stops, ...steps, ...conditions]; // V9
@@ -132,7 +133,7 @@ function withPreemption(
   slots: readonly Slot[],
   { steps, view, pass }: { readonly steps: Planned; readonly view: View; readonly pass: SchedulingPass },
 ): Planned & { readonly claim?: Claim } {
-  if (steps.commands.some(({ kind }) => kind === 'assignment.stop')) return steps; // its own room may do
+  if (steps.commands.some(({ kind }) => kind === 'assignment.stop')) return steps; // the capacity that it frees may be enough
   for (const { index, isProvisional } of steps.obstacles) {
     const own = replacedIn(slots, index);
     const preemption = isProvisional ? undefined : preempt(service, { index, own }, { view, pass });
@@ -148,7 +149,7 @@ function withPreemption(
   return steps;
 }
 
-/** Where the first replica without a place will find room. */
+/** Where the first unplaced replica will find capacity. */
 function claimOf(
   service: Service,
   slots: readonly Slot[],
@@ -159,7 +160,7 @@ function claimOf(
   return node === undefined ? undefined : { service, node };
 }
 
-/** What leaves when replica `index` is placed anew. */
+/** The assignments that leave when replica `index` is placed again. */
 function replacedIn(slots: readonly Slot[], index: number): readonly Assignment[] {
   const slot = slots.find((one) => one.index === index);
   return [...(slot?.current === undefined ? [] : [slot.current]), ...(slot?.old ?? [])].filter(isLive);
@@ -190,7 +191,9 @@ function retriesElsewhere(
   });
 }
 
-/** What is to be said of the nodes that `service` avoids; undefined when nothing is, and nothing was. */
+/**
+ * The condition about the nodes that `service` avoids; undefined if it avoids none and had no such condition.
+ */
 function usableNodes(
   service: Service,
   retried: readonly Assignment[],
@@ -200,11 +203,11 @@ function usableNodes(
   const untilMs = pass.wallMs + limits.nodeAvoidMs;
   for (const one of retried)
     avoided.set(one.spec.node, { node: one.spec.node, untilMs, failure: failureOf(one) });
-  const wasSaid = service.status.conditions.some(({ type }) => type === nodesUsableType);
-  return avoided.size > 0 || wasSaid ? nodesUsable(service, avoided.values()) : undefined;
+  const hasCondition = service.status.conditions.some(({ type }) => type === nodesUsableType);
+  return avoided.size > 0 || hasCondition ? nodesUsable(service, avoided.values()) : undefined;
 }
 
-/** V6: of an `apart` service, all but the first replica of each node; `current` stands in the order of indexes. */
+/** V6: for an `apart` service, all but the first replica on each node; `current` is in index order. */
 function crowdedOf({ spec }: Service, current: readonly Assignment[]): readonly Assignment[] {
   if (spec.placement.apart !== true) return [];
   const nodes = new Set<string>();

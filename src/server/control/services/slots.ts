@@ -45,14 +45,17 @@ export function slotsOf(service: Service, assignments: readonly Assignment[]): S
 export const currentOf = (slots: readonly Slot[]): readonly Assignment[] =>
   slots.map(({ current }) => current).filter((one) => one !== undefined);
 
-/** Whether a rollout may go on after this live replica: it is ready, or has ended for good without a failure. */
+/**
+ * Whether a rollout may continue after this live replica: it is ready, or has exited permanently without a
+ * failure.
+ */
 export function isSettled(assignment: Assignment): boolean {
   return isReady(assignment) || (assignment.status.state === 'exited' && isEnded(assignment));
 }
 
 /**
- * Whether an assignment gives its room back without anybody's help. `service` is the one of its service's name now, and `siblings`
- * all assignments that bear it. A rollout that failed replaces nothing more.
+ * Whether an assignment will release its capacity without intervention. `service` is the current one of that
+ * name, and `siblings` all assignments with that name. A failed rollout replaces nothing more.
  */
 export function isLeaving(
   assignment: Assignment,

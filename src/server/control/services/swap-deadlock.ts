@@ -14,7 +14,7 @@ import type { View } from '../../state/view.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import { isSettled, type Slot, slotsOf } from './slots.ts';
 
-/** The next replica that a service has to replace, and cannot for want of room. */
+/** The next replica that a service has to replace, but cannot for lack of capacity. */
 interface Blocked {
   readonly service: Service;
   readonly index: number;
@@ -29,22 +29,26 @@ interface Planning {
 }
 
 /**
- * What a replica that fits no node as it is can hope for. `never`: no node has room for it, whatever others do. `later`: others
- * give back the room that it needs. `giveWay`: nobody of those can go on before its old replica is gone.
+ * The outlook of a replica that currently fits no node. `never`: it will fit none, whatever other services
+ * do. `later`: others will release the capacity that it needs. `giveWay`: none of those can proceed until its
+ * old replica has stopped.
  */
 export function outlook(service: Service, slot: Slot, planning: Planning): 'never' | 'later' | 'giveWay' {
   const { name } = service.metadata;
   if (roomToCome(service, slot, planning) === undefined) return 'never';
   if (!slot.old.some(isLive)) return 'later';
-  const { names, blocked } = queueOf(name, judging(planning));
+  const { names, blocked } = queueOf(name, evaluator(planning));
   if (blocked.size < names.size) return 'later'; // X1
   const { pass } = planning;
-  const circle = [...blocked.keys()].filter((other) => reaches(blocked, other, name)).sort();
-  const first = circle.find((candidate) => isInTheWay(candidate, circle, { blocked, pass })) ?? circle[0]; // X2
+  const cycle = [...blocked.keys()].filter((other) => reaches(blocked, other, name)).sort();
+  const first = cycle.find((candidate) => isInTheWay(candidate, cycle, { blocked, pass })) ?? cycle[0]; // X2
   return first === name ? 'giveWay' : 'later';
 }
 
-/** The node on which others give back the room for the replica in `slot`: what is being stopped comes before what may be replaced. */
+/**
+ * The node on which others will release capacity for the replica in `slot`. Stopping replicas come before
+ * those that may be replaced.
+ */
 export function roomToCome(service: Service, { index, old }: Slot, planning: Planning): string | undefined {
   const { pass } = planning;
   const nodeWithout = (freed: readonly Assignment[]): string | undefined => {
@@ -57,31 +61,33 @@ export function roomToCome(service: Service, { index, old }: Slot, planning: Pla
   const soonest = nodeWithout(leaving.filter(isGoing));
   if (soonest !== undefined) return soonest;
   const others = new Set(leaving.map(({ spec }) => spec.service));
-  const judge = judging(planning);
-  const moving = new Set([...others].filter((other) => mayWaitFor(other, service, { ...planning, judge })));
+  const evaluate = evaluator(planning);
+  const moving = new Set([...others].filter((other) => mayWaitFor(other, service, { ...planning, evaluate })));
   return nodeWithout(leaving.filter((row) => isGoing(row) || moving.has(row.spec.service)));
 }
 
-type Judge = (name: string) => Blocked | undefined;
+type Evaluate = (name: string) => Blocked | undefined;
 
-/** Judges each service once for the answer to one question: nothing is placed meanwhile. */
-function judging({ view, pass }: Planning): Judge {
-  const judged = new Map<string, Blocked | undefined>();
+/** Evaluates each service once per question: nothing is placed meanwhile. */
+function evaluator({ view, pass }: Planning): Evaluate {
+  const evaluated = new Map<string, Blocked | undefined>();
   return (name) => {
-    if (!judged.has(name)) judged.set(name, blockedService(name, view, pass));
-    return judged.get(name);
+    if (!evaluated.has(name)) evaluated.set(name, blockedService(name, view, pass));
+    return evaluated.get(name);
   };
 }
 
-/** The service `name`, those that it waits for, and those that these wait for. `blocked`: those of them that cannot go on. */
+/**
+ * The service `name` and all that it waits for, transitively. `blocked`: those of them that cannot proceed.
+ */
 function queueOf(
   name: string,
-  judge: Judge,
+  evaluate: Evaluate,
 ): { readonly names: ReadonlySet<string>; readonly blocked: ReadonlyMap<string, Blocked> } {
   const names = new Set([name]);
   const blocked = new Map<string, Blocked>();
   for (const next of names) {
-    const found = judge(next);
+    const found = evaluate(next);
     if (found === undefined) continue;
     blocked.set(next, found);
     for (const blocker of found.blockers) names.add(blocker);
@@ -93,15 +99,15 @@ function queueOf(
 function mayWaitFor(
   other: string,
   service: Service,
-  { view, judge }: Pick<Planning, 'view'> & { readonly judge: Judge },
+  { view, evaluate }: Pick<Planning, 'view'> & { readonly evaluate: Evaluate },
 ): boolean {
   if (other === service.metadata.name) return false;
   if (priorityOf(view.services.get(other)) < priorityOf(service)) return false;
-  const { names, blocked } = queueOf(other, judge);
+  const { names, blocked } = queueOf(other, evaluate);
   return blocked.size < names.size || [...names].some((name) => reaches(blocked, name, name));
 }
 
-/** Undefined for a service that can go on, or that something happens to already. */
+/** Undefined for a service that can proceed, or that is already changing. */
 function blockedService(name: string, view: View, pass: SchedulingPass): Blocked | undefined {
   const service = view.services.get(name);
   if (service === undefined) return undefined;
@@ -136,14 +142,14 @@ function reaches(blocked: ReadonlyMap<string, Blocked>, from: string, to: string
   return false;
 }
 
-/** Whether another service of the circle can go on once the old replica of `name` has gone. */
+/** Whether another service of the cycle can proceed once the old replica of `name` has stopped. */
 function isInTheWay(
   name: string,
-  circle: readonly string[],
+  cycle: readonly string[],
   { blocked, pass }: { readonly blocked: ReadonlyMap<string, Blocked>; readonly pass: SchedulingPass },
 ): boolean {
   const freed = blocked.get(name)?.old ?? [];
-  return circle.some((other) => {
+  return cycle.some((other) => {
     const waiting = other === name ? undefined : blocked.get(other);
     if (waiting === undefined) return false;
     const { service, index, old } = waiting;

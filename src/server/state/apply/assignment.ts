@@ -66,7 +66,7 @@ export function createAssignments(
   const { replicas } = command;
   assert(new Set(replicas.map(({ index }) => index)).size === replicas.length, 'each index comes once'); // A1
   let isAnyPlaced = false;
-  // All slots first: once a replica is written, each look at them copies the rows of the service.
+  // All slots first: once a replica is written, each lookup copies the rows of the service.
   for (const replica of replicas.filter((one) => obstacleToSlot(overlay, service, one) === undefined)) {
     if (obstacleOnNode(overlay, service, replica) !== undefined) continue;
     placeReplica(overlay, service, replica);
@@ -147,7 +147,10 @@ function gpusFor(overlay: Overlay, name: string, { gpus }: Placement): Pick<Assi
   return { gpus: roomOf(node, overlay.assignmentsOfNode(name)).gpus.slice(0, gpus) };
 }
 
-/** A user's wish, held to the same rules as a plan of the controllers. Unlike that, it does not mark the spec as observed. */
+/**
+ * A user's request, under the same rules as a controller's plan, except that it does not mark the spec as
+ * observed.
+ */
 export function moveReplica(
   overlay: Overlay,
   { name, index, node, ...preconditions }: CommandOf<'service.move'>,
@@ -269,7 +272,7 @@ export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignme
   return { kind: 'done' };
 }
 
-/** A3. Where nothing can run any more, or nobody is left to report, the row goes at once. */
+/** A3. If nothing can run any more, or no agent is left to report, the row is deleted immediately. */
 export function askToStop(overlay: Overlay, assignment: Assignment): void {
   const { state } = assignment.status;
   const alone = withdrawn(overlay, assignment);
@@ -289,7 +292,7 @@ export function askToStop(overlay: Overlay, assignment: Assignment): void {
 export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
   overlay.level >= 2 && isReserving(assignment);
 
-/** What agents have to know beside the workload. */
+/** What agents need in addition to the workload. */
 const careOf = ({
   health,
   onIsolation,
@@ -321,7 +324,7 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
     }
     if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
     const isOver = report.state === 'exited' || report.state === 'failed';
-    // A3: a crash may be on its way here when the replica is asked to stop.
+    // A3: the report of a crash may be in flight when the replica is asked to stop.
     const isStopped =
       assignment.spec.desired === 'stopped' &&
       (report.reason === 'STOPPED' || !mayRunAgain(overlay, reported));
@@ -331,7 +334,10 @@ export function reportAssignments(overlay: Overlay, command: CommandOf<'assignme
   return { kind: 'done' };
 }
 
-/** M3 of maintenance.ts: one that was evicted before it had a process may start elsewhere. Agents say nothing of such an end. */
+/**
+ * M3 of maintenance.ts: a replica evicted before it had a process may start elsewhere. Agents report that
+ * without a message.
+ */
 const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport): boolean =>
   spec.evicted === true && reason === 'STOPPED' && message === undefined;
 

@@ -40,7 +40,7 @@ export function dependencyIssues(
   return issues;
 }
 
-/** Names on a circle of dependencies, or behind one. */
+/** Names in a dependency cycle, or that depend on one. */
 export function neverStarting(
   names: Iterable<string>,
   dependenciesOf: (name: string) => readonly string[],

@@ -17,7 +17,7 @@ export function recordEvents(overlay: Overlay, command: CommandOf<'event.record'
   return { kind: 'done' };
 }
 
-/** One event that apply itself tells of. */
+/** Records an event that apply itself causes. */
 export function recordEvent(overlay: Overlay, event: Event['spec']): void {
   record(overlay, { ...event, count: 1, firstSeen: overlay.time, lastSeen: overlay.time });
   forgetOldest(overlay);
@@ -53,7 +53,7 @@ function record(overlay: Overlay, seen: SeenEvent): void {
   );
 }
 
-/** A DNS label: the object's name as far as it fits, and a digest of all that the event says. */
+/** A DNS label: the object's name as far as it fits, and a digest of the event's content. */
 function nameOf({ regarding, type, reason, message, source }: Event['spec']): string {
   const said = [regarding.kind, regarding.name, regarding.uid, type, reason, message, source];
   const digest = digest128(JSON.stringify(said)).toString(16).padStart(32, '0');

@@ -16,7 +16,7 @@ import type { Overlay } from '../overlay.ts';
 import { recordEvent } from './event.ts';
 import { type CommandOf, stale } from './validate.ts';
 
-/** Puts `row`, whose result is new, and answers `service` with the run that this result asks for. */
+/** Puts `row`, whose result is new, and returns `service` with the hook run that this result requests. */
 export function settleRevision(overlay: Overlay, service: Service, row: RevisionRow): Service {
   const hook = hookAfter(row);
   const actions = hook && service.spec.hooks?.[hook];
@@ -70,7 +70,7 @@ const neverStarted: HookEnd = {
   seconds: 0,
 };
 
-/** What is known of the end of a run. One that is told a second time changes nothing. */
+/** Records the result of a run. A repeated report changes nothing. */
 export function endHook(
   overlay: Overlay,
   { service: name, run: id, node, end }: CommandOf<'hook.end'>,
@@ -88,7 +88,7 @@ export function endHook(
   return { kind: 'done' };
 }
 
-/** The node is down, and with it perhaps what it knows of the run. */
+/** The node is down, and may have lost the result of the run. */
 export function loseHook(overlay: Overlay, command: CommandOf<'hook.lose'>): CommandResult {
   const service = overlay.get('service', command.service);
   const run = service?.status.hooks?.find(({ id }) => id === command.run);

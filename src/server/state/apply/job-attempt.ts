@@ -146,7 +146,8 @@ function recordEnd(overlay: Overlay, found: Found, report: AssignmentReport): vo
   const { reason = 'CRASHED', exitCode, startedAt, finishedAt } = report;
   const [sentence = '', ...output] = (report.message ?? '').replace(lastLinesHeading, '\n').split('\n');
   const state = endState(run, reason);
-  // The output of a task that failed says more than that of the others, and than a late word of an earlier attempt.
+  // The output of a failed task is more useful than that of the others, or than a late report of an earlier
+  // attempt.
   const last = lastAttempts(run);
   const isTelling =
     last.includes(attempt) && (state === 'failed' || !last.some((one) => one?.state === 'failed'));
