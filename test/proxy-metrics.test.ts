@@ -27,9 +27,9 @@ test('the leader adds up what the proxies of all nodes tell', async () => {
   const { view } = peer;
   const traffic = new FleetTraffic({ view, nowMs: () => nowMs });
   expect(traffic.requestsPerSecond('web')).toBeUndefined();
-  traffic.onTold('a', told(50, 3));
-  traffic.onTold('a', told(100, 4));
-  traffic.onTold('b', told(49, 2));
+  traffic.onReport('a', told(50, 3));
+  traffic.onReport('a', told(100, 4));
+  traffic.onReport('b', told(49, 2));
   expect(traffic.requestsPerSecond('web')).toBeCloseTo(151 / 5);
   expect(traffic.requestsPerSecond('other')).toBe(0);
   const text = await new Metrics({ about: {}, metrics: proxyMetrics(traffic) }).text();
@@ -47,6 +47,6 @@ test('the leader adds up what the proxies of all nodes tell', async () => {
   expect(traffic.requestsPerSecond('web')).toBeUndefined();
   peer.write({ before: serviceRow('web') });
   expect([...traffic.sums]).toEqual([]);
-  traffic.onTold('a', told(1, 0)); // of its last seconds
+  traffic.onReport('a', told(1, 0)); // of its last seconds
   expect([...traffic.sums]).toEqual([]);
 });

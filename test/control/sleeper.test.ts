@@ -23,7 +23,7 @@ async function onDemand(spec: Partial<ServiceSpec> = { scale, ports }) {
   lab.raiseLevel(2);
   world.control.start(1);
   const demand = new FleetDemand(lab.state);
-  const report = (one: Demand): void => nodes.forEach((node) => demand.onTold(node, one));
+  const report = (one: Demand): void => nodes.forEach((node) => demand.onReport(node, one));
   for (const node of nodes) {
     world.connect(node);
     world.run({ kind: 'node.proxy', fence: lab.fence, node, proxy: { port: 7_000 } });
@@ -73,7 +73,7 @@ test('an unused service sleeps, and a request wakes it without waiting for a tic
   const { appliedIndex } = world.lab.state;
   await pass(600);
   expect(world.lab.state.appliedIndex).toBe(appliedIndex);
-  demand.onTold('n2', used);
+  demand.onReport('n2', used);
   expect(row()).toMatchObject({ onDemand: 'waking' });
   expect(await pass(600)).toEqual([1, 1]);
   expect(events()).toContain('scaled from 1 to 0 replicas: it was not used for 60 s');
@@ -84,11 +84,11 @@ test('the replica stays until every proxy has drained it, and serves a request t
   const { world, demand, pass } = await onDemand();
   const before = world.running('web');
   expect(await pass(60)).toEqual([0, 1]);
-  demand.onTold('n1', drained);
+  demand.onReport('n1', drained);
   expect(await pass(60)).toEqual([0, 1]);
   demand.forget('n2');
   expect(await pass(60)).toEqual([0, 1]);
-  demand.onTold('n2', used);
+  demand.onReport('n2', used);
   expect(await pass(0)).toEqual([1, 1]);
   expect(world.running('web')).toEqual(before);
 });

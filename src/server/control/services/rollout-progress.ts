@@ -133,7 +133,8 @@ function canaryOf(
     isHealthy,
     wallMs,
     timeOf,
-  }: Pick<RolloutProgress, 'rules' | 'isHealthy'> & Pick<ProgressInput, 'wallMs'> & { readonly timeOf: TimeOf },
+  }: Pick<RolloutProgress, 'rules' | 'isHealthy'> &
+    Pick<ProgressInput, 'wallMs'> & { readonly timeOf: TimeOf },
 ): { readonly hold: 'canary' | 'proven'; readonly provenMs?: number } | undefined {
   const { replicas = 0, seconds } = rules.canary ?? {};
   const tried = currentOf(slots);

@@ -59,7 +59,9 @@ export function reportOn(service: Service, slots: readonly Slot[], findings: Fin
 /** The same while the first replicas wait for the service `dependency`. */
 export function reportWait(service: Service, dependency: string): ConditionsCommand[] {
   const message = `the first replicas wait for the service ${dependency}`;
-  return conditionsCommand(service, [{ ...rollingOut(service.status.revision), reason: dependencyMissing, message }]);
+  return conditionsCommand(service, [
+    { ...rollingOut(service.status.revision), reason: dependencyMissing, message },
+  ]);
 }
 
 /** The same of a service that is stopped. */

@@ -62,7 +62,9 @@ export function roomToCome(service: Service, { index, old }: Slot, planning: Pla
   if (soonest !== undefined) return soonest;
   const others = new Set(leaving.map(({ spec }) => spec.service));
   const evaluate = evaluator(planning);
-  const moving = new Set([...others].filter((other) => mayWaitFor(other, service, { ...planning, evaluate })));
+  const moving = new Set(
+    [...others].filter((other) => mayWaitFor(other, service, { ...planning, evaluate })),
+  );
   return nodeWithout(leaving.filter((row) => isGoing(row) || moving.has(row.spec.service)));
 }
 

@@ -26,7 +26,7 @@ import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './v
 type RunRequest = Pick<Run['spec'], 'startedBy' | 'tick' | 'env' | 'args' | 'input'> &
   Partial<Pick<Run['spec'], 'tasks' | 'retries'>>;
 
-/** Answers the run, or a refusal with nothing written. The controllers start it when `overlap` permits. */
+/** Returns the run, or a refusal with nothing written. The controllers start it when `overlap` permits. */
 export function createRun(overlay: Overlay, jobName: string, request: RunRequest): CommandResult {
   const job = overlay.get('job', jobName);
   if (job === undefined) return notFound('Job', jobName);
@@ -70,7 +70,7 @@ export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): Command
   });
 }
 
-/** Also gives up attempts on nodes that are down: the user vouches that they block nothing. */
+/** Also abandons attempts on nodes that are down: the user vouches that they block nothing. */
 export function cancelRun(overlay: Overlay, command: CommandOf<'run.cancel'>): CommandResult {
   const run = overlay.get('run', command.name);
   if (run === undefined) return notFound('Run', command.name);

@@ -88,7 +88,7 @@ export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }
     overlay.put('job', { ...existing, spec }); // A released build may have stored this very manifest (stop-signal.ts).
     return { kind: 'Job', name, action: 'unchanged' };
   }
-  // Without `nextTick`, the leader begins the schedule anew, and does not catch up on its past.
+  // Without `nextTick`, the leader restarts the schedule, and does not catch up on past ticks.
   const { nextTick: _nextTick, ...unscheduled } = existing.status;
   const keepsSchedule =
     same(existing.spec.schedule, spec.schedule) && existing.spec.timeZone === spec.timeZone;
@@ -147,7 +147,7 @@ export function tickJob(overlay: Overlay, command: CommandOf<'job.tick'>): Comma
   return { kind: 'done' };
 }
 
-/** Creates the run of a tick, or answers the tick as missed. */
+/** Creates the run of a tick, or returns the tick as missed. */
 function fire(overlay: Overlay, job: Job, tick: string): readonly MissedTick[] {
   const { name } = job.metadata;
   const others = { runs: overlay.runsOf(name), attempts: overlay.assignmentsOfService(serviceNameOf(name)) };

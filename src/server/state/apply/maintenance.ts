@@ -16,7 +16,9 @@ import { timestamp } from '../timestamp.ts';
 import { askToStop } from './assignment.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
-/** In the entry that begins level 2: the nodes that there are get what `registerNode` writes from then on. */
+/**
+ * In the entry that activates level 2: existing nodes get the fields that `registerNode` writes from then on.
+ */
 export function beginMaintenance(overlay: Overlay): void {
   for (const node of overlay.nodes()) {
     const { labels } = node.metadata;

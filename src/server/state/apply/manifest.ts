@@ -75,7 +75,7 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   return { kind: 'applied', changes };
 }
 
-/** What clients could not reach: most requests say nothing of that, and are not compared with all other services. */
+/** Checks ports and routes. Most requests have neither, and skip the comparison with all other services. */
 function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
   if (!command.manifests.some(asksForPlaces)) return undefined;
   const outcome = outcomeOf(overlay, command);
@@ -123,7 +123,7 @@ function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] 
   return issues;
 }
 
-/** Preconditions speak of one object: whoever edits a service applies it alone. */
+/** Preconditions refer to one object, so a client that edits a service applies it alone. */
 function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
   if (command.ifMatch === undefined && command.ifNoneMatch === undefined) return undefined;
   const [only, ...others] = command.manifests.flatMap(({ services }) => services);
@@ -183,7 +183,7 @@ function applyService(overlay: Overlay, owner: string, written: ManifestService)
   return 'updated';
 }
 
-/** As its first revision finds it. */
+/** A service before its first revision. */
 function newService(overlay: Overlay, owner: string, { name, labels, spec }: ManifestService): Service {
   return {
     kind: 'Service',

@@ -39,7 +39,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     overlay.time,
   );
   const isPlain = overlay.level < 2;
-  // It goes on without its agent, which tells of changes.
+  // The proxy keeps running without its agent, which reports any changes.
   const proxy = capabilities?.includes('network') === true ? existing?.status.proxy : undefined;
   const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...existing?.spec }; // N5
   const allLabels = { ...labels, ...spec.labels };
@@ -106,7 +106,9 @@ function isWanted(overlay: Overlay, assignment: Assignment): boolean {
   return slotHolder(overlay, slot) === undefined;
 }
 
-/** Its agent says everything again in a new session: whatever comes next is news. Until then it is only starting. */
+/**
+ * Its agent repeats all reports in a new session, so any next report counts. Until then it is only starting.
+ */
 function revive(overlay: Overlay, assignment: Assignment): void {
   const {
     reason: _reason,
@@ -177,7 +179,7 @@ function isInUse(name: string, state: NodeState, level: number): string {
   return `${what} run \`orion node drain ${name} --wait\`, then stop its agent.`;
 }
 
-/** `event`: what became of its node. */
+/** `event`: what happened to its node. */
 function withoutOutcome(assignment: Assignment, event: string): Assignment {
   const { spec, status } = assignment;
   const message = `its node ${spec.node} ${event}, and nothing tells how it ended; \`orion restart ${spec.service}\` runs it again`;

@@ -17,10 +17,10 @@ import type { Operations } from '../operations.ts';
 import { timestamp } from '../timestamp.ts';
 import { refused } from './validate.ts';
 
-/** Finds an object as it was at `index`, or as it is when that is not known any more. */
+/** Finds an object as it was at `index`, or its current version if that is no longer known. */
 type Find = (kind: OrionObject['kind'], name: string, index: number) => OrionObject | undefined;
 
-/** What the command of `origin` hears without being run; undefined when it is to be run. */
+/** The result for `origin` without running its command; undefined if the command must run. */
 export function replyWithoutRun(operations: Operations, origin: Origin, find: Find): EntryResult | undefined {
   const row = operations.get(origin.operation);
   if (row === undefined) {
@@ -59,14 +59,16 @@ function resultOf(
   }
 }
 
-/** A change of members, and by whom: who they are is in the log alone, that somebody asked for it is remembered here. */
+/** A membership change and its requester. Membership lives only in the log; the request is recorded here. */
 export interface MembersChanged {
   readonly kind: 'members';
   readonly origin: Origin;
   readonly outcome: Pick<OperationRow, 'code' | 'status' | 'members'>;
 }
 
-/** Writes down what became of the write of `origin`, once. `time`: of its entry, in milliseconds since 1970. */
+/**
+ * Records the outcome of the write of `origin`, once. `time`: that of its entry, in milliseconds since 1970.
+ */
 export function remember(
   operations: Operations,
   origin: Origin,

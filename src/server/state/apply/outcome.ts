@@ -7,7 +7,7 @@ import type { Overlay } from '../overlay.ts';
 import type { CommandOf } from './validate.ts';
 
 interface Placed {
-  /** From the root of the request. Absent: it is there already, and stays. */
+  /** From the root of the request. Absent for an existing object that stays. */
   readonly path?: string;
 }
 
@@ -16,7 +16,7 @@ export interface Outcome {
   readonly routes: readonly (ManifestRoute & Placed & { readonly owner: string | undefined })[];
 }
 
-/** Several manifests are told apart by their numbers. */
+/** Several manifests are distinguished by their numbers. */
 export const rootOf = (manifests: readonly Manifest[], number: number): string =>
   manifests.length === 1 ? '' : `[${number}].`;
 
@@ -63,7 +63,7 @@ export function outcomeWith(overlay: Overlay, name: string, spec: ServiceSpec): 
   return { ...there, services: [...others, { name, spec, path: '' }] };
 }
 
-/** What the owners of `manifests` applied before and list no more; services first. */
+/** The objects that the owners of `manifests` applied before and no longer list; services first. */
 export function prunedBy(
   overlay: Overlay,
   manifests: readonly Manifest[],

@@ -7,7 +7,7 @@ import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import type { Outcome } from './outcome.ts';
 
-/** Of every node. Agents can serve routes elsewhere, which a cluster does not know. */
+/** On every node. Agents can serve routes on other ports, which the cluster does not know. */
 const routePorts = { plain: 80, tls: 443 } as const;
 
 interface Claim {
@@ -29,7 +29,7 @@ export function portIssues({ services, routes }: Outcome): readonly Issue[] {
       if (one.kind !== 'fixed') byKey.set(one.key, one);
       return;
     }
-    // Told is the later one of the request, and never what is there already.
+    // Report the later claim of the request, never an existing one.
     if (one.path !== undefined) issues.push({ path: one.path, message: messageFor(one, other) });
     else if (other.path !== undefined) issues.push({ path: other.path, message: messageFor(other, one) });
   };
@@ -59,7 +59,7 @@ function serviceClaims({ name, spec, path }: Outcome['services'][number]): reado
 const first = (some: Outcome['routes']): Outcome['routes'][number] | undefined =>
   some.find(({ path }) => path === undefined) ?? some[0];
 
-/** One for each port; of a route that is there already, if any is. */
+/** One per port, preferably that of an existing route. */
 function routeClaims(routes: Outcome['routes']): readonly Claim[] {
   return [
     { port: routePorts.plain, route: first(routes) },

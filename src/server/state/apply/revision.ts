@@ -88,7 +88,7 @@ function lasting({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpec {
   return spec;
 }
 
-/** R2, R5: there is room for one more afterwards. */
+/** R2, R5: leaves space for one more. */
 function forgetOldest(overlay: Overlay, service: string): void {
   const kept = overlay.revisionsOf(service);
   const spared = overlay.level >= 2 ? kept.findLast(({ result }) => result === 'complete') : undefined;
@@ -96,7 +96,10 @@ function forgetOldest(overlay: Overlay, service: string): void {
   for (const row of kept.filter((one) => one !== spared).slice(0, excess)) overlay.deleteRevision(row);
 }
 
-/** The same workload in a revision of its own: every replica is replaced. `pullsImage`: it resolves its tag again, after a pull. */
+/**
+ * A new revision with the same workload: every replica is replaced. `pullsImage`: it pulls and resolves its
+ * tag again.
+ */
 export function repeatRevision(overlay: Overlay, service: Service, pullsImage?: true): void {
   const row = currentOf(overlay, service);
   beginRevision(
@@ -141,7 +144,7 @@ export function revisionBefore(overlay: Overlay, service: Service): RevisionRow 
   return overlay.revisionsOf(service.metadata.name).findLast(({ revision }) => revision < origin);
 }
 
-/** The revision that first asked for what `service` runs: undone twice, a service stands two versions earlier. */
+/** The revision that first had the spec that `service` runs, so that two undos go back two versions. */
 function originOf(overlay: Overlay, service: Service): number {
   return currentOf(overlay, service)?.repeats ?? service.status.revision;
 }

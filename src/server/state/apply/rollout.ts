@@ -102,7 +102,7 @@ export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.reve
   return revert(overlay, service, { target, message: command.message });
 }
 
-/** Undefined when the rollout is another one by now, or complete. */
+/** Undefined if the rollout has changed or is complete. */
 function plannedFor(
   overlay: Overlay,
   command: CommandOf<'rollout.promote'> | CommandOf<'rollout.revert'>,
@@ -175,7 +175,9 @@ function takeOver(overlay: Overlay, service: Service): void {
   }
 }
 
-/** `last` and the replicas that it replaces on other nodes (U1 of succession.ts): they go on doing so. */
+/**
+ * `last` and the replicas that it replaces on other nodes (U1 of succession.ts), whose chain stays intact.
+ */
 function lineOf(overlay: Overlay, last: Assignment): readonly Assignment[] {
   const { replaces } = last.spec;
   const before = replaces === undefined ? undefined : overlay.get('assignment', replaces);

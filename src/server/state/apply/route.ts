@@ -39,7 +39,7 @@ function conflictsIn(overlay: Overlay, routes: readonly Planned[]): readonly Iss
   const issues: Issue[] = [];
   const names = new Set<string>();
   const places = new Map<string, Planned>();
-  // What is there comes first, so that an issue is about the request.
+  // Existing routes come first, so that an issue refers to the request.
   for (const route of [...routes].sort(
     (a, b) => Number(a.path !== undefined) - Number(b.path !== undefined),
   )) {
@@ -130,7 +130,10 @@ export function deleteRoute(overlay: Overlay, command: CommandOf<'route.delete'>
   return { kind: 'deleted' };
 }
 
-/** Names of routes that need a secret or a certificate, as a refusal to delete it tells them; undefined: none does. */
+/**
+ * The routes that need a secret or a certificate, as text for the refusal to delete it; undefined if there
+ * are none.
+ */
 export function routesNeeding(overlay: Overlay, needs: (spec: Route['spec']) => boolean): string | undefined {
   const names = overlay
     .routes()

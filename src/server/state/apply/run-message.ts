@@ -10,7 +10,10 @@ import { failed, readyAfter } from './delivery.ts';
 /** Exit codes above this one stand for signals. */
 const signalBase = 128;
 
-/** The head of a stack trace, as `TypeError: …`: the last line of a crash is often a frame, or the version of the runtime. */
+/**
+ * The head of a stack trace, such as `TypeError: …`: the last line of a crash is often a frame, or the
+ * runtime's version.
+ */
 const errorLine = /^[\w.]*(?:error|exception|panic)\b/i;
 
 export const receiptOfRun = ({ metadata }: Pick<Run, 'metadata'>): string => `run/${metadata.uid}`;

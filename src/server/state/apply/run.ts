@@ -47,7 +47,7 @@ import { startService, stopService } from './stopping.ts';
 import { createToken, deleteToken } from './token.ts';
 import { stale } from './validate.ts';
 
-/** What `command` answers; its writes are in `overlay`, to be kept unless it is refused. */
+/** The result of `command`. Its writes are in `overlay`, and are kept unless it is refused. */
 export function runCommand(overlay: Overlay, command: Command, term: number): CommandResult {
   if ('fence' in command && command.fence.term !== term) {
     return stale(`it was decided in term ${command.fence.term}, and this is ${term}`);

@@ -8,7 +8,9 @@ import { recordScaling } from './event.ts';
 import { currentOf } from './revision.ts';
 import { type CommandOf, stale } from './validate.ts';
 
-/** `wanted` as it is applied to a service that has `replicas` now: a manifest says how many there are only at the beginning. */
+/**
+ * `wanted` for a service that has `replicas` now: with autoscaling, a manifest sets only the initial number.
+ */
 export function keepScale(wanted: ServiceSpec, replicas: number = wanted.replicas): ServiceSpec {
   return wanted.scale === undefined ? wanted : { ...wanted, replicas: withinScale(wanted.scale, replicas) };
 }
