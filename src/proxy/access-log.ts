@@ -1,8 +1,8 @@
-// Access logs: one line for each answer, in a file for each service. The agent that looks after the directory keeps the files small and sends
-// them to readers (agent/network/access-logs.ts).
+// Access logs: one line per response, one file per service. The agent that owns the directory rotates the files and streams them
+// to readers (agent/network/access-logs.ts).
 //
-// A1. Lines are written a few times a second, all that came meanwhile at once. A disk that is too slow costs lines, never requests.
-// A2. A proxy that cannot open the agent's directory sends the lines to the agent, and holds them while that is away or busy.
+// A1. Lines are written in batches, a few times a second. A slow disk drops lines, never requests.
+// A2. A proxy that cannot open the agent's directory sends the lines to the agent, and buffers them while it is away or busy.
 
 import { appendFile, mkdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -12,11 +12,11 @@ import { accessLogOf } from '../protocol/agent/access-logs.ts';
 import type { Answered } from './observer.ts';
 
 const flushMs = 250;
-/** Of one service, until they are written. */
+/** Buffer limit per service. */
 const waitingCharsMax = 1024 * 1024;
 
 export interface AccessLogOptions {
-  /** Of an agent on this machine; undefined while none is attached. */
+  /** The log directory of a local agent; undefined while none is attached. */
   readonly directory: () => string | undefined;
   /** A2. Undefined while the proxy writes the files itself. The function returns whether the agent took the lines. */
   readonly sender?: () => ((service: string, lines: string) => boolean) | undefined;
@@ -47,7 +47,7 @@ export class AccessLog {
     if (this.#willFlush) return;
     this.#willFlush = true;
     const timer = setTimeout(() => void this.#flush(), flushMs);
-    if (this.#options.sender?.() !== undefined) timer.unref(); // A proxy that was replaced has no agent to wait for.
+    if (this.#options.sender?.() !== undefined) timer.unref(); // A replaced proxy has no agent to wait for.
   }
 
   async #flush(): Promise<void> {
@@ -72,13 +72,13 @@ export class AccessLog {
       await appendFile(path, text, { mode: 0o600 });
       this.#hasFailed = false;
     } catch (error) {
-      if (!this.#hasFailed) this.#options.log({ error: messageOf(error) }, 'access logs cannot be written');
+      if (!this.#hasFailed) this.#options.log({ error: messageOf(error) }, 'cannot write access logs');
       this.#hasFailed = true;
     }
   }
 }
 
-/** Time, client, request, host, status, bytes, seconds, replica, and why the proxy itself answered. */
+/** Time, client, request, host, status, bytes, seconds, replica, and the reason if the proxy itself responded. */
 function lineOf(answered: Answered): string {
   const { atMs, client, method, url, protocol, host, status, bytesOut, durationMs, replica, problem } =
     answered;

@@ -1,5 +1,4 @@
-// What the parts of the proxy that speak with clients need of replicas: one that serves, and a connection to it.
-// balancer.ts chooses and watches them, dialler.ts connects.
+// The port through which the client-facing parts choose a replica (balancer.ts) and connect to it (dialler.ts).
 
 import type { Duplex } from 'node:stream';
 
@@ -17,17 +16,17 @@ export interface Wanted {
   readonly service: string;
   /** Name of a port; absent: the first. */
   readonly port?: string | undefined;
-  /** Id of the replica that a client had before: taken if it still serves. */
+  /** The id of the client's previous replica, which is chosen if it is still available. */
   readonly preferred?: string | undefined;
-  /** Ids of those that were tried already. */
+  /** Ids of the replicas already tried. */
   readonly except?: ReadonlySet<string> | undefined;
 }
 
 export interface Backends {
-  /** Of the replicas that serve, one with the fewest open requests; undefined: there is none. */
+  /** An available replica with the fewest open requests, if any. */
   choose(wanted: Wanted): Backend | undefined;
-  /** Opens a TCP connection to the replica, directly or through the proxy of its node. Rejects when nothing accepts it in time. */
+  /** Opens a TCP connection to the replica, directly or through its node's proxy. Rejects on refusal or timeout. */
   open(backend: Backend, port: string | undefined): Promise<Duplex>;
-  /** A request or a connection begins. Call the answer once, with how it ended: several failures in a row, and others are chosen for a while. */
+  /** Starts a request or connection. Call the result once with the outcome; consecutive failures eject the replica for a while. */
   begin(backend: Backend): (outcome: 'served' | 'failed') => void;
 }

@@ -1,11 +1,11 @@
-// Which replica gets the next request.
-// Owns: how many requests each has open, and which are left out. Does not own: connections (dialler.ts).
+// Chooses the replica for the next request.
+// Owns: each replica's open requests and ejection. Does not own: connections (dialler.ts).
 //
-// B1. A replica may get requests while it is in the rows, unless the agent of its node, if that is attached here, says that it is not ready.
-// B2. The one with the fewest open requests gets the next; among equals chance decides.
-// B3. A replica that refuses a connection, or fails `failuresMax` times in a row, is left out for a while that doubles. Then it gets single
-//     requests until it has served one.
-// B4. If all are left out, the one whose time ends first is tried anyway.
+// B1. A replica is eligible while it is in the rows, unless its agent is attached here and reports it as not ready.
+// B2. The replica with the fewest open requests wins; ties are broken at random.
+// B3. A replica that refuses a connection, or fails `failuresMax` times in a row, is ejected with exponential back-off. It then
+//     gets single trial requests until one succeeds.
+// B4. If all are ejected, the one whose ejection ends first is tried anyway.
 // B5. The replicas of a sleeping service get no requests: they are about to stop (D2 of demand.ts).
 
 import type { Duplex } from 'node:stream';
@@ -35,17 +35,17 @@ export interface BalancerOptions {
 
 interface Standing {
   open: number;
-  /** In a row. */
+  /** Consecutive failures. */
   failures: number;
-  /** Undefined: it serves. */
+  /** Undefined unless the replica is ejected. */
   leftOut: { readonly untilMs: number; readonly forMs: number; nextTrialMs: number } | undefined;
 }
 
 export class Balancer implements Backends {
   readonly #options: BalancerOptions;
-  /** By service; emptied by each change. */
+  /** A cache by service, cleared on each change. */
   readonly #replicas = new Map<string, readonly Replica[]>();
-  /** By id, of those that are not as new. */
+  /** By replica id, only for replicas with state to remember. */
   readonly #standings = new Map<string, Standing>();
 
   constructor(options: BalancerOptions) {
@@ -118,7 +118,7 @@ export class Balancer implements Backends {
     return (outcome) => {
       standing.open -= 1;
       this.#options.demand?.end(service);
-      // A request that began before the replica was left out says nothing of now.
+      // Ignore the outcome of a request that began before the ejection.
       if (standing.leftOut === leftOut) {
         standing.failures = outcome === 'served' ? 0 : standing.failures + 1;
         if (outcome === 'served') standing.leftOut = undefined;
@@ -130,7 +130,7 @@ export class Balancer implements Backends {
     };
   }
 
-  /** Replicas that were left out, and are gone or were not tried again. */
+  /** Drops the state of ejected replicas that are gone or were never retried. */
   #forget(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [id, { open, leftOut }] of this.#standings) {
@@ -151,7 +151,7 @@ export class Balancer implements Backends {
   #leaveOut(standing: Standing): void {
     const nowMs = this.#options.clock.monotonicMs();
     const { leftOut } = standing;
-    if (leftOut !== undefined && nowMs < leftOut.untilMs) return; // several requests may find out the same
+    if (leftOut !== undefined && nowMs < leftOut.untilMs) return; // several requests may report the same failure
     const forMs = Math.min(proxyLimits.leftOutMaxMs, (leftOut?.forMs ?? proxyLimits.leftOutMs / 2) * 2);
     standing.leftOut = { untilMs: nowMs + forMs, forMs, nextTrialMs: nowMs + forMs };
   }
@@ -165,7 +165,7 @@ export class Balancer implements Backends {
     return replicas;
   }
 
-  /** B1. While rows have none, those that agents of this machine call ready are better than nothing. */
+  /** B1. If the rows list no replica, falls back to those that local agents report as ready. */
   #lookUp(service: string): readonly Replica[] {
     const { table, local } = this.#options;
     const { replicas = [], onDemand } = table.get('service', service) ?? {};

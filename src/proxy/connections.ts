@@ -1,9 +1,9 @@
-// What happens with a connection to a port of a service.
+// Handles a connection to a service's port.
 //
-// C1. Requests over HTTP find their replicas one by one (http/front.ts), if the name of the port says that it speaks HTTP. In other
-//     protocols the server may speak first: a client that is silent for a moment gets a replica, and keeps it unless it then begins with HTTP.
-// C2. Every other connection stays with one replica. While none has accepted it, others are tried, for a moment also when there is none:
-//     a restart is over soon, and a sleeping service wakes (http/waiting-room.ts).
+// C1. If the port's name indicates HTTP, each request is balanced separately (http/front.ts). In other protocols the server may
+//     speak first, so a briefly silent client gets a replica, and keeps it unless the client then sends HTTP.
+// C2. Every other connection stays with one replica. Replicas are tried until one accepts. If there is none, the connection waits
+//     briefly for a restart, or for a sleeping service to wake (http/waiting-room.ts).
 
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

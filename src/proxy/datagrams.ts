@@ -1,5 +1,5 @@
-// Datagrams to and from one replica: over a socket on this machine, or as frames of a connection between two proxies.
-// They get lost where they cannot pass, as UDP allows.
+// Datagrams to and from one replica: over a local socket, or framed on a connection between two proxies. Undeliverable ones are
+// dropped, as UDP allows.
 
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -13,11 +13,11 @@ export interface Datagrams {
 
 export interface DatagramReader {
   onDatagram(datagram: Buffer): void;
-  /** Once. `isFailure`: nothing listens there any more. */
+  /** Called once. `isFailure`: the port is closed. */
   onClose(isFailure: boolean): void;
 }
 
-/** To a program on this machine. */
+/** Connects to a local port. */
 export async function openDatagrams(port: number, reader: DatagramReader): Promise<Datagrams> {
   const socket = createSocket('udp4');
   socket.connect(port, '127.0.0.1');
@@ -30,13 +30,13 @@ export async function openDatagrams(port: number, reader: DatagramReader): Promi
     reader.onClose(isFailure);
   };
   socket.on('message', (datagram) => reader.onDatagram(datagram));
-  socket.on('error', () => close(true)); // the system says that the port is closed
+  socket.on('error', () => close(true)); // the kernel reports a closed port
   return { send: (datagram) => void (isOpen && socket.send(datagram)), close: () => close(false) };
 }
 
 const lengthBytes = 2;
 
-/** `stream`: to another proxy, which does the same. Each datagram stands behind its length. */
+/** Exchanges length-prefixed datagrams with another proxy over `stream`. */
 export function framedDatagrams(stream: Duplex, reader: DatagramReader): Datagrams {
   let rest: Buffer = Buffer.alloc(0);
   stream.on('data', (chunk: Buffer) => {

@@ -15,7 +15,7 @@ interface Use {
 export class DemandTracker {
   readonly #table: NetworkTable;
   readonly #onChange: (demand: Demand) => void;
-  /** Of all services: one may become on-demand while it has connections. */
+  /** Tracks all services, because one may become on-demand while it has connections. */
   readonly #uses = new Map<string, Use>();
   #reported = '';
   #isDue = false;
@@ -69,7 +69,7 @@ export class DemandTracker {
     }
   }
 
-  /** Changes of one turn are reported together. */
+  /** Batches the changes of one event-loop turn. */
   #reportSoon(): void {
     if (this.#isDue) return;
     this.#isDue = true;

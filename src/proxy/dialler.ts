@@ -1,9 +1,9 @@
-// Connections to replicas: directly on this machine, and through the proxy of their machine elsewhere (relay.ts).
+// Connects to replicas: directly on this machine, otherwise through their machine's proxy (relay.ts).
 //
-// D1. Half of a connection may end before the other, and a reset reaches the other end as one (splice.ts).
-// D2. In a locked cluster, the other proxy must have the certificate of the replica's node, or of one at the same address: agents on one
-//     machine share a proxy.
-// D3. When another proxy does not accept a connection, none is tried for a moment: otherwise clients would wait for each of its replicas.
+// D1. Half-closes and resets reach the other end (splice.ts).
+// D2. In a secure cluster, the other proxy must present the certificate of the replica's node, or of a node at the same address,
+//     because agents on one machine share a proxy.
+// D3. A proxy that did not accept a connection is skipped briefly. Otherwise clients would wait for each of its replicas in turn.
 
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -27,7 +27,7 @@ interface DiallerOptions {
 
 export class Dialler {
   readonly #options: DiallerOptions;
-  /** Until when each other proxy is not tried, by its place (D3). */
+  /** Until when each proxy is skipped, by address (D3). */
   readonly #silent = new Map<string, number>();
 
   constructor(options: DiallerOptions) {
@@ -103,7 +103,7 @@ async function openSecurely(
   throw new Error(`the other proxy is not trusted: ${refusal}`);
 }
 
-/** To a program on this machine, which may listen in one version of IP alone. */
+/** Connects to a local port, which may listen on only IPv4 or only IPv6. */
 export async function openOnLoopback(port: number): Promise<Socket> {
   try {
     return await openPlain('127.0.0.1', port);
@@ -123,12 +123,12 @@ async function openPlain(host: string, port: number): Promise<Socket> {
     keepAlive: true,
     keepAliveInitialDelay: proxyLimits.keepAliveMs,
   });
-  socket.on('error', () => undefined); // one may come before the socket is in use
+  socket.on('error', () => undefined); // an error can arrive before the socket is in use
   await within(socket, 'connect');
   return socket;
 }
 
-/** Destroys the socket, and rejects, when `event` does not come in time. */
+/** Destroys the socket and rejects if `event` does not fire in time. */
 async function within(socket: Socket | TLSSocket, event: 'connect' | 'secureConnect'): Promise<void> {
   const timer = setTimeout(
     () => socket.destroy(new Error(`no answer in ${proxyLimits.connectMs} ms`)),

@@ -1,4 +1,4 @@
-// What a connection speaks, from its first bytes, and which side speaks first.
+// Detects a connection's protocol from its first bytes, and which side speaks first.
 
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -7,12 +7,15 @@ import type { Duplex } from 'node:stream';
 export type Speech = 'http' | 'other' | 'silent' | 'gone';
 
 const preface = 'PRI * HTTP/2.0';
-/** A method, and the beginning of what it is for. No method that is registered has more than 17 letters. */
+/** A method and the start of a target. No registered method has more than 17 letters. */
 const requestPattern = /^[A-Z-]{1,20} (\/|\*|https?:\/\/|[\w.-]+:\d)/;
-/** As long as a request may still begin like this. */
+/** A prefix that could still become a request line. */
 const openPattern = /^[A-Z-]{0,20}( [\w.:/-]{0,64})?$/;
 
-/** Answers after the first bytes, which are all still in `socket` then. It is neither paused nor flowing. `waitMs` absent: however long that takes. */
+/**
+ * Peeks at the first bytes and leaves them in `socket`, which is neither paused nor flowing afterwards. No timeout without
+ * `waitMs`.
+ */
 export function speechOf(socket: Socket, waitMs?: number): Promise<Speech> {
   return new Promise((resolve) => {
     let head: Buffer = Buffer.alloc(0);
@@ -34,12 +37,12 @@ export function speechOf(socket: Socket, waitMs?: number): Promise<Speech> {
     const onClose = (): void => end('gone');
     const timer = waitMs === undefined ? undefined : setTimeout(() => end('silent'), waitMs);
     socket.on('readable', read).on('end', onEnd).on('close', onClose);
-    // No event tells of what is there already.
+    // Bytes that are already buffered fire no event.
     const first = socket.readableLength > 0 ? setImmediate(read) : undefined;
   });
 }
 
-/** Resolves when one of both says something, or ends. Nothing is read. */
+/** Resolves when either side sends data or closes. Consumes nothing. */
 export function firstToSpeak(client: Socket, server: Duplex): Promise<'client' | 'server'> {
   return new Promise((resolve) => {
     const settle = (first: 'client' | 'server'): void => {

@@ -1,7 +1,7 @@
-// The sockets at which agents of this machine speak with the proxy (src/protocol/agent/proxy-link.ts).
+// The sockets through which local agents talk to the proxy (src/protocol/agent/proxy-link.ts).
 //
-// S1. Several agents may start a proxy at once: one of them answers at the socket, and the others end (src/platform/net/sole-socket.ts). A proxy that
-//     replaces another one leaves no moment without an answer.
+// S1. Several agents may start a proxy at once: one proxy gets the socket, and the others exit (src/platform/net/sole-socket.ts).
+//     During a handover the socket is always served.
 
 import { lstatSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';
@@ -54,7 +54,7 @@ export class LinkServer {
     return [...this.#links];
   }
 
-  /** False: another proxy answers there (S1). `isSuccessor`: it gives its place to this one. */
+  /** False if another proxy has the socket (S1). `isSuccessor`: take it over from that proxy. */
   async listen({ isSuccessor = false }: { readonly isSuccessor?: boolean } = {}): Promise<boolean> {
     const listener = await this.#open(this.#options.path, isSuccessor);
     if (listener !== undefined) this.#listeners.set(this.#options.path, listener);
@@ -83,7 +83,7 @@ export class LinkServer {
     }
   }
 
-  /** Agents connect again, to the proxy that has the path then. */
+  /** Agents reconnect to the proxy that then owns the path. */
   close(): void {
     this.#isOpen = false;
     for (const listener of this.#listeners.values()) listener.close();
@@ -119,7 +119,7 @@ export class LinkServer {
       try {
         const message = parseTolerant(toProxySchema, JSON.parse(line));
         if (message === 'unknown') return;
-        if (message === undefined) throw new Error('it sent a message of an unknown form');
+        if (message === undefined) throw new Error('it sent a message in an unknown format');
         if (message.type === 'attach') {
           if (link !== undefined) this.#links.delete(link);
           link = {
@@ -143,5 +143,5 @@ export class LinkServer {
 function tell(socket: Socket, message: FromProxy): void {
   if (socket.destroyed) return;
   socket.write(`${JSON.stringify(message)}\n`);
-  if (socket.writableLength > proxyLimits.linkQueueBytesMax) socket.destroy(); // it reads nothing
+  if (socket.writableLength > proxyLimits.linkQueueBytesMax) socket.destroy(); // the agent is not reading
 }

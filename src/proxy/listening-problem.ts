@@ -1,4 +1,4 @@
-// Why a port cannot be opened, and what helps.
+// Explains why a port cannot be opened, and how to fix it.
 
 import { describeHolder } from '../platform/net/port-holder.ts';
 
@@ -10,9 +10,9 @@ interface Refused {
   readonly protocol: 'TCP' | 'UDP';
 }
 
-/** Undefined: the machine has no such address, and nobody misses it. */
+/** Undefined if the machine lacks an optional address. */
 export function explainListening({ error, address, port, owner, protocol }: Refused): string | undefined {
-  const what = `${owner} cannot have ${protocol} port ${port} on this machine`;
+  const what = `${owner} cannot listen on ${protocol} port ${port} on this machine`;
   switch (error.code) {
     case 'EADDRINUSE': {
       const holder = (protocol === 'TCP' ? describeHolder(port) : undefined) ?? 'another program';

@@ -1,6 +1,7 @@
-// The nodes of this machine: those whose agents have attached to this proxy, and what these agents know of their replicas.
+// The nodes whose agents are attached to this proxy, and the replicas that those agents report.
 //
-// M1. A node stays when its agent ends (L2 of proxy-link.ts). It goes when the agent detaches it, or when the agent's directory is gone.
+// M1. A node stays when its agent exits (L2 of proxy-link.ts). It is removed when the agent detaches it, or its directory is
+//     gone.
 
 import { statSync } from 'node:fs';
 import type { ToProxy } from '../protocol/agent/proxy-link.ts';
@@ -11,7 +12,7 @@ type Told = ReplicasMessage['replicas'][number];
 
 export interface LocalReplica extends Told {
   readonly node: string;
-  /** It has been ready since it has these ports: so it may be about to leave, and still serves. */
+  /** It has been ready on these ports, so it may be draining and still serve. */
   readonly wasReady: boolean;
 }
 
@@ -35,7 +36,7 @@ export class LocalNodes {
     return this.#attached.has(node);
   }
 
-  /** Undefined: no agent of this machine knows it. */
+  /** Undefined if no local agent reports it. */
   replica(id: string): LocalReplica | undefined {
     for (const replicas of this.#replicas.values()) {
       const replica = replicas.get(id);
@@ -50,12 +51,12 @@ export class LocalNodes {
     );
   }
 
-  /** Whether the agent of `node` has told of its replicas. */
+  /** Whether the agent of `node` has reported its replicas. */
   isKnown(node: string): boolean {
     return this.#replicas.has(node);
   }
 
-  /** Answers how to end it. */
+  /** Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -83,7 +84,7 @@ export class LocalNodes {
     this.#tell();
   }
 
-  /** Nodes whose directories were removed, as tests and people do without a word. */
+  /** Nodes whose directories were deleted without a detach. */
   withoutDirectory(): readonly string[] {
     return this.attachments.filter(({ directory }) => isGone(directory)).map(({ node }) => node);
   }

@@ -1,4 +1,4 @@
-// The program of the proxy of a machine (proxy.ts). Argument: the path of its socket for agents, which start it (src/protocol/agent/proxy-link.ts).
+// The proxy's entry point (proxy.ts). Agents start it with the path of its socket (src/protocol/agent/proxy-link.ts).
 
 import { json } from 'node:stream/consumers';
 import { messageOf } from '../lib/errors.ts';
@@ -17,7 +17,7 @@ const log = (fields: object, message: string): void =>
     `${JSON.stringify({ time: new Date().toISOString(), msg: message, ...fields })}\n`,
   );
 
-process.stdout.on('error', () => undefined); // a full disk ends no proxy
+process.stdout.on('error', () => undefined); // a full disk must not stop the proxy
 for (const signal of ['SIGINT', 'SIGHUP'] as const) process.on(signal, () => undefined); // a Ctrl-C is for the agent
 
 try {

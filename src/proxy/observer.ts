@@ -1,12 +1,12 @@
-// What the proxy tells of its work: each answer for access logs and figures, and how many connections are open.
+// The proxy's reports for access logs and metrics: each response, and the open connections.
 
-/** A request whose answer has ended, or that got none. */
+/** A request that has completed or was abandoned. */
 export interface Answered {
-  /** Absent: no route fits. */
+  /** Absent if no route matched. */
   readonly service?: string | undefined;
   /** Name of the route; absent for a published port. */
   readonly route?: string | undefined;
-  /** Id of the replica that answered; absent: the proxy itself did. */
+  /** The id of the replica that responded; absent if the proxy did. */
   readonly replica?: string | undefined;
   readonly method: string;
   readonly host: string;
@@ -14,19 +14,19 @@ export interface Answered {
   readonly url: string;
   readonly protocol: string;
   readonly client: string;
-  /** 0: the client was gone before. */
+  /** 0 if the client left before the response. */
   readonly status: number;
   /** When it began, in milliseconds since 1970. */
   readonly atMs: number;
   readonly durationMs: number;
   readonly bytesIn: number;
   readonly bytesOut: number;
-  /** Why the proxy itself answered, in one sentence. */
+  /** Why the proxy itself responded, in one sentence. */
   readonly problem?: string | undefined;
 }
 
 export interface Observer {
   answered(answered: Answered): void;
-  /** A connection of a client to a service; call the answer when it ends. */
+  /** Reports a client connection to a service. Call the result when it closes. */
   opened(service: string): () => void;
 }

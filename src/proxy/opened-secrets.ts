@@ -1,6 +1,6 @@
-// Secrets for the proxy, opened with the box keys of the agents that passed them on.
+// The proxy's secrets, decrypted with the keys of the agents that passed them on.
 //
-// O1. A secret is opened when it is first used, and again when it has another version. Its plain text is in the memory of the proxy alone.
+// O1. A secret is decrypted on first use, and again for each new version. Its plain text exists only in the proxy's memory.
 
 import { messageOf } from '../lib/errors.ts';
 import type { Log } from '../lib/log.ts';
@@ -36,11 +36,11 @@ export class OpenedSecrets implements ProxySecrets {
     return () => this.#listeners.delete(listener);
   }
 
-  /** All that the agent of `node` has. */
+  /** Replaces all secrets of the agent of `node`. */
   set(node: string, passed: Passed): void {
     const before = this.#passed.get(node);
     this.#passed.delete(node);
-    this.#passed.set(node, passed); // the last one is asked first
+    this.#passed.set(node, passed); // the latest is tried first
     if (JSON.stringify(before?.secrets) === JSON.stringify(passed.secrets)) return;
     this.#opened = new Map();
     for (const listener of this.#listeners) listener();
@@ -54,7 +54,7 @@ export class OpenedSecrets implements ProxySecrets {
         const credentials = credentialsFrom(source);
         if (credentials !== undefined) return openSecret(name, sealed, credentials.box);
       } catch (error) {
-        this.#log({ secret: name, error: messageOf(error) }, 'a secret cannot be opened');
+        this.#log({ secret: name, error: messageOf(error) }, 'cannot decrypt a secret');
       }
     }
     return undefined;

@@ -1,11 +1,11 @@
-// All ports at which this proxy listens, for all of its parts.
-// Owns: who has which place, and the listening sockets. Does not own: connections.
+// All listening ports of the proxy.
+// Owns: the claims and the listening sockets. Does not own: connections.
 //
-// P1. Parts claim places. One socket may serve several of them (tcp-ports.ts): a connection is given to the claim that names its address, if
-//     there is one.
-// P2. Of two claims to one place the earlier has it. The other one is a problem, and gets the place when the first is given up.
-// P3. A port that cannot be opened is a problem with its remedy, and is tried again.
-// P4. A claim that is given up accepts nothing more. Its connections stay.
+// P1. Components claim an address and port. One socket may serve several claims (tcp-ports.ts): a connection goes to the claim
+//     for its address, if there is one.
+// P2. Of two conflicting claims, the earlier wins. The other is reported as a problem, and takes over when the first is released.
+// P3. A port that cannot be opened is reported with a hint, and retried.
+// P4. A released claim accepts nothing more. Its connections stay open.
 // P5. A proxy that replaces another one gets its listening sockets (replacement.ts), and opens none of them itself meanwhile.
 
 import { proxyLimits } from '../lib/limits.ts';
@@ -18,7 +18,7 @@ export interface Place {
 }
 
 export interface Claim<Take> extends Place {
-  /** For problems: `service web`. */
+  /** For messages, such as `service web`. */
   readonly owner: string;
   readonly take: Take;
 }
@@ -30,20 +30,20 @@ interface ListeningSocket {
 export interface Opening<Take, Listener> {
   readonly address: string;
   readonly port: number;
-  /** From the proxy that this one replaces: it listens already. */
+  /** A listening socket from the proxy that this one replaces. */
   readonly inherited: Listener | undefined;
-  /** Who gets what arrives at `address`. */
+  /** The handler for traffic to `address`. */
   readonly find: (address: string) => Take | undefined;
-  /** It listens, or cannot. */
+  /** Called when listening succeeds or fails. */
   readonly onResult: (error?: Error) => void;
 }
 
 interface PortsOptions<Take, Listener> {
   readonly protocol: 'TCP' | 'UDP';
-  /** Of which addresses sockets are needed for claims to `hosts`. */
+  /** The addresses that need a socket to serve claims on `hosts`. */
   readonly addressesFor: (hosts: readonly string[]) => readonly string[];
   readonly open: (opening: Opening<Take, Listener>) => Listener;
-  /** `problems` may be others than before. */
+  /** Called when `problems` may have changed. */
   readonly onChange: () => void;
 }
 
@@ -51,7 +51,7 @@ interface Listening<Listener> {
   readonly port: number;
   /** Undefined: another proxy is about to hand it over (P5), or it could not be opened. */
   socket: Listener | undefined;
-  /** How its last try ended; undefined: it is under way. */
+  /** The result of the last attempt; undefined while it is in flight. */
   result: 'open' | { readonly code: string | undefined } | undefined;
   problem: string | undefined;
 }
@@ -78,14 +78,14 @@ export class Ports<Take, Listener extends ListeningSocket> {
       [...hosts.values()].flatMap(([first, ...others]) =>
         others.map(
           ({ port, owner }) =>
-            `${owner} cannot have ${this.#options.protocol} port ${port}: ${first?.owner} has it. Give one of them another port.`,
+            `${owner} cannot listen on ${this.#options.protocol} port ${port}: ${first?.owner} uses it. Give one of them another port.`,
         ),
       ),
     );
     return [...new Set([...refused, ...contested])];
   }
 
-  /** Those that listen, by names for {@link inherit}. */
+  /** The listening sockets, by their keys for {@link inherit}. */
   get sockets(): ReadonlyMap<string, Listener> {
     return new Map(
       [...this.#listening].flatMap(([key, { socket, result }]) =>
@@ -105,7 +105,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
     return [...this.#listening.values()].some((one) => one.port === port && one.problem !== undefined);
   }
 
-  /** Answers how to give it up. */
+  /** Returns a function that releases the claim. */
   claim(claim: Claim<Take>): () => void {
     const { host, port } = claim;
     const hosts = this.#claims.get(port) ?? new Map<string, Claim<Take>[]>();
@@ -123,7 +123,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
     };
   }
 
-  /** P5. Names of sockets that will come. */
+  /** P5. Announces the keys of sockets that will be inherited. */
   expect(keys: ReadonlySet<string>): void {
     this.#expected = keys;
   }
@@ -134,7 +134,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
     else this.#open(key, listening, socket);
   }
 
-  /** All have come. */
+  /** All inherited sockets have arrived. */
   endInheritance(): void {
     this.#expected = new Set();
     this.#openMissing();
@@ -151,7 +151,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
     const wanted = this.#options
       .addressesFor([...(this.#claims.get(port)?.keys() ?? [])])
       .map((address) => `${address} ${port}`);
-    // Those in the way are closed first.
+    // Close conflicting sockets first.
     for (const [key, listening] of this.#listening) {
       if (listening.port !== port || wanted.includes(key)) continue;
       this.#listening.delete(key);
@@ -172,7 +172,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
     }
   }
 
-  /** P3. The addresses of this machine may be others, too. */
+  /** P3. The machine's addresses may have changed, too. */
   #openMissing(): void {
     for (const port of this.#claims.keys()) this.#adjust(port);
     for (const [key, listening] of this.#listening) {
@@ -191,7 +191,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
       find: (at) => this.#find(at, port),
       onResult: (error) => {
         if (listening.socket !== socket) {
-          if (error === undefined) socket.close(); // given up meanwhile
+          if (error === undefined) socket.close(); // released meanwhile
           return;
         }
         const { result } = listening;

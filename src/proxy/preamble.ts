@@ -1,4 +1,4 @@
-// What two proxies say to each other before the bytes of a connection: which replica is meant, and whether it accepted. One line each way.
+// The handshake of a relayed connection, one line each way: the target replica, and whether it accepted.
 
 import type { Socket } from 'node:net';
 import { messageOf } from '../lib/errors.ts';
@@ -14,10 +14,10 @@ export interface Preamble {
 }
 
 const newline = 0x0a;
-/** With which JSON begins, and TLS does not. */
+/** JSON starts with this byte, and TLS does not. */
 const brace = 0x7b;
 
-/** Answers `socket` when the replica has accepted the connection; otherwise destroys it, and rejects with the reason. */
+/** Resolves with `socket` once the replica has accepted. Otherwise destroys it and rejects with the reason. */
 export async function askRelay(socket: Socket, preamble: Preamble): Promise<Socket> {
   socket.write(`${JSON.stringify(preamble)}\n`);
   try {
@@ -34,11 +34,11 @@ export async function hearRelay(socket: Socket): Promise<Preamble> {
   const { replica, port, isUdp } = JSON.parse(await readLine(socket)) as Partial<
     Record<keyof Preamble, unknown>
   >;
-  if (typeof replica !== 'string' || typeof port !== 'string') throw new Error('this is no proxy of orion');
+  if (typeof replica !== 'string' || typeof port !== 'string') throw new Error('the other side is not an orion proxy');
   return { replica, port, isUdp: isUdp === true };
 }
 
-/** `refused`: why. Absent: the bytes of the connection follow. */
+/** Sends the reason for a refusal. Without one, the connection's bytes follow. */
 export const handleRelay = (socket: Socket, refused?: unknown): void =>
   void socket.write(`${JSON.stringify(refused === undefined ? {} : { refused: messageOf(refused) })}\n`);
 
@@ -52,7 +52,7 @@ function readLine(socket: Socket): Promise<string> {
       if (error !== undefined) reject(error);
     };
     const onClose = (): void => end(new Error('the other proxy closed the connection'));
-    const timer = setTimeout(() => end(new Error('the other proxy is silent')), proxyLimits.preambleMs);
+    const timer = setTimeout(() => end(new Error('the other proxy timed out')), proxyLimits.preambleMs);
     const read = (): void => {
       for (
         let chunk = socket.read() as Buffer | null;
@@ -63,7 +63,7 @@ function readLine(socket: Socket): Promise<string> {
         const at = head.indexOf(newline);
         const isLine = head[0] === brace && head.length <= proxyLimits.preambleBytesMax;
         if (at === -1 && isLine) continue;
-        end(at === -1 ? new Error('this is no proxy of orion') : undefined);
+        end(at === -1 ? new Error('the other side is not an orion proxy') : undefined);
         if (at + 1 < head.length) socket.unshift(head.subarray(at + 1));
         return resolve(head.toString('utf8', 0, at));
       }

@@ -1,5 +1,4 @@
-// The proxy of one machine: its parts, and what agents tell them.
-// Owns: the composition. Does not own: any of the work.
+// The proxy of one machine: wires its components together and passes the agents' messages to them.
 
 import { randomInt } from 'node:crypto';
 import type { Socket as DatagramSocket } from 'node:dgram';
@@ -40,14 +39,14 @@ import { udpPorts } from './udp-ports.ts';
 import { warmUp } from './warm-up.ts';
 
 interface ProxyOptions {
-  /** Of the socket for agents. */
+  /** The path of the socket for agents. */
   readonly path: string;
   readonly log: Log;
   /** No node is left, or another proxy serves this machine. */
   readonly onEnd: () => void;
 }
 
-/** Under which name the sockets of the name server are handed over. */
+/** The key under which the DNS server's sockets are handed over. */
 const ofNames = 'names';
 
 export class Proxy implements Heir {
@@ -72,13 +71,13 @@ export class Proxy implements Heir {
   #closeRelay: (() => void) | undefined;
   #served = '';
   #routesServed = '';
-  /** What each agent has told last, by type; without rows, which the table has. */
+  /** Each agent's latest message of each type, except rows, which are in the table. */
   readonly #told = new Map<string, Map<string, Told>>();
   #toldListening = '';
   #isTelling = false;
-  /** Of the agent for which this process was started, or to whose build it is handing over. */
+  /** The build of the agent that started this process, or to which it is handing over. */
   #startedFor: string | undefined;
-  /** The name server waits for the sockets of another process. */
+  /** The DNS server waits to inherit its sockets. */
   #isHeir = false;
   readonly #namesToInherit: Partial<ListeningSockets> = {};
 
@@ -163,7 +162,7 @@ export class Proxy implements Heir {
     });
   }
 
-  /** Its requests go on as soon as the leader or a local agent reports a ready replica. */
+  /** Waiting requests continue as soon as the leader or a local agent reports a ready replica. */
   #waitingRoom(): WaitingRoom {
     const room = new WaitingRoom(this.#demand);
     this.#table.onChange(() => room.look());
@@ -219,7 +218,7 @@ export class Proxy implements Heir {
     ];
   }
 
-  /** Takes nothing more. Open connections stay until they end, and keep the process. */
+  /** Stops accepting. Open connections keep the process alive until they close. */
   close(): void {
     for (const timer of this.#timers) clearInterval(timer);
     this.#links.close();
@@ -306,7 +305,7 @@ export class Proxy implements Heir {
       : [...ofNodes, { attachment: first, message: rows }];
   }
 
-  /** What agents change without a word: their credentials, their directories, and the files of the sockets. */
+  /** Polls for what agents change without a message: credentials, directories and socket files. */
   #look(): void {
     for (const node of this.#local.withoutDirectory()) this.#detach(node);
     for (const { socket } of this.#local.attachments) if (socket !== undefined) void this.#links.keep(socket);
@@ -330,7 +329,7 @@ export class Proxy implements Heir {
     this.#options.onEnd();
   }
 
-  /** Opens what the agents ask for, and nothing anew that is open. */
+  /** Opens the ports that agents request, without reopening any. */
   #serve(): void {
     const [first] = this.#local.attachments;
     if (first === undefined) return;
@@ -344,7 +343,7 @@ export class Proxy implements Heir {
     void this.#openRelay();
   }
 
-  /** Other programs may have the usual ports of HTTP, as long as there are no routes. */
+  /** Other programs may use the HTTP ports while there are no routes. */
   #serveRoutes(): void {
     const [first] = this.#local.attachments;
     const hasRoutes = this.#table.entries('route').length + this.#table.entries('certificate').length > 0;
@@ -369,7 +368,7 @@ export class Proxy implements Heir {
     });
   }
 
-  /** Another program was faster. */
+  /** Picks another relay port if another program took it first. */
   #maybeMoveRelay(): void {
     if (this.#relayPort === undefined || !this.#tcp.isRefused(this.#relayPort)) return;
     this.#relayPort = undefined;
@@ -395,7 +394,7 @@ export class Proxy implements Heir {
     };
   }
 
-  /** Changes of one turn are told together: a message of rows may open many ports. */
+  /** Batches the changes of one event-loop turn: one message of rows may open many ports. */
   #tellListening(): void {
     if (this.#isTelling) return;
     this.#isTelling = true;
@@ -422,7 +421,7 @@ export class Proxy implements Heir {
     return true;
   }
 
-  /** To one agent: the leader adds up what all of them report. */
+  /** Reports to one agent only, because the leader adds up all reports. */
   #tellTraffic(): void {
     this.#links.links[0]?.tell({ type: 'traffic', traffic: this.#traffic.take() });
   }

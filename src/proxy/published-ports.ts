@@ -1,7 +1,7 @@
-// At which ports this proxy takes connections for services: published ones on every node, and those at the address that each service has on
-// loopback (service-address.ts).
+// The ports on which the proxy accepts connections for services: published ports on every node, and the ports of each service's
+// loopback address (service-address.ts).
 //
-// P1. They follow the rows. A port that goes away accepts nothing more, and its connections stay until they end.
+// P1. The ports follow the rows. A removed port accepts nothing more, and its connections stay open.
 
 import { type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
 import { addressOfService } from '../model/network/service-address.ts';
@@ -10,7 +10,7 @@ import type { NetworkTable } from './table.ts';
 
 type ServicePort = NetworkRowOf['service']['ports'][number];
 
-/** What is reached at a place. */
+/** The service port behind a listening address. */
 export interface Target {
   readonly service: string;
   /** Name of its port. */
@@ -19,13 +19,13 @@ export interface Target {
 
 interface PublishedPortsOptions {
   readonly table: NetworkTable;
-  /** Answers how to give the place up. */
+  /** Each returns a function that releases the claim. */
   readonly claim: Readonly<Record<ServicePort['protocol'], (place: Place, target: Target) => () => void>>;
 }
 
 export class PublishedPorts {
   readonly #options: PublishedPortsOptions;
-  /** By service, then by place: how to give it up. */
+  /** Release functions, by service and then by address. */
   readonly #claimed = new Map<string, Map<string, () => void>>();
   #isExposed = false;
 

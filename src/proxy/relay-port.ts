@@ -1,13 +1,14 @@
-// At which port other proxies reach this one: chosen once and kept, since they go on with what they heard last.
+// Chooses the port on which other proxies reach this one. It is persisted, because they keep using the last port that they
+// learned.
 
 import { createServer } from 'node:net';
 import { readRelayPort, saveRelayPort } from '../platform/fs/relay-port-file.ts';
 
 const defaultPort = 8_060;
-/** Further ones, for machines on which several users or clusters have proxies. */
+/** Ports to try, for machines that run proxies of several users or clusters. */
 const portsMax = 100;
 
-/** `directory`: of an agent. Undefined: all ports are in use. */
+/** `directory` is an agent's. Undefined if all ports are in use. */
 export async function chooseRelayPort(directory: string): Promise<number | undefined> {
   const port = await freeRelayPort(readRelayPort(directory));
   if (port !== undefined) saveRelayPort(directory, port);

@@ -1,8 +1,8 @@
-// How proxies of one cluster prove to each other who they are: with the credentials of an agent that is attached here.
+// Mutual authentication between proxies, with the credentials of an attached agent.
 //
-// C1. The agent renews its credentials, or gets its first ones while the cluster is being locked: they are read again from time to time, and
-//     count for new connections.
-// C2. While the cluster is being locked, not all agents have credentials yet: for a while after the first ones, plain text is spoken, too.
+// C1. The agent renews its credentials, or gets its first while the cluster is being secured. They are reread periodically, and
+//     apply to new connections.
+// C2. While the cluster is being secured, some agents have no credentials yet, so plain text stays allowed for a while.
 
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
@@ -25,7 +25,7 @@ export class RelaySecurity {
   #wasOpen = false;
   #convertingUntilMs = 0;
 
-  /** Undefined: the cluster is open. */
+  /** Undefined in an insecure cluster. */
   get current(): Credentials | undefined {
     return this.#current;
   }
@@ -39,7 +39,7 @@ export class RelaySecurity {
     return performance.now() < this.#convertingUntilMs;
   }
 
-  /** Answers how to end it. */
+  /** Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -1,8 +1,8 @@
-// The port at which proxies of other machines reach the replicas of this one, which may listen on loopback alone.
+// The port through which other machines' proxies reach local replicas, which may listen only on loopback.
 //
 // R1. A connection names a replica and one of its ports (preamble.ts). Only replicas of nodes that are attached here are reached, and only
 //     those that are ready, or were until they began to leave.
-// R2. In a locked cluster, only agents of the cluster get so far (src/platform/pki/entrance.ts has the bounds of handshakes).
+// R2. In a secure cluster, only the cluster's agents may connect (src/platform/pki/entrance.ts limits the handshakes).
 
 import type { Socket } from 'node:net';
 import { Entrance } from '../platform/pki/entrance.ts';

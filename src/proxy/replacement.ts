@@ -1,11 +1,12 @@
-// A proxy of another build takes the place of this one, while clients notice nothing (src/protocol/agent/proxy-link.ts, L3).
+// Hands over to a proxy of another build without disturbing clients (src/protocol/agent/proxy-link.ts, L3).
 //
-// R1. The new process hears first what agents have told, and warms up. Then it gets the listening sockets: until this process closes its own
-//     copies, both accept connections.
-// R2. If the new process fails, this one goes on as if nothing had happened.
-// R3. This process ends with its last connection.
-// R4. A request that waits for a replica needs the agents, and they stay with one process. So this one lets its waiting requests go on
-//     before it hands over, and again before it leaves the agents. The second wait is short: the new process serves with old rows meanwhile.
+// R1. The new process first receives the agents' latest messages and warms up. Then it gets the listening sockets, and both
+//     accept connections until this process closes its copies.
+// R2. If the new process fails, this one keeps serving.
+// R3. This process exits when its last connection closes.
+// R4. A request that waits for a replica needs the agents, which attach to only one process. So this process lets waiting
+//     requests finish before the handover, and again before it drops the agents. The second wait is short, because the new
+//     process serves with old rows meanwhile.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import type { Socket as DatagramSocket } from 'node:dgram';
@@ -16,18 +17,17 @@ import { httpLimits } from './http/limits.ts';
 import type { Attachment } from './local-nodes.ts';
 
 export interface Told {
-  /** Of the agent. */
   readonly attachment: Attachment;
   readonly message: ToProxy;
 }
 
-/** What the old process says first. */
+/** The old process's first message. */
 export interface Handover {
-  /** For the agent of which build this happens: it is not done twice. */
+  /** The target build, so that the handover is not repeated. */
   readonly version: string;
   /** For other proxies. */
   readonly relayPort: number | undefined;
-  /** What agents have told last, in the order in which they would tell it again. */
+  /** The agents' latest messages, in the order in which they would resend them. */
   readonly told: readonly Told[];
   /** Names of sockets (ports.ts). */
   readonly tcp: readonly string[];
@@ -39,7 +39,7 @@ export interface Sockets {
   readonly udp: ReadonlyMap<string, DatagramSocket>;
 }
 
-/** The last argument of a process that is started for this. */
+/** The last argument of a successor process. */
 export const successorWord = 'successor';
 
 export type FromSuccessor = 'warm' | 'ready';
@@ -50,7 +50,7 @@ interface Predecessor {
   readonly untilNoneWaits: (maxMs: number) => Promise<void>;
 }
 
-/** Resolves when the process of `program` serves in the place of this one. Rejects after R2. */
+/** Resolves when `program` has taken over. Rejects if it fails (R2). */
 export async function handOver(
   { program, path }: { readonly program: string; readonly path: string },
   estate: Omit<Handover, keyof Sockets>,
@@ -60,7 +60,7 @@ export async function handOver(
     detached: true,
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });
-  child.on('error', () => undefined); // R2: also of a message that arrives too late
+  child.on('error', () => undefined); // R2: also for a message that arrives too late
   try {
     const { tcp: tcpNow, udp: udpNow } = sockets();
     child.send({ ...estate, tcp: [...tcpNow.keys()], udp: [...udpNow.keys()] } satisfies Handover);
@@ -88,9 +88,9 @@ function hear(child: ChildProcess, word: FromSuccessor): Promise<void> {
       else reject(error);
     };
     const onMessage = (message: unknown): void => void (message === word && end());
-    const onExit = (): void => end(new Error('the new process ended'));
+    const onExit = (): void => end(new Error('the new process exited'));
     const timer = setTimeout(
-      () => end(new Error('the new process does not answer')),
+      () => end(new Error('the new process timed out')),
       proxyLimits.replacementMs,
     );
     child.on('message', onMessage).on('exit', onExit).on('error', end);
@@ -98,14 +98,14 @@ function hear(child: ChildProcess, word: FromSuccessor): Promise<void> {
 }
 
 export interface Heir {
-  /** Works with what agents have told, and opens no port that `estate` names. */
+  /** Applies the agents' messages, and opens none of the ports in `estate`. */
   prepare(estate: Handover): Promise<void>;
   inherit(key: string, socket: Server | DatagramSocket): void;
-  /** All have come: now it listens to agents, too. */
+  /** All sockets have arrived: starts listening for agents, too. */
   takeOver(): Promise<void>;
 }
 
-/** In the new process, which ends if the old one does before it has handed over: agents start another. */
+/** Runs in the new process. It exits if the old one dies before the handover, and agents then start another. */
 export function inheritFrom(parent: NodeJS.Process, heir: Heir): void {
   let isOver = false;
   const say = (word: FromSuccessor): void => void parent.send?.(word);

@@ -1,7 +1,8 @@
-// What this proxy may open: private keys of certificates, and passwords for routes (network.ts, `certificateSecret`).
+// The secrets that the proxy may read: private keys of certificates, and passwords of routes (network-rows.ts,
+// `certificateSecret`).
 
 export interface ProxySecrets {
   get(name: string): Buffer | undefined;
-  /** Calls `listener` when any of them has changed. Answers how to end it. */
+  /** Calls `listener` on any change. Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void;
 }

@@ -1,7 +1,7 @@
-// Two connections that become one: all bytes pass in both directions, each side at the pace of the other.
+// Pipes two connections into each other, with backpressure.
 //
-// S1. The end of one direction passes on, and the other direction goes on: both sockets allow that (`allowHalfOpen`).
-// S2. A reset passes on as a reset: an end would tell the other side that it has everything.
+// S1. A half-close is passed on, and the other direction continues (both sockets have `allowHalfOpen`).
+// S2. A reset is passed on as a reset: a clean close would imply that all data had arrived.
 
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';

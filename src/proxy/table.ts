@@ -1,7 +1,8 @@
-// What this proxy knows of the cluster: the rows of the agent that heard the newest ones.
-// Owns: the rows of each attached node. Does not own: the replicas of those nodes, which their agents know best (local-nodes.ts).
+// The proxy's view of the cluster: the rows of the agent that has the newest ones.
+// Owns: the rows of each attached node. Does not own: those nodes' replicas, which their agents report (local-nodes.ts).
 //
-// T1. A change is told once, with all rows that it touches. Listeners read the table then, and keep nothing that contradicts it.
+// T1. A change is announced once, with all rows that it touches. Listeners then read the table, and drop any state that
+//     contradicts it.
 
 import {
   type NetworkKey,
@@ -30,7 +31,7 @@ export class NetworkTable {
     return this.#current.get(`${kind}/${name}`) as NetworkRowOf[Kind] | undefined;
   }
 
-  /** As an agent would tell them: for a proxy that takes over. */
+  /** The rows as an agent would send them, for a handover. */
   get told(): RowsMessage | undefined {
     const newest = this.#newest;
     return (
@@ -53,13 +54,13 @@ export class NetworkTable {
     });
   }
 
-  /** Answers how to end it. */
+  /** Returns a function that unsubscribes. */
   onChange(listener: (changed: readonly NetworkKey[]) => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** What the agent of `node` was told. */
+  /** Applies rows from the agent of `node`. */
   update(node: string, { version, complete, rows }: Omit<RowsMessage, 'type'>): void {
     const known = this.#known.get(node);
     if (!complete && known === undefined) return;
@@ -96,5 +97,5 @@ export class NetworkTable {
 const compare = (a: SetVersion, b: SetVersion): number =>
   a.epoch - b.epoch || a.term - b.term || a.version - b.version;
 
-/** Rows are never changed in place, and each message brings new ones: the same text is the same row. */
+/** Each message brings new row objects, so they are compared by content. */
 const isSame = (a: unknown, b: unknown): boolean => a === b || JSON.stringify(a) === JSON.stringify(b);

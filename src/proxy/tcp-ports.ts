@@ -1,4 +1,4 @@
-// Ports for connections (ports.ts).
+// TCP listeners (ports.ts).
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { proxyLimits } from '../lib/limits.ts';
@@ -11,7 +11,7 @@ export type TcpPorts = Ports<TakeConnection, Server>;
 export const tcpPorts = (onChange: () => void): TcpPorts =>
   new Ports<TakeConnection, Server>({
     protocol: 'TCP',
-    // A socket for every address keeps all others from its port, also at single addresses.
+    // A wildcard socket blocks its port for all specific addresses.
     addressesFor: (hosts) =>
       hosts.includes('any')
         ? ['any']

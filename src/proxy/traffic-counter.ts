@@ -1,4 +1,4 @@
-// What goes through this proxy, by service, until an agent is told (src/protocol/agent/traffic.ts).
+// Counts traffic per service between reports to an agent (src/protocol/agent/traffic.ts).
 
 import type { Socket } from 'node:net';
 import { latencyBoundsMs, type ServiceTraffic, type Traffic } from '../protocol/agent/traffic.ts';
@@ -50,7 +50,7 @@ export class TrafficCounter implements Observer {
   add(service: string, { bytesIn, bytesOut }: Pick<ServiceTraffic, 'bytesIn' | 'bytesOut'>): void {
     const counted = this.#of(service);
     counted.bytesIn += bytesIn;
-    counted.bytesOut += Math.max(0, bytesOut); // what waited for a client that is gone had counted as sent
+    counted.bytesOut += Math.max(0, bytesOut); // bytes buffered for a client that left had been counted as sent
   }
 
   /** Counts the bytes of a connection until it is closed. */

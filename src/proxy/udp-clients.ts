@@ -1,6 +1,6 @@
-// Clients of UDP ports. Each keeps its replica until it was silent for a while, since a protocol may need several datagrams.
+// UDP sessions. A client keeps its replica until it goes idle, because a protocol may span several datagrams.
 //
-// U1. At most `udpClientsMax`: the one that was silent for longest makes room.
+// U1. At `udpClientsMax` sessions, the least recently active is evicted.
 
 import { proxyLimits } from '../lib/limits.ts';
 import type { Balancer } from './balancer.ts';
@@ -17,7 +17,7 @@ interface UdpClientsOptions {
 }
 
 interface Session {
-  /** What came before there was a replica. */
+  /** Datagrams that arrived before a replica was connected. */
   readonly waiting: Buffer[];
   readonly idle: NodeJS.Timeout;
   datagrams: Datagrams | undefined;
@@ -26,7 +26,7 @@ interface Session {
 
 export class UdpClients {
   readonly #options: UdpClientsOptions;
-  /** By client and address to which it writes; the one that was silent for longest comes first. */
+  /** By client and destination address, least recently active first. */
   readonly #sessions = new Map<string, Session>();
 
   constructor(options: UdpClientsOptions) {

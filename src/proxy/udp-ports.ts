@@ -1,4 +1,4 @@
-// Ports for datagrams (ports.ts).
+// UDP listeners (ports.ts).
 
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
@@ -9,9 +9,9 @@ import { type Opening, Ports } from './ports.ts';
 export interface DatagramClient {
   readonly address: string;
   readonly port: number;
-  /** The address and port to which it wrote. */
+  /** The destination address and port. */
   readonly to: string;
-  /** From there. */
+  /** Replies from that address. */
   answer(datagram: Buffer): void;
 }
 
@@ -26,13 +26,13 @@ export const udpPorts = (onChange: () => void): UdpPorts =>
     onChange,
   });
 
-/** A socket for each address of the machine: one for all of them would answer from an address that the system chooses. */
+/** One socket per address, because a wildcard socket would reply from an address that the kernel chooses. */
 function addressesOf(host: string): readonly string[] {
   if (host === 'loopback') return ['127.0.0.1', '::1'];
   if (host !== 'any') return [host];
   return Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
-    .filter(({ scopeid = 0 }) => scopeid === 0) // those of one link alone need its name, too
+    .filter(({ scopeid = 0 }) => scopeid === 0) // link-local addresses would need their interface name
     .map(({ address }) => address);
 }
 

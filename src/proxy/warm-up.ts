@@ -1,5 +1,5 @@
-// Requests that a new process sends through itself before clients come. Until its code is compiled, each takes about five times as much
-// processor time, and a proxy that takes over has all clients of its predecessor at once.
+// Sends requests through a new proxy before clients arrive. Until the JIT has compiled the code, a request takes about five times
+// the CPU time, and a successor gets all its predecessor's clients at once.
 
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
@@ -21,7 +21,7 @@ const clients = 16;
 const request = `GET / HTTP/1.1\r\nHost: ${service}\r\nAccept: */*\r\nUser-Agent: orion\r\n\r\n`;
 const answer = 'HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello';
 
-/** Takes `warmUpMs` at most. Only this process is reached, at ports of its own. */
+/** Takes at most `warmUpMs`, and connects only to this process's own ports. */
 export async function warmUp(): Promise<void> {
   const replica = await listen((socket) => socket.on('data', () => socket.write(answer)));
   const table = new NetworkTable();

@@ -1,9 +1,8 @@
-// Questions for names that are not ours, to the name servers of the machine.
+// Forwards queries for external names to the machine's DNS servers.
 //
-// F1. At most `nameLimits.questionsMax` are under way, for `nameLimits.waitingMax` clients; the next fails at once.
-// F2. The same question is under way once, and every client that asks it gets that answer. So a name server that asks this one, and is asked
-//     by it, ends with a failure instead of a flood.
-// F3. Servers are asked in their order. One that did not answer is asked last for a while.
+// F1. At most `nameLimits.questionsMax` queries are in flight, for `nameLimits.waitingMax` clients; the next fails immediately.
+// F2. Identical queries share one upstream request. So a forwarding loop ends in a failure instead of a flood.
+// F3. Servers are tried in order. One that did not respond is tried last for a while.
 
 import { nameLimits } from './limits.ts';
 import { type Query, rcodeOf, rcodes } from './messages.ts';
@@ -18,9 +17,9 @@ interface ForwarderOptions {
 
 export class Forwarder {
   readonly #options: ForwarderOptions;
-  /** Until when each server that failed is asked last. */
+  /** Until when each failed server is tried last. */
   readonly #lastUntilMs = new Map<string, number>();
-  /** By all of a message but its id (F2). */
+  /** Keyed by the message without its id (F2). */
   readonly #inFlight = new Map<string, Promise<Buffer | undefined>>();
   /** Clients (F1). */
   #waiting = 0;
@@ -29,7 +28,7 @@ export class Forwarder {
     this.#options = options;
   }
 
-  /** Undefined: no server has an answer. */
+  /** Undefined if no server responds. */
   async ask({ message, question }: Pick<Query, 'message' | 'question'>): Promise<Buffer | undefined> {
     if (this.#waiting >= nameLimits.waitingMax) return undefined; // F1
     const { name, type, class: group, bytes } = question;
@@ -42,7 +41,7 @@ export class Forwarder {
     if (shared === undefined) return undefined;
     const answer = Buffer.from(shared);
     message.copy(answer, 0, 0, 2);
-    bytes.copy(answer, 12); // in the letters of this client
+    bytes.copy(answer, 12); // restores this client's letter case
     return answer;
   }
 
@@ -65,7 +64,7 @@ export class Forwarder {
         this.#lastUntilMs.delete(keyOf(server));
         const rcode = rcodeOf(answer);
         if (rcode !== rcodes.failed && rcode !== rcodes.refused) return answer;
-        failure ??= answer; // another server may know more
+        failure ??= answer; // another server may succeed
       } catch {
         this.#lastUntilMs.set(keyOf(server), this.#options.nowMs() + nameLimits.askLastMs);
       }

@@ -1,4 +1,4 @@
-// Hosts of routes in a zone that the cluster itself serves (provider `local` of the setting orion-dns): every node answers for them.
+// Resolves route hosts in zones that the cluster serves (provider `local` of the setting orion-dns). Every node serves them.
 
 import type { Answer } from 'dns-packet';
 import { isIPv4, isIPv6 } from 'node:net';
@@ -7,7 +7,7 @@ import { type Question, rcodes, type Reply } from './messages.ts';
 
 const types = { a: 1, aaaa: 28 } as const;
 
-/** Undefined: no route in such a zone has this host. The machine's own name servers may know it. */
+/** Undefined if no route in such a zone has this host; the query is then forwarded. */
 export function resolveHost(
   { name, type }: Question,
   table: Pick<NetworkTable, 'entries'>,
@@ -21,7 +21,7 @@ export function resolveHost(
   const isServed = table.entries('route').some(([, { host }]) => host === name || host === anyBelow);
   if (!isServed) return undefined;
   const nodes = table.entries('node').map(([, { address }]) => address);
-  const addresses = nodes.length === 0 ? ['127.0.0.1'] : nodes; // No other machine may connect: this one serves the route.
+  const addresses = nodes.length === 0 ? ['127.0.0.1'] : nodes; // No node is exposed, so this machine serves the route.
   const [, { ttl }] = zone;
   const answers = [...new Set(addresses)].flatMap((data): readonly Answer[] => {
     if (type === types.a && isIPv4(data)) return [{ type: 'A', name, ttl, data }];

@@ -1,28 +1,28 @@
-// Bounds of a node's DNS server, each named with its unit.
+// Limits of a node's DNS server.
 
 import { KiB } from '../../lib/limits.ts';
 
 export const nameLimits = {
-  /** Of one question with all that belongs to it; a larger one is refused. */
+  /** Larger queries are refused. */
   queryBytesMax: 4 * KiB,
-  /** Questions that wait for other name servers; the next fails. */
+  /** Upstream queries in flight; the next fails. */
   questionsMax: 512,
-  /** Clients that wait for them, some for the same answer; the next gets a failure. */
+  /** Clients waiting for them, possibly for the same one; the next fails. */
   waitingMax: 4_096,
-  /** For the answer of one name server, in milliseconds: three fit into the time that programs wait. */
+  /** Timeout for one upstream server. Three fit into a typical resolver's timeout. */
   answerMs: 1_500,
-  /** For how long a name server that did not answer is asked after the others, in milliseconds. */
+  /** How long an unresponsive server is tried last. */
   askLastMs: 30_000,
   /** TCP connections of clients; the next is closed. */
   connectionsMax: 128,
-  /** A client that says nothing for so long is closed, in milliseconds. */
+  /** An idle client is disconnected after this time. */
   idleMs: 10_000,
-  /** Questions of one TCP connection that wait for their answers; the next are read later. */
+  /** Pending queries per TCP connection; reading pauses at this limit. */
   pipelineMax: 16,
-  /** For how long a port that is in use is tried before another one is taken, in milliseconds: a proxy that is replaced gives it up soon. */
+  /** How long to retry a busy port before using another. A proxy that is being replaced releases it soon. */
   portWaitMs: 3_000,
-  /** Between two tries, in milliseconds. */
+  /** Pause between those attempts. */
   portRetryMs: 500,
-  /** Between two tries to have the port back that was in use, in milliseconds. */
+  /** Interval between attempts to return to the preferred port. */
   portReturnMs: 30_000,
 } as const;

@@ -1,6 +1,6 @@
-// The sockets of the name server: UDP and TCP at the same port.
+// The DNS server's UDP and TCP sockets, on one port.
 //
-// L1. One client cannot keep any number of questions waiting: over TCP nothing more is read while `pipelineMax` of them have no answer yet.
+// L1. A TCP connection is not read while `pipelineMax` of its queries are pending.
 
 import { createSocket, type Socket as DatagramSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -8,10 +8,10 @@ import { type AddressInfo, createServer, type Server, type Socket } from 'node:n
 import { nameLimits } from './limits.ts';
 import { framed, Frames } from './tcp-frames.ts';
 
-/** The answer to a message, by UDP at most as large as the client takes; undefined: none. */
+/** Returns the response, if any. Over UDP it fits the client's size limit. */
 export type Respond = (message: Buffer, by: 'udp' | 'tcp') => Promise<Buffer | undefined>;
 
-/** Those that listen already: another process hands them over. */
+/** Sockets inherited from another process. */
 export interface ListeningSockets {
   readonly tcp: Server;
   readonly udp: DatagramSocket;
@@ -23,7 +23,7 @@ export interface Listeners {
   close(): void;
 }
 
-/** `port` 0: any that is free. Rejects with the error of the socket that cannot be opened. */
+/** Port 0 picks a free one. Rejects with the error of the socket that cannot be opened. */
 export async function openListeners(
   host: string,
   port: number,
@@ -65,13 +65,13 @@ async function openUdp(host: string, port: number): Promise<DatagramSocket> {
   }
 }
 
-/** Answers how to end it. */
+/** Returns a function that stops serving. */
 function serveUdp(socket: DatagramSocket, respond: Respond): () => void {
   let isOpen = true;
-  socket.on('error', () => undefined); // of an answer to a client that is gone
+  socket.on('error', () => undefined); // sending to a client that is gone
   socket.on('message', (message, { address, port: from }) => {
     void respond(message, 'udp').then((answer) => {
-      const isExpected = from !== 0; // RFC 768: a client without a port wants no answer.
+      const isExpected = from !== 0; // RFC 768: source port 0 expects no response.
       if (answer !== undefined && isExpected && isOpen) socket.send(answer, from, address, () => undefined);
     });
   });

@@ -1,13 +1,13 @@
-// DNS messages as this server takes and sends them (RFC 1035, RFC 6891 for EDNS).
+// Parses and encodes DNS messages (RFC 1035; RFC 6891 for EDNS).
 //
-// M1. An answer has the question exactly as it came, also where a client mixes upper and lower case to recognise its own.
+// M1. A response echoes the question byte for byte, because some clients randomise its case to recognise it.
 
 import { type Answer, decode, encode, RECURSION_AVAILABLE, RECURSION_DESIRED } from 'dns-packet';
 import { nameLimits } from './limits.ts';
 
-/** What a client may be told by UDP without EDNS. */
+/** The largest UDP response without EDNS. */
 const plainBytes = 512;
-/** What this server offers and sends by UDP at most: larger packets are split on their way, or lost. */
+/** The largest UDP message offered and sent. Larger packets get fragmented or lost. */
 const udpBytesMax = 1_232;
 
 export const rcodes = {
@@ -30,7 +30,7 @@ export interface Question {
   /** Numbers as in the message: types that this build does not know are forwarded as well. */
   readonly type: number;
   readonly class: number;
-  /** As it came (M1). */
+  /** The original bytes (M1). */
   readonly bytes: Buffer;
 }
 
@@ -39,17 +39,17 @@ export interface Query {
   readonly question: Question;
   /** Absent: the client does not speak EDNS. */
   readonly edns: { readonly version: number } | undefined;
-  /** Of an answer by UDP. */
+  /** The client's limit for a UDP response. */
   readonly bytesMax: number;
 }
 
-/** A query that nobody can answer: what to say; undefined: nothing. */
+/** An invalid query, with the response to send, if any. */
 export interface BadQuery {
   readonly answer: Buffer | undefined;
 }
 
 export function readQuery(message: Buffer): Query | BadQuery {
-  // An answer gets no answer: two servers would go on for ever.
+  // Never respond to a response: two servers would loop forever.
   if (message.length < headerBytes || isResponse(message)) return { answer: undefined };
   if (((message[2] ?? 0) >> 3) % 16 !== 0) return { answer: bareResponse(message, rcodes.notImplemented) };
   const question = message.length > nameLimits.queryBytesMax ? undefined : questionOf(message);
@@ -80,7 +80,7 @@ export function questionOf(message: Buffer): Question | undefined {
   let at = headerBytes;
   for (;;) {
     const length = message[at];
-    if (length === undefined || length > 63) return undefined; // A question has nothing before it to refer to.
+    if (length === undefined || length > 63) return undefined; // A question cannot contain a compression pointer.
     at += 1;
     if (length === 0) break;
     labels.push(message.toString('latin1', at, at + length).replace(/[.\\]/g, '\\$&'));
@@ -103,7 +103,7 @@ export interface Reply {
   readonly additionals?: readonly Answer[];
 }
 
-/** BADVERS: of EDNS, there is only version 0 so far. */
+/** BADVERS: only EDNS version 0 exists. */
 const badVersion = 1;
 
 export function writeReply({ message, question, edns }: Query, reply: Reply): Buffer {
@@ -137,7 +137,7 @@ export function writeReply({ message, question, edns }: Query, reply: Reply): Bu
 
 const authoritative = 0x04_00;
 
-/** To a message of which nothing but its header is understood. */
+/** The response to a message of which only the header could be parsed. */
 function bareResponse(message: Buffer, rcode: Rcode): Buffer {
   const answer = Buffer.alloc(headerBytes);
   message.copy(answer, 0, 0, 3);
@@ -146,7 +146,7 @@ function bareResponse(message: Buffer, rcode: Rcode): Buffer {
   return answer;
 }
 
-/** `answer`, without its records if it has more than `bytesMax`: a client that got that by UDP asks again by TCP. */
+/** Drops the records if `answer` exceeds `bytesMax`. A UDP client then retries over TCP. */
 export function fitting(answer: Buffer, { question }: Query, bytesMax: number): Buffer {
   if (answer.length <= bytesMax) return answer;
   const short = Buffer.concat([answer.subarray(0, headerBytes), question.bytes]);

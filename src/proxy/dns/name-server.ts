@@ -1,8 +1,7 @@
-// The name server of a node, for programs on the same machine: names of services, hosts of routes in local zones, and all other names
-// from the machine's own name servers.
+// A node's DNS server for local programs. It resolves service names and route hosts in local zones, and forwards the rest.
 //
-// N1. It listens on loopback alone: it would answer anybody for every name there is.
-// N2. Port 53 may be in use for a moment, while another proxy takes over. If it stays so, or is not permitted, another port is taken.
+// N1. It listens only on loopback, because it would otherwise be an open resolver.
+// N2. Port 53 may be busy briefly during a handover. If it stays busy or is not permitted, the server uses another port.
 
 import type { Clock } from '../../lib/clock.ts';
 import { systemClock } from '../../lib/clock.ts';
@@ -21,11 +20,11 @@ import { frameBytesMax } from './tcp-frames.ts';
 export interface DnsServerOptions {
   readonly table: NetworkTable;
   readonly log: Log;
-  /** `address` or `problems` are others than before. */
+  /** Called when `address` or `problems` change. */
   readonly onChange?: () => void;
   /** Whether this proxy takes TCP connections at a port of `::1`. Default: at none. */
   readonly isOpenOnIpv6?: (port: number) => boolean;
-  /** Where other names are asked for. Default: the name servers of this machine. */
+  /** Upstream servers. Default: the machine's DNS servers. */
   readonly servers?: () => readonly ServerAddress[];
   readonly clock?: Clock;
 }
@@ -34,7 +33,7 @@ export interface DnsServerOptions {
 const host = '127.53.0.1';
 const usualPort = 53;
 
-/** Where it listens if it cannot have its port: there, or at any that is free. */
+/** The fallback port. If it is busy too, any free port is used. */
 const otherPortOf = (port: number): number => port + 10_000;
 
 export class DnsServer {
@@ -43,7 +42,7 @@ export class DnsServer {
   readonly #forwarder: Forwarder;
   #listeners: Listeners | undefined;
   #problem: string | undefined;
-  /** Of the last call of `listen`; undefined: closed. */
+  /** Identifies the last call of `listen`; undefined when closed. */
   #run: { readonly port: number } | undefined;
   #cancelRetry: () => void = () => undefined;
 
@@ -76,7 +75,7 @@ export class DnsServer {
     return port === usualPort ? host : `${host}:${port}`;
   }
 
-  /** What it cannot do, and why: one sentence for each. */
+  /** One sentence for each problem. */
   get problems(): readonly string[] {
     return this.#problem === undefined ? [] : [this.#problem];
   }
@@ -125,7 +124,7 @@ export class DnsServer {
     });
   }
 
-  /** Undefined when it listens there, or need not any more; otherwise the code of the error. */
+  /** Returns the error code, or undefined if it listens or was closed meanwhile. */
   async #tryPort(
     run: { readonly port: number },
     port: number,
@@ -152,7 +151,7 @@ export class DnsServer {
       code === 'EADDRNOTAVAIL'
         ? `this machine has no address ${host}. On macOS, add it with \`sudo ifconfig lo0 alias ${host}\`.`
         : `no port of ${host} can be opened (${code}).`;
-    this.#problem = `Names of services are not answered: ${why}`;
+    this.#problem = `Cannot resolve service names: ${why}`;
     this.#options.onChange?.();
   }
 
@@ -171,7 +170,7 @@ export class DnsServer {
           : writeReply(query, own);
       return fitting(answer, query, by === 'udp' ? query.bytesMax : frameBytesMax);
     } catch (error) {
-      log({ error: messageOf(error) }, 'a question for a name cannot be answered');
+      log({ error: messageOf(error) }, 'cannot answer a DNS query');
       return writeReply(query, { rcode: rcodes.failed });
     }
   }

@@ -1,5 +1,5 @@
-// Names that this server answers itself: `web.orion` is the address of the service `web` on loopback, `_http._tcp.web.orion` says at which
-// port of it its port `http` is.
+// Resolves service names: `web.orion` is the loopback address of the service `web`, and `_http._tcp.web.orion` gives the number
+// of its port `http`.
 
 import type { Answer } from 'dns-packet';
 import { addressOfService } from '../../model/network/service-address.ts';
@@ -8,7 +8,7 @@ import { type Question, rcodes, type Reply } from './messages.ts';
 
 const zone = 'orion';
 
-/** Seconds: services come and go. */
+/** In seconds; short, because services come and go. */
 const ttl = 5;
 
 const types = { a: 1, soa: 6, aaaa: 28, srv: 33, any: 255 } as const;
@@ -30,11 +30,11 @@ const soa: Answer = {
     refresh: 3_600,
     retry: 600,
     expire: 86_400,
-    minimum: ttl, // for how long a name may be taken for missing
+    minimum: ttl, // the TTL of negative responses
   },
 };
 
-/** Undefined: the name is not one of ours. */
+/** Undefined for a name outside the service domain. */
 export function resolveService(question: Question, options: ServiceNamesOptions): Reply | undefined {
   const labels = question.name.split('.');
   if (labels.at(-1) !== zone) return undefined;
@@ -47,7 +47,7 @@ export function resolveService(question: Question, options: ServiceNamesOptions)
   return { ...found, answers, additionals };
 }
 
-/** Of the type `type`; undefined: no record of any type has this name. */
+/** The records of `type`; undefined if the name does not exist. */
 function recordsOf(
   labels: readonly string[],
   type: number,
@@ -75,7 +75,7 @@ function recordsOf(
   return [{ type: 'SRV', name: `${portName}.${protocol}.${name}`, ttl, data }];
 }
 
-/** `name`: as web.orion. */
+/** `name` is, for example, web.orion. */
 const addressRecord = (name: string): Answer => ({
   type: 'A',
   name,

@@ -1,6 +1,6 @@
-// The name servers of this machine, from /etc/resolv.conf.
+// The machine's DNS servers, from /etc/resolv.conf.
 //
-// Where that names systemd-resolved, its own servers are asked instead: it may be told to ask this one, and both would wait for each other.
+// If that names systemd-resolved, its upstream servers are used instead: it may forward to this server, which would be a loop.
 
 import { readFileSync, statSync } from 'node:fs';
 import { isIP } from 'node:net';
@@ -16,7 +16,7 @@ const serversMax = 3;
 const resolvedHost = '127.0.0.53';
 
 interface SystemServersOptions {
-  /** Address of our own server, which people may write there, too. */
+  /** This server's own address, which may be listed there, too. */
   readonly except: string;
   readonly path?: string;
   /** Where systemd-resolved lists its servers. */
@@ -38,9 +38,8 @@ export class SystemServers {
     this.#except = except;
   }
 
-  /** As the files say now. */
   get current(): readonly ServerAddress[] {
-    // Without any, the C library asks this machine.
+    // Without any, the C library uses localhost.
     const system = this.#system.hosts.length === 0 ? ['127.0.0.1'] : this.#system.hosts;
     const hosts = system.flatMap((host) =>
       host === resolvedHost && this.#resolved.hosts.length > 0 ? this.#resolved.hosts : [host],

@@ -1,6 +1,5 @@
-// DNS messages over TCP: each has its length before it, in two bytes (RFC 1035, 4.2.2).
+// DNS messages over TCP, each with a two-byte length prefix (RFC 1035, 4.2.2).
 
-/** Of one message. */
 export const frameBytesMax = 0xff_ff;
 
 export function framed(message: Buffer): Buffer {
@@ -9,7 +8,7 @@ export function framed(message: Buffer): Buffer {
   return Buffer.concat([length, message]);
 }
 
-/** Bytes into messages. Keeps one unfinished message, of 64 KiB at most. */
+/** Splits bytes into messages. Buffers one incomplete message of at most 64 KiB. */
 export class Frames {
   #rest: Buffer = Buffer.alloc(0);
 

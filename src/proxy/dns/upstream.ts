@@ -1,7 +1,7 @@
-// One question to one name server: by UDP, and by TCP when the answer is too large for that.
+// Sends one query to one DNS server: over UDP, then over TCP if the response is truncated.
 //
-// U1. Each question has a socket, and so a port, and an id of its own that nobody can guess. An answer counts only if it comes from the
-//     server to that port, with that id and the same question. Anything else is ignored.
+// U1. Each query has its own source port and a random id. A response counts only if it comes from the server to that port, with
+//     that id and the same question.
 
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -10,7 +10,7 @@ import { isResponse, isTruncated, questionOf } from './messages.ts';
 import type { ServerAddress } from './system-servers.ts';
 import { framed, Frames } from './tcp-frames.ts';
 
-/** The answer, with an id of its own. Rejects when there is none within `withinMs`. */
+/** The response, whose id differs from that of `message`. Rejects after `withinMs`. */
 export async function askServer(server: ServerAddress, message: Buffer, withinMs: number): Promise<Buffer> {
   const question = Buffer.from(message);
   question.writeUInt16BE(randomInt(0x1_0000), 0);
@@ -48,7 +48,7 @@ function byUdp({ host, port }: ServerAddress, question: Buffer, signal: AbortSig
     socket.on('message', (answer) => {
       if (isResponseTo(question, answer)) end(() => resolve(answer));
     });
-    // Connected, the socket takes packets of this server alone, and hears that nothing listens there.
+    // A connected socket receives only this server's packets, and reports a closed port.
     socket.once('connect', () => socket.send(question)); // A callback of `connect` would be called after a failure, too.
     socket.connect(port, host);
   });

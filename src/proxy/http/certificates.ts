@@ -1,6 +1,6 @@
-// Which certificate a client is shown, by the host that it names (SNI).
+// Selects the certificate by SNI host name.
 //
-// A change counts for new connections. Those that are open keep what they have.
+// Changes apply only to new connections.
 
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { messageOf } from '../../lib/errors.ts';
@@ -68,7 +68,7 @@ export class Certificates {
     return this.#find(host.toLowerCase())?.context;
   }
 
-  /** For clients that name no host, or one that has no certificate: they see at least that somebody is there. */
+  /** The fallback for clients that send no host name, or one without a certificate. */
   get first(): { readonly cert?: string; readonly key?: Buffer } {
     return this.#first === undefined ? {} : { cert: this.#first.cert, key: this.#first.key };
   }
@@ -88,7 +88,7 @@ export class Certificates {
     return exact ?? this.#certificates.get(`*${host.slice(host.indexOf('.'))}`);
   }
 
-  /** A key and its certificate come one after the other: while they do not fit, the earlier pair stays in use. */
+  /** A key and its certificate arrive separately. The previous pair stays in use until they match. */
   #prepare(
     {
       name,
@@ -102,7 +102,7 @@ export class Certificates {
     try {
       return { name, cert, key, context: createSecureContext({ cert, key }) };
     } catch (error) {
-      this.#options.log({ certificate: name, error: messageOf(error) }, 'a certificate cannot be used');
+      this.#options.log({ certificate: name, error: messageOf(error) }, 'cannot use a certificate');
       return before;
     }
   }

@@ -1,4 +1,4 @@
-// The body of an answer in chunks (RFC 9112, section 7.1), as its bytes arrive.
+// An incremental parser for a chunked response body (RFC 9112, section 7.1).
 
 type State = 'size' | 'data' | 'data-end' | 'trailer' | 'complete';
 
@@ -14,7 +14,7 @@ export class ChunkedBody {
     return this.#state === 'complete';
   }
 
-  /** Gives the data in `bytes` to `onData`, and answers how many bytes belong to the body. Throws what is wrong, as the end of a sentence. */
+  /** Passes the data in `bytes` to `onData`, and returns how many bytes belong to the body. Error messages are sentence fragments. */
   read(bytes: Buffer, onData: (data: Buffer) => void): number {
     let at = 0;
     while (at < bytes.length && this.#state !== 'complete') {
@@ -28,7 +28,7 @@ export class ChunkedBody {
       }
       const end = bytes.indexOf(10, at);
       this.#line += bytes.toString('latin1', at, end < 0 ? bytes.length : end);
-      if (this.#line.length > lineMax) throw new Error('a line of its chunked answer is too long');
+      if (this.#line.length > lineMax) throw new Error('a line of its chunked response is too long');
       if (end < 0) return bytes.length;
       at = end + 1;
       const line = this.#line.endsWith('\r') ? this.#line.slice(0, -1) : this.#line;
@@ -40,11 +40,11 @@ export class ChunkedBody {
 
   #onLine(line: string): void {
     if (this.#state === 'data-end') {
-      if (line !== '') throw new Error('a chunk of its answer is longer than it says');
+      if (line !== '') throw new Error('a chunk of its response is longer than its declared size');
       this.#state = 'size';
     } else if (this.#state === 'size') {
       const size = /^([\da-f]{1,12})[ \t]*(?:;.*)?$/i.exec(line)?.[1];
-      if (size === undefined) throw new Error('a chunk of its answer has no size');
+      if (size === undefined) throw new Error('a chunk of its response has no size');
       this.#left = Number.parseInt(size, 16);
       this.#state = this.#left === 0 ? 'trailer' : 'data';
     } else if (line === '') {

@@ -1,4 +1,4 @@
-// A connection of a client: what is the same for all requests on it.
+// The state that all requests on one client connection share.
 
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -17,19 +17,19 @@ export class ClientConnection implements Watched {
   /** IP address of the client. */
   readonly address: string;
   readonly isSecure: boolean;
-  /** Absent: routes say where a request goes. */
+  /** Undefined if requests are matched against routes. */
   readonly published: PublishedTarget | undefined;
-  /** Headers that tell a service who asks. */
+  /** The X-Forwarded-* header lines. */
   readonly forwardedHeaders: string;
   readonly #observer: Observer;
   readonly #socket: Socket;
   readonly #services: string[] = [];
-  /** Ends the connection politely. */
+  /** Closes the connection gracefully. */
   onIdle: (() => void) | undefined;
-  /** Says so to the client, where the protocol has words for that. */
+  /** Announces the shutdown to the client, if the protocol can. */
   onLeave: (() => void) | undefined;
   isLeaving = false;
-  /** Requests over HTTP/1 that wait for the answers to earlier ones. */
+  /** Pipelined HTTP/1 requests that wait for earlier responses. */
   queued = 0;
   #open = 0;
   #idleMs = 0;
@@ -43,7 +43,6 @@ export class ClientConnection implements Watched {
     this.forwardedHeaders = `X-Forwarded-For: ${this.address}\r\nX-Forwarded-Proto: ${this.isSecure ? 'https' : 'http'}\r\n`;
   }
 
-  /** A request begins. */
   begin(): void {
     this.#open += 1;
     this.#idleMs = 0;
@@ -53,7 +52,7 @@ export class ClientConnection implements Watched {
     this.#open -= 1;
   }
 
-  /** The proxy ends, and takes nothing more: so does the connection, with its next answer. */
+  /** The proxy is shutting down: the connection closes after its next response. */
   leave(): void {
     this.isLeaving = true;
     this.onLeave?.();
@@ -63,11 +62,11 @@ export class ClientConnection implements Watched {
     if (this.#open > 0) return;
     this.#idleMs += httpLimits.lookMs;
     if (this.#idleMs <= (this.isLeaving ? httpLimits.leavingIdleMs : httpLimits.clientIdleMs)) return;
-    if (this.#socket.writableEnded) this.#socket.destroy(); // many clients do not look at connections that they keep
+    if (this.#socket.writableEnded) this.#socket.destroy(); // many clients do not poll their idle connections
     else this.onIdle?.();
   }
 
-  /** A request goes to `service`: the connection counts as one to it until it ends. */
+  /** Counts this as a connection to `service` until it closes. */
   uses(service: string): void {
     if (this.#services.includes(service) || this.#socket.destroyed) return;
     this.#services.push(service);
@@ -75,6 +74,6 @@ export class ClientConnection implements Watched {
   }
 }
 
-/** IPv4 as people write it, also on a socket that takes both. */
+/** Unwraps an IPv4-mapped IPv6 address. */
 const plainAddress = (address: string): string =>
   address.startsWith('::ffff:') && address.includes('.') ? address.slice(7) : address;

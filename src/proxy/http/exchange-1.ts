@@ -8,7 +8,7 @@ import type { ClientConnection } from './client-connection.ts';
 import { Exchange, type RequestLine } from './exchange.ts';
 import { httpLimits } from './limits.ts';
 
-/** What Node's server gives with an `upgrade`. */
+/** The arguments of Node's `upgrade` event. */
 export interface Switching {
   readonly protocol: string;
   readonly socket: Socket;
@@ -91,7 +91,7 @@ export class Exchange1 extends Exchange {
   write(data: Buffer): boolean {
     this.bytesOut += data.length;
     const socket = this.#send(data);
-    // Bytes that the kernel has taken do not wait. Node's own answer also counts them.
+    // Only bytes that the kernel has not taken count. The result of Node's `write` includes the others.
     if (socket === null || socket.writableLength < httpLimits.waitingBytes) return true;
     socket.once('drain', () => this.onDrain?.());
     return false;
@@ -102,7 +102,7 @@ export class Exchange1 extends Exchange {
       const pairs = trailers.flatMap((name, at) => (at % 2 === 0 ? [[name, trailers[at + 1] ?? '']] : []));
       try {
         this.#response.addTrailers(pairs as [string, string][]);
-      } catch {} // the answer is complete without those that are invalid
+      } catch {} // the response is complete without invalid trailers
     }
     if (data === undefined) {
       this.#response.end();
@@ -113,13 +113,13 @@ export class Exchange1 extends Exchange {
     else this.#response.end(data);
   }
 
-  /** Head and body as one text: one call of the system, and no list of buffers. */
+  /** Writes head and body as one string: one system call and no buffer list. */
   #endAtOnce(data: Buffer): void {
     this.#send(data.toString('latin1'));
     this.#response.end();
   }
 
-  /** Without a delay until the next turn. */
+  /** Writes immediately instead of on the next tick. */
   #send(data: Buffer | string): Socket | null {
     const { socket } = this.#response;
     socket?.cork();
@@ -153,7 +153,7 @@ export class Exchange1 extends Exchange {
     this.closed();
   }
 
-  /** Reads the rest of a request that was answered early. If that is short, the connection can be used again. */
+  /** Drains the rest of a request after an early response, so that the connection can be reused if that is quick. */
   #linger(): void {
     const { socket } = this.#request;
     this.#request.removeAllListeners('data').resume();

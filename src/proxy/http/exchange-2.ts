@@ -14,7 +14,7 @@ import { Exchange, type RequestLine } from './exchange.ts';
 export interface Request2 {
   readonly stream: ServerHttp2Stream;
   readonly named: IncomingHttpHeaders;
-  /** Name, value, name, value: without those that begin with a colon. */
+  /** Alternating names and values, without pseudo-headers. */
   readonly headers: readonly string[];
 }
 
@@ -37,7 +37,7 @@ export class Exchange2 extends Exchange {
     this.stream.on('close', () => this.closed());
   }
 
-  /** Node throws when it is asked to answer a client that has just left. */
+  /** Node throws on responding to a client that has just left. */
   get isGone(): boolean {
     return this.stream.destroyed || this.stream.closed;
   }
@@ -84,7 +84,7 @@ export class Exchange2 extends Exchange {
     throw new Error('HTTP/2 has no Upgrade');
   }
 
-  /** The answer is complete: a client that still sends its request may stop (RFC 9113, section 8.1). */
+  /** After a complete response, asks the client to stop sending its request (RFC 9113, section 8.1). */
   stopRequest(): void {
     const { stream } = this;
     const stop = (): void => {
@@ -95,7 +95,10 @@ export class Exchange2 extends Exchange {
   }
 }
 
-/** Headers as Node's HTTP/2 takes them: several with one name are a list. It refuses that for many names, also when all say the same. */
+/**
+ * Converts headers for Node's HTTP/2. Repeated names become a list; equal values are merged, as Node refuses lists for many
+ * names.
+ */
 export function collected(headers: readonly string[]): OutgoingHttpHeaders {
   const all: Record<string, string | string[]> = {};
   for (let at = 0; at < headers.length; at += 2) {

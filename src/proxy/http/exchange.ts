@@ -1,6 +1,6 @@
-// A request of a client and the way of its answer, whichever version of HTTP it speaks.
+// A request and its response, independent of the HTTP version.
 //
-// E1. Each exchange is told to the observer once, when its answer has ended or its client is gone.
+// E1. Each exchange is reported to the observer once, when its response has ended or its client is gone.
 
 import type { Duplex, Readable } from 'node:stream';
 import type { Observer } from '../observer.ts';
@@ -43,9 +43,9 @@ export abstract class Exchange {
   bytesIn = 0;
   bytesOut = 0;
   isClosed = false;
-  /** The client takes bytes again. */
+  /** The client is ready for more bytes. */
   onDrain: (() => void) | undefined;
-  /** The answer has ended, or the client is gone. */
+  /** The response has ended, or the client is gone. */
   onClosed: (() => void) | undefined;
 
   readonly #observer: Observer;
@@ -63,23 +63,23 @@ export abstract class Exchange {
 
   /** The first value of a header; its name in lower case. */
   abstract header(name: string): string | undefined;
-  /** The client may send its body, if it waits for that. */
+  /** Sends 100 Continue if the client expects it. */
   abstract continue(): void;
-  /** An answer before the answer, as 103. */
+  /** Sends an informational response, such as 103. */
   abstract inform(status: number, headers: readonly string[]): void;
-  /** Begins the answer. `hasLength`: a Content-Length is among the headers. Throws when one is invalid. */
+  /** Starts the response. `hasLength`: the headers include Content-Length. Throws for an invalid header. */
   abstract respond(status: number, headers: string[], hasLength: boolean): void;
-  /** Sends the beginning of the answer now, since its body comes later. */
+  /** Sends the headers without waiting for the body. */
   abstract flush(): void;
-  /** False: the client takes no more for now. */
+  /** Returns false on backpressure. */
   abstract write(data: Buffer): boolean;
   abstract end(data: Buffer | undefined, trailers: readonly string[]): void;
-  /** The answer cannot be completed: the client sees that. */
+  /** Aborts the response, visibly to the client. */
   abstract abort(): void;
   /** Switches protocols; only with `upgrade`. */
   abstract switch(head: string): Duplex;
 
-  /** A whole answer of the proxy itself. */
+  /** Sends a complete response from the proxy itself. */
   reply(status: number, headers: string[], body: string): void {
     const bytes = Buffer.from(body);
     this.respond(status, [...headers, 'Content-Length', String(bytes.length)], true);

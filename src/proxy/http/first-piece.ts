@@ -1,12 +1,9 @@
-// Looks at the first bytes of a connection, and leaves them in it.
+// Peeks at the first bytes of a connection.
 
 import type { Socket } from 'node:net';
 import { httpLimits } from './limits.ts';
 
-/**
- * Calls `then` with what `judge` says of the first bytes, as soon as that is not undefined. A client that does not send enough in time is
- * closed.
- */
+/** Calls `then` with the first defined result of `classify`. Disconnects a client that does not send enough in time. */
 export function inspectFirstPiece<Verdict>(
   socket: Socket,
   judge: (bytes: Buffer) => Verdict | undefined,
@@ -45,9 +42,9 @@ export function speaksHttp2(bytes: Buffer): boolean | undefined {
   return text === preface ? true : undefined;
 }
 
-/** Whether a client wants to see a challenge for a certificate (RFC 8737): its protocol is named in plain text. */
+/** Whether the client wants a TLS-ALPN challenge (RFC 8737). The ClientHello names the protocol in plain text. */
 export function asksForChallenge(bytes: Buffer): boolean | undefined {
-  if (bytes[0] !== 22) return false; // no handshake of TLS
+  if (bytes[0] !== 22) return false; // not a TLS handshake
   if (bytes.length < 5 || bytes.length < 5 + bytes.readUInt16BE(3)) return undefined;
   return bytes.includes('acme-tls/1', 0, 'latin1');
 }

@@ -1,7 +1,7 @@
-// The way of one request to a replica over HTTP/1.1, and of its answer back.
+// Forwards one request to a replica over HTTP/1.1, and its response to the client.
 //
-// F1. A request that was sent is repeated only if it is safe (RFC 9110, section 9.2.1), has no body, and nothing of its answer has come.
-// F2. The slower end sets the pace: neither requests nor answers are collected here.
+// F1. A request that was sent is retried only if it is safe (RFC 9110, section 9.2.1), has no body, and no response has begun.
+// F2. The slower side sets the pace: neither requests nor responses are buffered.
 
 import type { Duplex } from 'node:stream';
 import type { Backend } from '../backends.ts';
@@ -25,13 +25,13 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
   readonly #pool: ReplicaPool;
   readonly #isRepeatable: boolean;
   #connection: ReplicaConnection | undefined;
-  /** The connection had requests before. */
+  /** The connection came from the pool. */
   #isKept = false;
   #sent = 0;
   #sink: BodySink;
   #hasHead = false;
   #isEndless = false;
-  /** The client takes no more of its answer for now. */
+  /** The client applies backpressure. */
   #isFull = false;
   #activeMs: number;
 
@@ -46,23 +46,23 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     traffic.inFlight.add(this);
   }
 
-  /** It is the client's turn: to take its answer, of which the end may be on its way, or to send more of its request. */
+  /** Whether the client has yet to read the response, possibly only its end, or to send more of its request. */
   get #awaitsClient(): boolean {
     const { body } = this.exchange;
     return this.isOver || this.#isFull || (body?.readableFlowing === true && !body.readableEnded);
   }
 
-  /** Ends it when one of both was silent for too long. */
+  /** Times out a silent client or replica. */
   look(nowMs: number): void {
     const silentMs = nowMs - this.#activeMs - httpLimits.lookMs;
     const { timeoutMs } = this.to.route;
     if (this.#awaitsClient) {
       if (silentMs <= httpLimits.clientSilenceMs) return;
-      this.#giveUp(408, 'The client was silent for too long.');
+      this.#giveUp(408, 'Timed out waiting for the client.');
     } else if (!this.#isEndless && this.#connection !== undefined && silentMs > timeoutMs) {
-      const text = `${this.#replicaName()} was silent for ${timeoutMs / 1_000} seconds.`;
+      const text = `${this.#replicaName()} sent no data for ${timeoutMs / 1_000} seconds.`;
       this.ended('failed');
-      this.#giveUp(504, `${text} The route can allow more with \`timeoutSeconds\`.`);
+      this.#giveUp(504, `${text} To wait longer, raise the route's \`timeoutSeconds\`.`);
     }
   }
 
@@ -70,7 +70,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     if (status === 100 || this.exchange.isClosed) return;
     try {
       this.exchange.inform(status, headers);
-    } catch {} // a hint that is written in an odd way is no answer less
+    } catch {} // a malformed hint must not fail the response
   }
 
   onHead(head: ResponseHead, isAlone: boolean): void {
@@ -107,7 +107,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
   onSwitch(head: ResponseHead, replica: Duplex, first: Buffer): void {
     if (this.exchange.upgrade === undefined) {
       replica.destroy();
-      return this.onLost('it switched to a protocol for which nobody had asked');
+      return this.onLost('it switched protocols without an upgrade request');
     }
     this.isOver = true;
     this.traffic.inFlight.delete(this);
@@ -123,20 +123,20 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
 
   onLost(reason: string): void {
     this.#connection = undefined;
-    // Servers end connections that they have kept for a while.
+    // Servers close idle connections, which is not a failure.
     const hadEnded = this.#isKept && !this.#hasHead;
     this.ended(hadEnded ? 'served' : 'failed');
-    const text = `${this.#replicaName()} did not answer completely: ${reason}.`;
+    const text = `${this.#replicaName()} did not send a complete response: ${reason}.`;
     if (!this.#hasHead && this.#isRepeatable && this.#sent < httpLimits.attemptsMax) {
       if (!hadEnded) this.exclude();
       if (this.next()) return; // F1
     }
-    this.#giveUp(502, `${text} \`orion why ${this.to.service}\` says more.`);
+    this.#giveUp(502, `${text} Run \`orion why ${this.to.service}\` for details.`);
   }
 
   protected reach(backend: Backend): ReplicaConnection | Promise<ReplicaConnection> {
     const { port } = this.to.route;
-    // After a kept connection that had ended, a new one.
+    // After a pooled connection failed, retry on a new one.
     const isFresh = this.#isKept || this.exchange.upgrade !== undefined;
     const kept = isFresh ? undefined : this.#pool.take(backend, port, this.#isRepeatable);
     this.#isKept = kept !== undefined;
@@ -171,7 +171,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     const { exchange } = this;
     const { bodyBytesMax } = this.to;
     exchange.bytesIn += data.length;
-    if (this.#connection !== connection) return; // it was answered early
+    if (this.#connection !== connection) return; // the replica responded early
     this.#activeMs = this.traffic.nowMs;
     if (bodyBytesMax !== undefined && exchange.bytesIn > bodyBytesMax)
       return this.#giveUp(413, bodyTooLarge(bodyBytesMax));
@@ -184,7 +184,7 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
     this.#connection?.resume();
   }
 
-  /** The client has its whole answer, or is gone. */
+  /** The client has the whole response, or is gone. */
   #onClosed(): void {
     this.traffic.inFlight.delete(this);
     if (this.isOver) return;

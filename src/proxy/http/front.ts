@@ -1,4 +1,4 @@
-// HTTP for clients: routes on the ports of this machine, and published ports whose clients speak HTTP.
+// The HTTP server for routes, and for published ports whose clients speak HTTP.
 // Owns: connections of clients until their protocol is known. Does not own: ports (tcp-ports.ts), requests (routing.ts, forwarding.ts).
 
 import type { Server } from 'node:http';
@@ -39,7 +39,7 @@ export interface HttpFrontOptions {
   readonly waiting?: WaitingRoom;
   readonly secrets: ProxySecrets;
   readonly observer: Observer;
-  /** They tell problems themselves. */
+  /** The ports report their own problems. */
   readonly ports: Pick<TcpPorts, 'claim'>;
   readonly log: Log;
 }
@@ -125,7 +125,7 @@ export class HttpFront {
     return [];
   }
 
-  /** Connections that are open end with the requests that they have now. */
+  /** Open connections close after their current requests. */
   close(): void {
     for (const end of this.#claims) end();
     this.#claims = [];
@@ -141,7 +141,7 @@ export class HttpFront {
     take(socket);
   }
 
-  /** Plain text: HTTP/1, or HTTP/2 of clients that know that it is spoken here, as those of gRPC. */
+  /** Plain text: HTTP/1, or HTTP/2 with prior knowledge, as gRPC clients use it. */
   #sort(socket: Socket, target: PublishedTarget | undefined): void {
     inspectFirstPiece(socket, speaksHttp2, (isHttp2) => this.#serve(socket, isHttp2, target));
   }
@@ -158,12 +158,12 @@ export class HttpFront {
     return undefined;
   }
 
-  /** A fault with one request ends that one, and not the connections of the whole machine. */
+  /** An exception aborts one request, not the whole proxy. */
   #pass(router: Router, exchange: Exchange): void {
     try {
       routeRequest(exchange, router, this.#forward);
     } catch (error) {
-      this.#options.log({ route: exchange.route, error: messageOf(error) }, 'a request cannot be answered');
+      this.#options.log({ route: exchange.route, error: messageOf(error) }, 'cannot handle a request');
       exchange.abort();
     }
   }

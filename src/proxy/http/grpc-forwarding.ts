@@ -1,4 +1,4 @@
-// The way of a gRPC call: HTTP/2 on both sides, data in both directions at once, and trailers with the result.
+// Forwards a gRPC call: HTTP/2 on both sides, full duplex, with the result in trailers.
 
 import {
   type ClientHttp2Session,
@@ -19,7 +19,7 @@ export const isGrpc = (exchange: Exchange): exchange is Exchange2 =>
   exchange instanceof Exchange2 &&
   /^application\/grpc(?:$|[+; ])/i.test(exchange.header('content-type') ?? '');
 
-/** gRPC has a status of its own for services that cannot be reached. */
+/** The gRPC status UNAVAILABLE. */
 const unavailable = '14';
 
 export class GrpcForwarding extends Passage<ClientHttp2Session> {
@@ -58,7 +58,7 @@ export class GrpcForwarding extends Passage<ClientHttp2Session> {
           stream.respond({ ...headers }, isAll ? { endStream: true } : { waitForTrailers: true });
         exchange.status = headers[':status'] ?? 0;
       } catch {
-        call.unpipe(stream).destroy(); // Node sends less than it takes
+        call.unpipe(stream).destroy(); // Node accepts headers that it refuses to send
       }
     });
     call.on('trailers', (received) => (trailers = received));
@@ -76,7 +76,7 @@ export class GrpcForwarding extends Passage<ClientHttp2Session> {
     call.on('close', () => this.#onEnd(call));
   }
 
-  protected discard(): void {} // others use it, too
+  protected discard(): void {} // the session is shared
 
   protected override refuse(status: number, text: string): void {
     this.isOver = true;
@@ -93,7 +93,7 @@ export class GrpcForwarding extends Passage<ClientHttp2Session> {
     const isWhole = rstCode === constants.NGHTTP2_NO_ERROR && this.exchange.status !== 0;
     this.ended(isWhole ? 'served' : 'failed');
     if (isWhole) return this.#client.stopRequest();
-    const text = `${this.to.service}/${this.backend?.index} did not answer completely.`;
+    const text = `${this.to.service}/${this.backend?.index} did not send a complete response.`;
     if (this.exchange.status === 0) return this.refuse(502, text);
     this.exchange.problem = text;
     this.#client.stream.close(rstCode === 0 ? constants.NGHTTP2_INTERNAL_ERROR : rstCode);

@@ -23,15 +23,15 @@ export class GrpcSessions {
     return session;
   }
 
-  /** `onEnd`: it takes no more requests. */
+  /** Calls `onEnd` when the session accepts no more requests. */
   async #open(backend: Backend, port: string | undefined, onEnd: () => void): Promise<ClientHttp2Session> {
     try {
       const socket = await this.#backends.open(backend, port);
       const session = http2.connect('http://service', { createConnection: () => socket });
-      session.on('error', ignore); // the requests on it tell
+      session.on('error', ignore); // its streams report the error
       session.on('goaway', onEnd);
       session.on('close', onEnd);
-      // Calls on it go on: only new ones find it closed.
+      // Calls in flight continue.
       session.setTimeout(httpLimits.sessionIdleMs, () => {
         onEnd();
         session.close();

@@ -1,4 +1,4 @@
-// Bounds of HTTP towards clients and replicas: each with its unit, and the relations between them.
+// HTTP limits towards clients and replicas.
 
 import { assert } from '../../lib/assert.ts';
 
@@ -9,51 +9,51 @@ export const httpLimits = {
   requestHeadBytesMax: 32 * KiB,
   /** Headers of a request. */
   requestHeadersMax: 200,
-  /** The head of an answer of a replica. */
+  /** The head of a replica's response. */
   responseHeadBytesMax: 128 * KiB,
-  /** For a client to send the head of a request, and to agree on TLS, in milliseconds. */
+  /** Timeout for the TLS handshake, and for the head of a request. */
   headReadMs: 10_000,
-  /** A client that sends nothing of its request, or takes nothing of its answer, for this long is closed, in milliseconds. */
+  /** A client that stalls its request or response for this long is disconnected. */
   clientSilenceMs: 60_000,
-  /** A client's connection without a request for this long is closed, in milliseconds. */
+  /** Idle timeout of a client connection. */
   clientIdleMs: 75_000,
-  /** The same after another build of the proxy has taken over, in milliseconds. */
+  /** The same after another build of the proxy has taken over. */
   leavingIdleMs: 2_000,
-  /** A client that has closed its half of the connection is gone if it gets nothing for this long, in milliseconds. */
+  /** A half-closed client that is sent nothing for this long is disconnected. */
   halfClosedMs: 2_000,
-  /** How long the rest of a request is read that was answered early, in milliseconds: a closed connection could destroy the answer. */
+  /** How long to drain a request after an early response. Closing at once could discard the response. */
   lingerMs: 5_000,
-  /** Requests that a client may send over HTTP/1 before earlier ones are answered; the next one closes the connection. */
+  /** Pipelined HTTP/1 requests; the next closes the connection. */
   queuedMax: 1_024,
-  /** Requests of one HTTP/2 connection at once. */
+  /** Concurrent requests per HTTP/2 connection. */
   streamsMax: 128,
   /** Bytes that a client may send on one HTTP/2 connection before the replica has taken any. */
   windowBytes: 1_024 * KiB,
-  /** Bytes of an answer that may wait for its client before no more is read from the replica. */
+  /** Response bytes buffered for a client before reading from the replica pauses. */
   waitingBytes: 256 * KiB,
-  /** Connections without a request that are kept to one replica. */
+  /** Idle connections per replica. */
   keptMax: 512,
-  /** How long they are kept, in milliseconds: many servers close them after 5 seconds. */
+  /** Their idle timeout. Many servers close them after 5 seconds. */
   keptMs: 4_000,
-  /** The same for requests that may not be repeated, in milliseconds. */
+  /** The same for requests that cannot be retried. */
   keptUnsafeMs: 1_000,
-  /** An HTTP/2 connection to a replica without calls for this long is closed, in milliseconds. */
+  /** Idle timeout of an HTTP/2 connection to a replica. */
   sessionIdleMs: 60_000,
   /** Replicas that one request is sent to at most. */
   attemptsMax: 3,
-  /** For a replica to become ready, since a request found none, in milliseconds: restarts and rollouts. */
+  /** How long requests wait for a ready replica, during restarts and rollouts. */
   replicaWaitMs: 5_000,
-  /** The same for a service that scales to zero, in milliseconds. */
+  /** The same for a service that scales to zero. */
   wakeWaitMs: 60_000,
-  /** Between two looks for one, in milliseconds. */
+  /** Polling interval of waiting requests. */
   replicaLookMs: 50,
-  /** Requests that wait for a replica; the next is answered at once. */
+  /** Requests that wait for a replica; the next is refused. */
   waitingMax: 4_096,
-  /** Between two looks for silent clients and replicas, in milliseconds. */
+  /** Interval of the timeout checks. */
   lookMs: 500,
-  /** Answers that are shorter are not compressed. */
+  /** Shorter responses are not compressed. */
   compressBytesMin: 1_024,
-  /** Names of hosts whose routes are remembered as clients write them. */
+  /** Size of the cache from Host headers to routes. */
   hostsMax: 1_024,
 } as const;
 

@@ -1,4 +1,4 @@
-// What the proxy itself answers: one sentence that says what is wrong, and what helps.
+// The proxy's own responses: error pages and redirects.
 
 import type { Exchange } from './exchange.ts';
 
@@ -36,14 +36,14 @@ const titles: Readonly<Record<number, string>> = {
 
 export interface Refusal {
   readonly status: number;
-  /** One sentence, and perhaps a second one with the remedy. */
+  /** One sentence, optionally followed by a hint. */
   readonly text: string;
   readonly headers?: readonly string[];
-  /** HTML that the owner of the route wants to be shown instead. */
+  /** The route's custom HTML, sent in place of the text. */
   readonly errorPage?: string | undefined;
 }
 
-/** Answers the request without a service, if its answer has not begun. */
+/** Responds with an error, or aborts a response that has already begun. */
 export function refuse(exchange: Exchange, { status, text, headers = [], errorPage }: Refusal): void {
   exchange.problem ??= text;
   if (exchange.isClosed) return;
@@ -58,7 +58,7 @@ export function refuse(exchange: Exchange, { status, text, headers = [], errorPa
   );
 }
 
-export const bodyTooLarge = (bytesMax: number): string => `This route takes ${bytesMax} bytes at most.`;
+export const bodyTooLarge = (bytesMax: number): string => `The request body exceeds this route's limit of ${bytesMax} bytes.`;
 
 /** Browsers may cache it for an hour only, because a route can change. */
 export const sendRedirect = (exchange: Exchange, url: string): void =>

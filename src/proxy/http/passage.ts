@@ -1,6 +1,6 @@
-// The search for a replica that takes a request, whatever it speaks.
+// Finds a replica for a request, for any protocol.
 //
-// S1. A request that was not sent yet is tried with one replica after the other, whatever its method.
+// S1. A request that has not been sent yet is tried on one replica after another, whatever its method.
 // S2. When none is left, the request waits for one (waiting-room.ts).
 
 import { messageOf } from '../../lib/errors.ts';
@@ -31,7 +31,7 @@ export interface Traffic {
   readonly backends: Backends;
   readonly waiting: WaitingRoom;
   readonly inFlight: InFlight;
-  /** The time of the last such look: exact enough for silence. */
+  /** The time of the last timeout check, which is precise enough for timeouts. */
   nowMs: number;
 }
 
@@ -42,7 +42,7 @@ export abstract class Passage<Connection> {
   protected backend: Backend | undefined;
   protected isOver = false;
   #except: Set<string> | undefined;
-  /** Tells the balancer how the attempt has ended. */
+  /** Reports the attempt's outcome to the balancer. */
   #end: ((outcome: 'served' | 'failed') => void) | undefined;
   #reason: string | undefined;
   #waitsSinceMs: number | undefined;
@@ -54,11 +54,11 @@ export abstract class Passage<Connection> {
     exchange.service = to.service;
   }
 
-  /** At once if there is one already. */
+  /** Synchronous if a connection is available. */
   protected abstract reach(backend: Backend): Connection | Promise<Connection>;
   /** Sends the request. */
   protected abstract use(connection: Connection): void;
-  /** Nobody needs it any more. */
+  /** Disposes of a connection that is no longer needed. */
   protected abstract discard(connection: Connection): void;
 
   start(): void {
@@ -92,7 +92,7 @@ export abstract class Passage<Connection> {
     this.#end = undefined;
   }
 
-  /** Answers the request without a service. */
+  /** Responds with an error. */
   protected refuse(status: number, text: string): void {
     this.isOver = true;
     const errorPage = status >= 500 ? this.to.route.errorPage : undefined;
@@ -119,10 +119,10 @@ export abstract class Passage<Connection> {
     try {
       this.use(connection);
     } catch (error) {
-      // Node's HTTP/2 sends fewer headers than it takes.
+      // Node's HTTP/2 accepts headers that it refuses to send.
       this.discard(connection);
       this.ended('served');
-      this.refuse(400, `This request cannot be passed on: ${messageOf(error)}.`);
+      this.refuse(400, `Cannot forward this request: ${messageOf(error)}.`);
     }
   }
 
@@ -133,7 +133,7 @@ export abstract class Passage<Connection> {
       return this.isOver || this.next();
     };
     const giveUp = (): void => {
-      const help = `\`orion why ${service}\` says why.`;
+      const help = `Run \`orion why ${service}\` for details.`;
       if (this.#reason === undefined) this.refuse(503, `No replica of ${service} is ready. ${help}`);
       else this.refuse(502, `No replica of ${service} accepts connections: ${this.#reason}. ${help}`);
     };

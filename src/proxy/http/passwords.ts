@@ -26,7 +26,7 @@ export class Passwords {
     const credentials = /^basic +([\w+/=-]+)$/i.exec(authorization ?? '')?.[1];
     if (credentials === undefined) return false;
     const digest = digestOf(Buffer.from(credentials, 'base64'));
-    // Every line is compared, so that the time says nothing.
+    // Compare every line, so that timing reveals nothing.
     return lines.map((line) => timingSafeEqual(line, digest)).includes(true);
   }
 

@@ -1,20 +1,20 @@
-// Paths of requests: what a route compares, and what the service gets. Both see the same path, so that nobody reaches
-// `/admin` past its route by writing it in another way.
+// Normalises request paths. The router and the service see the same path, so that another spelling of `/admin` cannot bypass its
+// route.
 
 export interface RequestPath {
-  /** As the services that read most into a path see it: without query, parameters, and slashes that are written in another way or twice. */
+  /** The most lenient reading of the path: no query or parameters, and encoded or repeated slashes collapsed. */
   readonly compared: string;
   /** With query, as the service gets it. */
   readonly target: string;
 }
 
-/** A segment `.` or `..` beside something that only some services take for a separator. */
+/** A `.` or `..` segment next to a character that only some services treat as a separator. */
 const ambiguous =
   /(?:^|\/|%2f|\\|%5c)(?:\.|%2e){1,2}(?:%2f|\\|%5c|;|%3b)|(?:%2f|\\|%5c)(?:\.|%2e){1,2}(?:\/|$)/i;
 const unusual = /%|\/\/|\/\.|\\|;/;
 const unreserved = /%(?:2d|2e|3\d|4[1-9a-f]|5[0-9af]|6[1-9a-f]|7[0-9ae])/gi;
 
-/** Undefined: services could understand it in different ways. */
+/** Undefined if the path is ambiguous. */
 export function parsePath(target: string): RequestPath | undefined {
   const query = target.indexOf('?');
   const path = query < 0 ? target : target.slice(0, query);

@@ -1,14 +1,14 @@
-// A connection to a replica that speaks HTTP/1.1: one request at a time, kept between requests.
+// A keep-alive HTTP/1.1 connection to a replica, with one request at a time.
 //
-// C1. Bytes that nobody asked for end the connection: they would be taken for the next answer.
-// C2. A connection goes back to its pool only when both its request and its answer have ended.
+// C1. Unexpected bytes close the connection: they would be mistaken for the next response.
+// C2. A connection returns to its pool only when both request and response have ended.
 
 import type { Duplex } from 'node:stream';
 import { ChunkedBody } from './chunked-body.ts';
 import { httpLimits } from './limits.ts';
 import { type ResponseHead, parseResponseHead } from './response-head.ts';
 
-/** Gets an answer as it arrives. */
+/** Receives a response as it arrives. */
 export interface Receiver {
   onInformation(head: ResponseHead): void;
   /** `isAlone`: the body comes later. */
@@ -17,9 +17,9 @@ export interface Receiver {
   onBody(data: Buffer | undefined, isLast: boolean, trailers: readonly string[]): void;
   /** The replica has switched to another protocol; `first` are its first bytes. */
   onSwitch(head: ResponseHead, socket: Duplex, first: Buffer): void;
-  /** The replica takes bytes again. */
+  /** The replica is ready for more bytes. */
   onDrain(): void;
-  /** No complete answer comes: why, as the end of a sentence. */
+  /** The response failed. `reason` is a sentence fragment. */
   onLost(reason: string): void;
 }
 
@@ -61,7 +61,7 @@ export class ReplicaConnection {
     this.#socket.write(head, 'latin1');
   }
 
-  /** A piece of the body. False: it takes no more for now. */
+  /** Writes part of the body. Returns false on backpressure. */
   write(data: Buffer, isChunked: boolean): boolean {
     if (!isChunked) return this.#socket.write(data);
     this.#socket.cork();
@@ -86,7 +86,7 @@ export class ReplicaConnection {
     this.#socket.resume();
   }
 
-  /** Nobody wants its answer any more. */
+  /** Closes the connection without notifying the receiver. */
   destroy(): void {
     this.isClosed = true;
     this.#receiver = undefined;
@@ -137,7 +137,7 @@ export class ReplicaConnection {
     const all = this.#rest === undefined ? bytes : Buffer.concat([this.#rest, bytes]);
     const end = all.indexOf('\r\n\r\n', 0, 'latin1');
     if (end < 0 ? all.length > httpLimits.responseHeadBytesMax : end > httpLimits.responseHeadBytesMax)
-      throw new Error('the head of its answer is too long');
+      throw new Error('its response headers are too large');
     if (end < 0) {
       this.#rest = all;
       return;

@@ -1,4 +1,4 @@
-// Connections to replicas that wait for their next request. Those used last are taken first, so that the others can end.
+// Idle connections to replicas. The most recently used is taken first, so that the others can expire.
 
 import type { Backend, Backends } from '../backends.ts';
 import { httpLimits } from './limits.ts';
@@ -19,7 +19,7 @@ export class ReplicaPool {
     this.#backends = backends;
   }
 
-  /** One that is open. `isSafe`: the request can be repeated if the replica closes it just now. */
+  /** An open connection, if any. `isSafe`: the request can be retried if the replica closes it at this moment. */
   take(backend: Backend, port: string | undefined, isSafe: boolean): ReplicaConnection | undefined {
     const kept = this.#kept.get(keyOf(backend, port));
     if (kept === undefined) return undefined;
@@ -44,7 +44,7 @@ export class ReplicaPool {
     return this.#kept.size === 0;
   }
 
-  /** Ends those that waited for too long. */
+  /** Closes expired connections. */
   look(): void {
     const nowMs = performance.now();
     for (const [key, kept] of this.#kept) {

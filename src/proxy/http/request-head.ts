@@ -1,9 +1,9 @@
-// The head of a request for a replica. The proxy writes it anew from what it has understood: nothing that a client
-// sends can begin a second request, or pass for what the proxy says (RFC 9112, section 11.2).
+// Builds the request head for a replica from parsed values, so that a client can neither smuggle a second request nor forge the
+// proxy's headers (RFC 9112, section 11.2).
 
 import type { Exchange } from './exchange.ts';
 
-/** They concern the connection of the client alone, or the proxy sets them itself. */
+/** Hop-by-hop headers, and those that the proxy sets. */
 const ownHeaders: ReadonlySet<string> = new Set([
   'connection',
   'content-length',
@@ -12,7 +12,7 @@ const ownHeaders: ReadonlySet<string> = new Set([
   'host',
   'http2-settings',
   'keep-alive',
-  'proxy', // programs that are started by CGI would take it for HTTP_PROXY
+  'proxy', // CGI programs would see it as HTTP_PROXY
   'proxy-authorization',
   'proxy-connection',
   'te',
@@ -24,11 +24,11 @@ const ownHeaders: ReadonlySet<string> = new Set([
 
 function isOwn(name: string): boolean {
   if (ownHeaders.has(name) || name.startsWith('x-forwarded-')) return true;
-  // Many services see no difference between these two characters.
+  // Many services treat `_` and `-` alike.
   return name.includes('_') && isOwn(name.replaceAll('_', '-'));
 }
 
-/** What a route changes: made once for each change of the route. */
+/** A route's edits to request headers, prepared when the route is compiled. */
 export interface HeadChanges {
   /** Lines of headers. */
   readonly added: string;
@@ -36,7 +36,7 @@ export interface HeadChanges {
   readonly removed: ReadonlySet<string>;
 }
 
-/** The headers that `Connection` names concern the connection alone. */
+/** Headers listed in `Connection` are hop-by-hop. */
 function namedByConnection(value: string | undefined): ReadonlySet<string> | undefined {
   if (value === undefined || value === 'keep-alive' || value === 'close') return undefined;
   return new Set(value.split(',').map((name) => name.trim().toLowerCase()));

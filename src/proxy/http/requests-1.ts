@@ -16,21 +16,21 @@ export interface RequestsOptions {
   readonly pass: (exchange: Exchange) => void;
 }
 
-/** It listens nowhere: connections come with `emit('connection')`. */
+/** The server does not listen: connections arrive through `emit('connection')`. */
 export function requests1(options: RequestsOptions): Server {
   const server = createServer({
     maxHeaderSize: httpLimits.requestHeadBytesMax,
     headersTimeout: httpLimits.headReadMs,
-    requestTimeout: 0, // a body may take long, as long as it moves (forwarding.ts)
+    requestTimeout: 0, // a body may take any time while it makes progress (forwarding.ts)
     keepAliveTimeout: 0, // two timers for each request; client-connection.ts needs none
     connectionsCheckingInterval: httpLimits.lookMs,
     insecureHTTPParser: false,
   });
-  server.maxHeadersCount = 0; // Node would drop the others without a word
-  // Types do not know these properties. A client that has closed its half of the connection still gets its answer, and newer versions of
-  // Node ask which requests may switch protocols.
+  server.maxHeadersCount = 0; // Node would silently drop the rest
+  // These properties are untyped. A half-closed client still gets its response, and newer versions of Node ask which requests may
+  // switch protocols.
   Object.assign(server, { httpAllowHalfOpen: true, shouldUpgradeCallback: maySwitch });
-  server.emit('listening'); // begins to look for slow clients, which Node does for servers that listen themselves
+  server.emit('listening'); // starts Node's check for slow clients
   const take = (
     request: IncomingMessage,
     response: ServerResponse,
@@ -42,20 +42,20 @@ export function requests1(options: RequestsOptions): Server {
     const parts = { request, response, isWaiting };
     const exchange = new Exchange1(client, line ?? unknownLine(request), options.observer, parts, switching);
     if (line === undefined) {
-      response.shouldKeepAlive = false; // its end is in doubt, too
+      response.shouldKeepAlive = false; // its framing is unreliable, too
       return refuse(exchange, { status: 400, text: 'This request is invalid.' });
     }
     if (request.rawHeaders.length > httpLimits.requestHeadersMax * 2)
       return refuse(exchange, {
         status: 431,
-        text: `A request has ${httpLimits.requestHeadersMax} headers at most.`,
+        text: `A request can have at most ${httpLimits.requestHeadersMax} headers.`,
       });
-    if (line.method === 'TRACE') return refuse(exchange, { status: 405, text: 'TRACE is not served.' });
+    if (line.method === 'TRACE') return refuse(exchange, { status: 405, text: 'TRACE is not supported.' });
     return options.pass(exchange);
   };
   /**
-   * A client may send requests without waiting for answers. They are served one by one: an answer before its turn would be collected here,
-   * and nothing would tell it that the client is gone.
+   * Pipelined requests are served one at a time. A response out of turn would be buffered here, and would not notice that the
+   * client is gone.
    */
   const takeInTurn = (request: IncomingMessage, response: ServerResponse, isWaiting: boolean): void => {
     if (response.socket !== null) return take(request, response, isWaiting);
@@ -79,7 +79,7 @@ export function requests1(options: RequestsOptions): Server {
     try {
       response.assignSocket(request.socket);
     } catch {
-      socket.destroy(); // an earlier request has no answer yet: clients wait for that before they switch
+      socket.destroy(); // an earlier response is pending, and valid clients wait for it before switching
       return;
     }
     if (!maySwitch(request)) {
@@ -142,7 +142,7 @@ function requestLine({
     : { method, host: absolute[1] ?? '', target: target.startsWith('/') ? target : `/${target}` };
 }
 
-/** A client that only seems to read is gone: nothing that is sent to it arrives, or there is nothing to send. */
+/** Disconnects a half-closed client once nothing more is being written to it. */
 export function endHalfClosed(socket: Socket): void {
   socket.once('end', () => {
     let before = socket.bytesWritten;

@@ -37,7 +37,7 @@ export function serve2(socket: Socket, client: ClientConnection, options: Reques
       const name = raw[at - (at % 2)] ?? '';
       return !name.startsWith(':') && name !== 'cookie';
     });
-    // Browsers send each cookie in a header of its own, which HTTP/1 does not allow (RFC 9113, section 8.2.3).
+    // Browsers send one header per cookie, which HTTP/1 does not allow (RFC 9113, section 8.2.3).
     if (named.cookie !== undefined) headers.push('cookie', named.cookie);
     take(options, client, { stream, named, headers });
   });
@@ -49,11 +49,11 @@ function take({ observer, pass }: RequestsOptions, client: ClientConnection, req
   if (line === undefined || request.headers.some(isInvalid))
     return refuse(exchange, { status: 400, text: 'This request is invalid.' });
   if (line.method === 'CONNECT' || line.method === 'TRACE')
-    return refuse(exchange, { status: 405, text: `${line.method} is not served.` });
+    return refuse(exchange, { status: 405, text: `${line.method} is not supported.` });
   return pass(exchange);
 }
 
-/** Control characters, and those that would be others in HTTP/1. */
+/** Control characters, and characters that HTTP/1 cannot represent. */
 const invalid = /[^\t\x20-\x7e\x80-\xff]/;
 const isInvalid = (text: string): boolean => invalid.test(text);
 

@@ -1,10 +1,10 @@
-// The head of an answer of a replica: its status, the headers for the client, and how its body ends (RFC 9112, section 6.3).
+// Parses the head of a replica's response: status, headers for the client, and body framing (RFC 9112, section 6.3).
 
 export interface ResponseHead {
   readonly status: number;
-  /** Name, value, name, value: without those that concern this connection alone. */
+  /** Alternating names and values, without hop-by-hop headers. */
   readonly headers: string[];
-  /** Bytes of its body, as Content-Length says; undefined: it does not. */
+  /** Content-Length, if present. */
   readonly length: number | undefined;
   readonly isChunked: boolean;
   /** For how long the replica keeps the connection, in milliseconds; 0: it closes it. */
@@ -14,12 +14,12 @@ export interface ResponseHead {
   readonly upgrade: string | undefined;
 }
 
-/** Throws what is wrong with it, as the end of a sentence. `text` ends with the line end of the last header. */
+/** `text` ends with the last header's line break. Error messages are sentence fragments. */
 export function parseResponseHead(text: string, keptMs: number): ResponseHead {
   let at = text.indexOf('\r\n') + 2;
-  if (!text.startsWith('HTTP/1.') || text.charCodeAt(8) !== 32) throw new Error('its answer is not HTTP/1');
+  if (!text.startsWith('HTTP/1.') || text.charCodeAt(8) !== 32) throw new Error('its response is not HTTP/1');
   const status = Number(text.slice(9, 12));
-  if (!(status >= 100 && status <= 999)) throw new Error('its answer has no status');
+  if (!(status >= 100 && status <= 999)) throw new Error('its response has no status');
   const isOld = text.charCodeAt(7) === 48; // HTTP/1.0
   const headers: string[] = [];
   let length: number | undefined;
@@ -31,7 +31,7 @@ export function parseResponseHead(text: string, keptMs: number): ResponseHead {
   while (at < text.length) {
     const end = text.indexOf('\r\n', at);
     const colon = text.indexOf(':', at);
-    if (colon <= at || colon > end) throw new Error('a header of its answer has no name');
+    if (colon <= at || colon > end) throw new Error('a header of its response has no name');
     const name = text.slice(at, colon);
     const value = text.slice(colon + 1, end).trim();
     at = end + 2;
@@ -63,7 +63,7 @@ export function parseResponseHead(text: string, keptMs: number): ResponseHead {
     }
   }
   if (coding !== undefined && coding !== 'chunked')
-    throw new Error(`its answer has the transfer coding ${coding}`);
+    throw new Error(`its response has the unsupported transfer coding ${coding}`);
   return {
     status,
     headers: connection === undefined ? headers : withoutNamed(headers, connection),
@@ -76,9 +76,9 @@ export function parseResponseHead(text: string, keptMs: number): ResponseHead {
 }
 
 function checkedLength(value: string, before: number | undefined): number {
-  if (!/^\d{1,15}$/.test(value)) throw new Error('its answer has an invalid Content-Length');
+  if (!/^\d{1,15}$/.test(value)) throw new Error('its response has an invalid Content-Length');
   const length = Number(value);
-  if (before !== undefined && before !== length) throw new Error('its answer has several Content-Length');
+  if (before !== undefined && before !== length) throw new Error('its response has conflicting Content-Length headers');
   return length;
 }
 
@@ -87,7 +87,7 @@ function isKept(isOld: boolean, connection: string | undefined): boolean {
   return isOld ? connection.includes('keep-alive') : !connection.includes('close');
 }
 
-/** One second less than it says, since it counts from its own last byte. */
+/** One second less than announced, because the replica counts from its own last byte. */
 function announcedMs(keepAlive: string | undefined): number {
   const seconds = keepAlive === undefined ? undefined : /timeout=(\d+)/i.exec(keepAlive)?.[1];
   return seconds === undefined ? Infinity : Math.max(0, Number(seconds) * 1_000 - 1_000);

@@ -6,7 +6,7 @@ import type { PublishedTarget } from './client-connection.ts';
 import { httpLimits } from './limits.ts';
 import { compileRoute, type Route, type RouteContext } from './route.ts';
 
-/** What a host header leads to. */
+/** The routes of one Host header. */
 export interface Host {
   /** In lower case, without port. */
   readonly name: string;
@@ -20,7 +20,7 @@ export class Router {
   readonly #published = new Map<string, Route>();
   /** By host name, `*.` included; every other host is the empty name. */
   #routes: ReadonlyMap<string, readonly Route[]> = new Map();
-  /** As clients write them. Empty after each change. */
+  /** A cache by raw Host header, cleared on each change. */
   #hosts = new Map<string, Host | undefined>();
   #answers: ReadonlyMap<string, string> = new Map();
 
@@ -53,12 +53,12 @@ export class Router {
     );
   }
 
-  /** Undefined: no host can have this name. `written`: as the client wrote it. */
+  /** Undefined if the Host header is invalid. */
   host(written: string): Host | undefined {
     if (this.#hosts.has(written)) return this.#hosts.get(written);
     const name = hostName(written);
     const host = name === undefined ? undefined : { name, routes: this.#routesOf(name) };
-    if (this.#hosts.size >= httpLimits.hostsMax) this.#hosts.clear(); // clients can write what they like
+    if (this.#hosts.size >= httpLimits.hostsMax) this.#hosts.clear(); // clients control the keys
     this.#hosts.set(written, host);
     return host;
   }

@@ -24,7 +24,7 @@ export function routeRequest(
   if (challenge !== undefined) return exchange.reply(200, ['Content-Type', 'text/plain'], challenge);
   const route = router.route(host, path.compared === '*' ? '/' : path.compared);
   if (route === undefined) {
-    const text = `No route leads from ${host.name}${path.compared} to a service. \`orion get routes\` shows all.`;
+    const text = `No route matches ${host.name}${path.compared}. List routes with \`orion get routes\`.`;
     return refuse(exchange, { status: 404, text });
   }
   exchange.route = route.name;

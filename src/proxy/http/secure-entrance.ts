@@ -1,4 +1,4 @@
-// TLS for clients: the certificate by the host that they name, and HTTP/2 or HTTP/1 by ALPN.
+// Terminates TLS: selects the certificate by SNI, and HTTP/2 or HTTP/1 by ALPN.
 
 import type { Socket } from 'node:net';
 import { createServer, type Server, type TLSSocket } from 'node:tls';
@@ -25,7 +25,7 @@ export class SecureEntrance {
       ALPNProtocols: ['acme-tls/1'],
       SNICallback: (host, callback) => callback(null, certificates.challenge(host)),
     });
-    // The authority has seen the certificate, and that was all.
+    // The CA only needs to see the certificate.
     this.#challenges.on('secureConnection', (socket) => socket.destroySoon());
     for (const server of [this.#server, this.#challenges])
       server.on('tlsClientError', (_, socket) => socket.destroy());

@@ -1,8 +1,8 @@
-// Requests under way, looked at from time to time. An array: a Set would keep requests that have ended alive until the next full garbage
-// collection, since its earlier tables refer to later ones.
+// Requests and connections that are checked periodically for timeouts. An array, because a Set would retain finished requests
+// until the next full garbage collection: its earlier tables refer to later ones.
 
 export interface Watched {
-  /** Its place, which {@link UnderWay} sets. */
+  /** The array index, set by {@link InFlight}. */
   slot: number;
   look(nowMs: number): void;
 }

@@ -1,8 +1,8 @@
-// Requests that found no replica: for a short moment during a restart or a rollout, and while their service wakes.
+// Holds requests that found no replica: briefly during a restart or rollout, and while their service wakes.
 //
-// W1. The moment begins when a service is found without a replica. When it is over, requests are refused at once until one is there again, or
-//     until nobody has asked for a while.
-// W2. A request for an on-demand service wakes it (demand.ts), and waits for `wakeWaitMs`, whatever became of other requests.
+// W1. The grace period starts when a service is found without a replica. After it, requests are refused immediately until a
+//     replica is back, or no request has arrived for a while.
+// W2. A request for an on-demand service wakes it (demand.ts) and waits for `wakeWaitMs`, independently of other requests.
 
 import type { DemandTracker } from '../demand.ts';
 import { httpLimits } from './limits.ts';
@@ -11,7 +11,7 @@ interface Waiter {
   readonly service: string;
   /** When the request first found no replica, by `performance.now`. */
   readonly sinceMs: number;
-  /** True: it does not wait any more. */
+  /** Returns true to stop waiting. */
   readonly look: () => boolean;
   readonly giveUp: () => void;
 }
@@ -32,7 +32,7 @@ export class WaitingRoom {
     return this.#waiters.size === 0;
   }
 
-  /** `look` is called from time to time until it answers true, or `giveUp` in the end. */
+  /** Polls the waiter until it returns true, or calls `giveUp` on timeout. */
   wait(waiter: Waiter): void {
     const { service } = waiter;
     const nowMs = performance.now();
@@ -46,7 +46,7 @@ export class WaitingRoom {
     this.#timer ??= setInterval(() => this.look(), httpLimits.replicaLookMs);
   }
 
-  /** As {@link wait}; false: the time is up. */
+  /** Like {@link wait}. Resolves with false on timeout. */
   until(service: string, isReady: () => boolean, sinceMs: number = performance.now()): Promise<boolean> {
     return new Promise((resolve) => {
       const look = (): boolean => isReady() && (resolve(true), true);

@@ -7,7 +7,7 @@ export const maintenance: Middleware = (spec) => {
   if (spec.maintenance !== true) return undefined;
   const refusal = {
     status: 503,
-    text: 'This service is being maintained.',
+    text: 'This service is down for maintenance.',
     headers: ['Retry-After', '60'],
     errorPage: spec.errorPage,
   };
