@@ -1,5 +1,5 @@
-// Bounds that several parts share, each named with its unit. A bound of a single part is in the limits.ts of its directory.
-// (Those of the Raft core are in raft/config.ts.)
+// Limits that several parts share, each named with its unit. A limit of one part is in its directory's limits.ts, and those of
+// the Raft core are in raft/config.ts.
 
 import { assert } from './assert.ts';
 
@@ -25,11 +25,11 @@ export const limits = {
   routesMax: 500,
   /** Replicas of one service. */
   replicasMax: 1_000,
-  /** Problems listed in one answer. */
+  /** Problems listed in one response. */
   issuesMax: 1_000,
   /** One environment variable of a workload, as `NAME=value`: Linux takes no longer string (MAX_ARG_STRLEN). */
   environmentBytesMax: 128 * KiB - 1,
-  /** Bytes of what is remembered of them, together (state/operations.ts); past it the oldest are forgotten, too. */
+  /** Total size of the remembered writes (state/operations.ts). Beyond it the oldest are dropped. */
   operationsBytesMax: 128 * MiB,
   /** Users' writes that are remembered at least, applied or refused; the oldest are forgotten first, a bundle at a time. */
   operationsMax: 100_000,
@@ -39,13 +39,13 @@ export const limits = {
   operationAgentCharsMax: 128,
   /** The origin of a member change, stored with it in the log: JSON, in characters. */
   memberNoteCharsMax: 4_096,
-  /** Kept of a request's time for the commit, once a new member has answered or a body was read, in milliseconds. */
+  /** The part of a request's time that is reserved for the commit, after a new member has responded or a body was read. */
   commitReserveMs: 500,
-  /** How long a read or a write may take before it is answered, one way or another: 2 s, less the way back. */
+  /** Deadline of a read or write: 2 s, less the time for the response to travel. */
   requestMs: 1_900,
-  /** Between two looks for a leader while a request waits for one, in milliseconds. */
+  /** Polling interval of a request that waits for a leader. */
   leaderRetryMs: 100,
-  /** Entries in one portion: they are applied without a look at the clock. */
+  /** Entries applied between two checks of the clock. */
   applyPortionEntries: 64,
   /** Between two ticks of the Raft core, in milliseconds. */
   tickMs: 20,
@@ -53,11 +53,11 @@ export const limits = {
   fatalStopMs: 3_000,
   /** Time for an orderly stop on request, in milliseconds; then the peer kills itself. Containers get 10 s. */
   stopMs: 8_000,
-  /** Without a word for this long the other side of a snapshot's transfer is given up, in milliseconds. */
+  /** A snapshot transfer is abandoned after this much silence. */
   snapshotSilenceMs: 30_000,
-  /** How long a state that was sent is kept open for a receiver that comes back, in milliseconds. */
+  /** How long a sent state stays open for a receiver that reconnects. */
   snapshotKeepMs: 30_000,
-  /** Time from the start of a connection to a locked peer until its TLS handshake is over, in milliseconds. */
+  /** Timeout of the TLS handshake on a secure peer. */
   handshakeMs: 5_000,
   /** Connections to one port whose handshake is not over; the next is dropped. */
   handshakesMax: 1_024,
@@ -67,35 +67,35 @@ export const limits = {
   pauseSecondsMax: 10,
   /** One text in a handshake, in characters. */
   linkTextCharsMax: 1_024,
-  /** Refusals remembered, each told only once; the oldest is forgotten first. */
+  /** Refusals remembered so that each is logged once; the oldest is dropped first. */
   refusalsToldMax: 64,
-  /** One segment file of the log; a larger batch still stands in one segment. */
+  /** One segment file of the log. A larger batch still goes into one segment. */
   segmentBytesMax: 16 * MiB,
-  /** Between two looks at the room on that disk, in milliseconds. */
+  /** Interval for checking the disk's free space. */
   diskLookMs: 1_000,
   /** The newest entries of the log that are never cut off, for peers that were away for a while. */
   logKeepEntries: 10_000,
   /** The newest entries of the log, read into memory when a peer starts. */
   logTailBytesMax: 16 * MiB,
-  /** The longest that a changed row waits for its flush to begin, in milliseconds: what is written over until then is not written. */
+  /** The longest delay before a changed row is flushed. Versions overwritten meanwhile are never written. */
   flushMs: 3_000,
   /** Peers compare their states at each index that this divides. */
   stateHashEvery: 1_000,
   /** How long peers wait for further hashes after two different ones, in milliseconds. */
   stateHashGraceMs: 5_000,
-  /** After a flush that found the disk full, until it is made again, in milliseconds. */
+  /** Delay before retrying a flush that found the disk full. */
   flushRetryMs: 1_000,
   /** One frame of a backup: a chunk of rows, of which one may be as large as a row may be. */
   backupFrameBytesMax: 16 * MiB,
   /** One message of an agent. */
   agentMessageBytesMax: 4 * MiB,
-  /** What the proxy of a node cannot serve: problems that its agent tells. */
+  /** Proxy problems that an agent reports. */
   proxyProblemsMax: 8,
   /** Characters of each. */
   proxyProblemChars: 400,
   /** Bytes queued to one agent; past it the session is closed, and a new one starts from the whole set. */
   agentQueueBytesMax: 16 * MiB,
-  /** How long a peer begins to serve new connections before everything else has its turn, in milliseconds. */
+  /** How long a peer accepts new connections before it yields to the event loop. */
   acceptTurnMs: 5,
   /** How long it holds new connections back while each turn brings another one, in milliseconds. */
   acceptGatherMs: 250,
@@ -119,13 +119,13 @@ export const limits = {
   nodesAvoidedMax: 8,
   /** Mounts of one binding, and its image volumes. */
   dataPathsMax: 256,
-  /** A new leader waits so long before it judges that a rollout is late, in milliseconds: agents have to find it first. */
+  /** A new leader waits this long before it considers a rollout late, because agents must find it first. */
   rolloutGraceMs: 15_000,
   /** Files of one service: its archive, uncompressed. */
   archiveBytesMax: 2 * 1024 * MiB,
   /** Files and links in it. */
   sourceFilesMax: 500_000,
-  /** A transfer of an archive that does not come forward for so long fails, in milliseconds. */
+  /** An archive transfer fails after this long without progress. */
   archiveIdleMs: 60_000,
   /** Revisions kept of one service. */
   revisionsMax: 10,
@@ -135,13 +135,13 @@ export const limits = {
   inviteSeconds: 900,
   /** For one try to join a cluster, or to renew a certificate, in milliseconds: a small board signs slowly. */
   joinMs: 15_000,
-  /** For the replacement of the authority, in milliseconds: it signs twice, and seals the keys of all secrets anew. */
+  /** Timeout of a CA rotation, which signs twice and reseals the keys of all secrets. */
   rotateMs: 60_000,
   /** Between two rounds of such tries, in milliseconds. */
   joinRetryMs: 500,
-  /** Between two looks of a peer whether its certificate is good, in milliseconds. */
+  /** Interval at which a peer checks whether its certificate needs renewal. */
   peerRenewalMs: 5_000,
-  /** Between two questions of an agent, or of a peer without a leader, whether its certificate is good, in milliseconds. */
+  /** Interval at which an agent, or a peer without a leader, asks for a renewal. */
   renewalAskMs: 30_000,
   /** IP addresses in one certificate. */
   certificateAddressesMax: 16,
@@ -149,7 +149,7 @@ export const limits = {
   controlTickMs: 250,
   /** From an agent's dial until its WebSocket is open, in milliseconds: a paused peer costs no more than this. */
   agentConnectMs: 1_000,
-  /** Characters of the answer of a hook, and of its last output, each. */
+  /** Characters kept of a hook's response, and of its last output. */
   hookReportChars: 2_048,
   /** Bytes of one frame of a tunnel (src/protocol/agent/tunnel.ts). */
   tunnelFrameBytesMax: 128 * KiB,
@@ -159,9 +159,9 @@ export const limits = {
   tunnelsMax: 256,
   /** From the opening of a client's connection to its request, and from there to the connection of the agent, in milliseconds. */
   tunnelOpenMs: 10_000,
-  /** Between two pings on each connection of a tunnel, in milliseconds: one that is not read does not tell of its end otherwise. */
+  /** Ping interval of a tunnel's connections. A paused connection would not otherwise notice that it was closed. */
   tunnelPingMs: 5_000,
-  /** Files, folders and links in one copy to or from a replica. */
+  /** Files, directories and links in one copy to or from a replica. */
   copyEntriesMax: 1_000_000,
   /** Bytes of one such copy. */
   copyBytesMax: 1024 * 1024 * MiB,
@@ -175,7 +175,7 @@ export const limits = {
   logTailLinesMax: 10_000,
   /** A text or an expression that lines of logs are searched for, in characters. */
   logGrepChars: 1_000,
-  /** Lines of a process's own log that wait for a file or reader that takes none; further ones are dropped. */
+  /** Bytes of a process's own log that are buffered while its output is blocked; further lines are dropped. */
   logWaitingBytesMax: 256 * KiB,
   /** Between two tries to write them, in milliseconds. */
   logRetryMs: 100,
@@ -189,7 +189,7 @@ export const limits = {
 export const proxyLimits = {
   /** Connections of clients to services at once; the next is closed. */
   connectionsMax: 16_384,
-  /** After so long without a byte, the system asks whether the other side of a connection is still there, in milliseconds. */
+  /** Idle time before TCP keep-alive probes. */
   keepAliveMs: 60_000,
   /** From the choice of a replica until it has accepted the connection, in milliseconds. */
   connectMs: 2_000,
@@ -197,13 +197,13 @@ export const proxyLimits = {
   triesMax: 4,
   /** Until replicas that refused a connection are tried again for it, in milliseconds. */
   tryAgainMs: 250,
-  /** Requests to a replica that may fail in a row before others are chosen for a while. */
+  /** Consecutive failures after which a replica is ejected. */
   failuresMax: 3,
-  /** The first such while, in milliseconds; doubled with each further failure. */
+  /** Length of the first ejection; doubles with each further failure. */
   leftOutMs: 1_000,
-  /** The longest, in milliseconds. */
+  /** Length of the longest ejection. */
   leftOutMaxMs: 30_000,
-  /** Until a replica that was left out has served again, it gets a request no more often than this, in milliseconds. */
+  /** Minimum interval between trial requests to an ejected replica. */
   trialMs: 1_000,
   /** For the first bytes of a connection that may speak HTTP, in milliseconds: in other protocols, servers may speak first. */
   firstBytesMs: 50,
@@ -213,9 +213,9 @@ export const proxyLimits = {
   conversionMs: 60_000,
   /** Between two reports of traffic, in milliseconds. */
   trafficMs: 5_000,
-  /** Between two looks for services that are not used any more, in milliseconds. */
+  /** Interval for finding unused on-demand services. */
   demandSweepMs: 500,
-  /** Between two looks at the directories of agents, in milliseconds. */
+  /** Interval for polling the agents' directories. */
   directoryLookMs: 5_000,
   /** Requests that a proxy sends through itself before it takes over from another one. */
   warmUpRequests: 4_000,
@@ -223,7 +223,7 @@ export const proxyLimits = {
   warmUpMs: 5_000,
   /** For another build of the proxy to start, and again to take over, in milliseconds. */
   replacementMs: 30_000,
-  /** A proxy to which no agent attaches ends after so long, in milliseconds. */
+  /** A proxy exits if no agent attaches within this time. */
   firstAgentMs: 60_000,
   /** One message of an agent. */
   linkMessageBytesMax: 64 * MiB,
@@ -231,11 +231,11 @@ export const proxyLimits = {
   linkQueueBytesMax: 4 * MiB,
   /** Agents that are connected at once; the next is refused. */
   linksMax: 1_024,
-  /** What a proxy says to another one before the bytes of a connection. */
+  /** The handshake line of a relayed connection. */
   preambleBytesMax: 1 * KiB,
-  /** For that, in milliseconds. */
+  /** Timeout of that handshake. */
   preambleMs: 5_000,
-  /** Clients of UDP ports at once; the one that was silent for longest makes room. */
+  /** Concurrent UDP clients; the least recently active is evicted. */
   udpClientsMax: 4_096,
   /** A client of a UDP port that is silent in both directions for so long is forgotten, in milliseconds. */
   udpIdleMs: 60_000,
@@ -281,7 +281,7 @@ export const recordLimits = {
 export const jobLimits = {
   /** Of the delivery id and the event name that a run keeps from its webhook. */
   hookLabelCharsMax: 128,
-  /** Leaves room for the number of a run within a name. */
+  /** Leaves space in a name for the run's number. */
   nameCharsMax: 52,
   expressionsMax: 16,
   retriesMax: 100,

@@ -1,4 +1,5 @@
-// Which build this is: `0.1.0+3f9a2c1b`, the version and the digest that `npm run build` took of the program's files (stamp.ts).
+// The build id, such as `0.1.0+3f9a2c1b`: the version plus the digest that `npm run build` took of the program's files
+// (stamp.ts).
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

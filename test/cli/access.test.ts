@@ -34,7 +34,7 @@ test('`token create` prints the token alone, so that a script can keep it', asyn
 
 test.each([
   [['--role', 'root'], '--role is one of readonly, developer, admin, not "root"'],
-  [['--role', 'admin', '--ttl', '3 weeks'], '--ttl is a time as 12h, 30d or 1y'],
+  [['--role', 'admin', '--ttl', '3 weeks'], '--ttl must be a duration such as 12h, 30d or 1y'],
   [['--role', 'admin', '--ttl', '999y'], 'up to 100y'],
 ])('`token create` refuses %j before it asks the cluster', async (options, message) => {
   api = await FakeApi.start({});

@@ -6,6 +6,6 @@ test('a port that fetch refuses to call, as 6000, is told as that', async () => 
   const { code, message } = await failure(new OrionClient({ peers: ['http://127.0.0.1:6000'] }).cluster());
   expect([code, message]).toEqual([
     'UNREACHABLE',
-    expect.stringContaining('http://127.0.0.1:6000 (Node calls no such port: choose another)'),
+    expect.stringMatching(/127\.0\.0\.1:6000 \(.*blocks this port/),
   ]);
 });

@@ -15,5 +15,5 @@ test.each([
 });
 
 test.each(['', 'yesterday', '25:00', '2026-13-01', '10', '10 m', '-5m'])('"%s" is no time', (text) => {
-  expect(() => parseMoment(withZone(text, now), 'since', now.getTime())).toThrow('"since" is how long ago');
+  expect(() => parseMoment(withZone(text, now), 'since', now.getTime())).toThrow('"since" must be an age');
 });

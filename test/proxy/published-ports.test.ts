@@ -106,7 +106,7 @@ test('a port in use is a problem, and is opened once it is free', async () => {
   const { port } = other.address() as { port: number };
   machine.setRows({ 'service/db': serviceRow({ publish: port }, [{ node: 'pi-1', port: program.port }]) });
   const told = (): string => machine.listening.problems.join('\n');
-  const problem = `service db cannot have TCP port ${port} on this machine: process ${process.pid} (`;
+  const problem = `service db cannot listen on TCP port ${port} on this machine: process ${process.pid} (`;
   await until('it is told', () => told().includes(problem));
   expect(told()).toContain('listens there. Stop that program, or choose another port.');
   other.close();

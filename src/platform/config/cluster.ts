@@ -1,7 +1,8 @@
-// cluster.toml: who founds the cluster, and where each peer is reached. Every founder has the same file.
-// Owns: the schema and what must hold between its values. Does not own: a peer's own flags.
-// C1. Every problem of a file is told at once, with its path and, where it can be known, its line.
-// C2. A configuration that loads can run: ids and addresses are distinct, ports are real, and founders are an odd number.
+// cluster.toml: the bootstrap peers and their addresses. All of them use the same file.
+// Owns: the schema and the constraints between its values. Does not own: a peer's own flags.
+// C1. All problems of a file are reported at once, each with its path and, if known, its line.
+// C2. A configuration that loads can run: ids and addresses are distinct, ports are valid, and the number of bootstrap peers is
+//     odd.
 
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
@@ -45,9 +46,9 @@ const peerSchema = z.strictObject({
 
 const clusterSchema = z.strictObject({
   cluster: z.strictObject({
-    /** Tells two clusters apart: peers of another name are refused. */
+    /** Peers with a different cluster name are refused. */
     name: nameSchema,
-    /** Allows addresses that other machines reach, to a peer without credentials: everyone there may do everything. */
+    /** Lets a peer without credentials listen on non-loopback addresses, which gives everyone on that network full access. */
     insecure: z.boolean().default(false),
     /** Peers and agents whose addresses have changed find each other by multicast. */
     discovery: z.boolean().default(true),
@@ -62,7 +63,7 @@ export interface ClusterConfig {
   readonly name: string;
   readonly insecure: boolean;
   readonly discovery: boolean;
-  /** In the order of the file: the founders, 1, 3 or 5; any number for a peer that joins. */
+  /** In file order. 1, 3 or 5 for a bootstrap; any number for a peer that joins. */
   readonly peers: readonly PeerConfig[];
   readonly plugins: readonly PluginConfig[];
 }
@@ -80,7 +81,7 @@ export function loadCluster(file: string, options: ClusterOptions = {}): Cluster
   try {
     bytes = readFileSync(file);
   } catch (error) {
-    const remedy = 'write it after cluster.example.toml, or name another with --config';
+    const remedy = 'create it from cluster.example.toml, or pass another file with --config';
     throw new OrionError('USAGE', `cannot read ${file}: ${messageOf(error)}; ${remedy}`, {
       cause: error,
     });
@@ -117,7 +118,7 @@ export function parseCluster(
   return { ...parsed.data.cluster, peers: parsed.data.peer, plugins: parsed.data.plugin };
 }
 
-/** The problem with its line, or with that of the nearest key or table around it. */
+/** Adds the line of the problem's key, or of the nearest enclosing key or table. */
 function placed({ path, message }: Issue, lines: ReadonlyMap<string, number>): Issue {
   const line = lineNear(path, lines);
   return line === undefined ? { path, message } : { path, line, message };
@@ -149,7 +150,7 @@ function dotted(path: readonly PropertyKey[]): string {
   }, '');
 }
 
-/** What no single value shows: the number of peers, what is there twice, and who could reach it. */
+/** Checks across values: the number of peers, duplicates, and exposure to the network. */
 function relationProblems(
   { cluster, peer: peers }: z.infer<typeof clusterSchema>,
   { joins, isEncrypted }: Required<ClusterOptions>,
@@ -188,7 +189,7 @@ function addressProblems(options: {
   readonly path: string;
   readonly address: Address;
   readonly mayBeReached: boolean;
-  /** Addresses and ids so far, with the path at which each stands; `address` is added. */
+  /** The addresses and ids seen so far, with their paths. `address` is added. */
   readonly seen: Map<string, string>;
 }): Issue[] {
   const { path, address, mayBeReached, seen } = options;
@@ -198,7 +199,7 @@ function addressProblems(options: {
   if (twin !== undefined) problems.push({ path, message: `${text} is ${twin} already` });
   seen.set(text, path);
   if (isWildcard(address.host)) {
-    problems.push({ path, message: `${address.host} reaches nobody; name the address of that machine` });
+    problems.push({ path, message: `${address.host} is a wildcard address; use the address of that machine` });
   } else if (!mayBeReached && !isLoopback(address.host)) {
     const message = `other machines reach ${address.host}, and this peer has no credentials: let it join a locked cluster with \`orion cluster join\`, or set insecure = true in [cluster] if that network is yours alone`;
     problems.push({ path, message });

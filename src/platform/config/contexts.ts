@@ -1,14 +1,14 @@
-// The user's own configuration (`~/.config/orion/config.toml`): clusters by name, each with a list of peers.
-// Owns: the form of that file. Where it lies is the command line's.
+// The user's configuration (`~/.config/orion/config.toml`): named clusters, each with a list of peers.
+// Owns: the file's format. Does not own: its location, which the CLI decides.
 //
-// X1. The file is its user's: a change rewrites only the lines that it is about. Comments, order and spelling of the others stay.
+// X1. A change rewrites only the lines that it concerns. Comments, order and spelling of the others are preserved.
 
 import { OrionError } from '../../lib/errors.ts';
 import { type TomlStatement, tomlStatements } from './toml-statements.ts';
 import { parseToml } from './toml.ts';
 
 export interface Contexts {
-  /** The one that commands go by; undefined: none. */
+  /** The context that commands use, if any. */
   readonly current: string | undefined;
   /** By name: URLs of the cluster's peers, at least one. */
   readonly peers: ReadonlyMap<string, readonly string[]>;
@@ -26,7 +26,7 @@ export function parseContexts(text: string, file: string): Contexts {
   }
   const { current, context = {}, ...others } = document.value;
   const [unknown] = Object.keys(others);
-  if (unknown !== undefined) throw invalid(`"${unknown}" is no key here`);
+  if (unknown !== undefined) throw invalid(`unknown key "${unknown}"`);
   if (!isTable(context)) throw invalid('"context" must be a table, as in [context.home]');
   const peers = new Map(
     Object.entries(context).map(([name, one]) => {
@@ -43,13 +43,13 @@ export function parseContexts(text: string, file: string): Contexts {
   return { current, peers };
 }
 
-/** TOML counts each line below a header to its table, however the file looks. */
+/** TOML assigns every line below a header to that table, regardless of layout. */
 function strayKey(key: string, table: string): string {
   const remedy = key === 'current' ? `: write it above the first [${table.split('.')[0] ?? ''}...]` : '';
-  return `"${key}" is no key of [${table}]${remedy}`;
+  return `unknown key "${key}" in [${table}]${remedy}`;
 }
 
-/** `text`, which {@link parseContexts} reads, changed so that it says `wanted` (X1). */
+/** Edits `text` so that it parses as `wanted` (X1). */
 export function withContexts(text: string, wanted: Contexts): string {
   const known = parseContexts(text, '');
   const eol = text.includes('\r\n') ? '\r\n' : '\n';
@@ -69,7 +69,7 @@ function withoutContext(text: string, name: string): string {
     const { path, start, end } = statement;
     if (path[0] !== 'context') continue;
     if (path[1] === name) {
-      // An empty line above goes along where another one, or the end, follows.
+      // Remove the blank line above if another one, or the end of the file, follows.
       const above = /(?:^|\n)\r?\n$/.test(left.slice(0, start)) && /^\s*?(?:\n|$)/.test(left.slice(end));
       const from = above ? left.lastIndexOf('\n', start - 2) + 1 : start;
       left = left.slice(0, from) + left.slice(end);
@@ -108,7 +108,7 @@ function withCurrent(text: string, current: string | undefined, eol: string): st
     return text.slice(0, statement.start) + text.slice(statement.end).replace(/^\r?\n/, '');
   }
   if (current === undefined) return text;
-  // Above every table, and below what the file says of itself: comments that an empty line ends.
+  // Insert above all tables, but below the file's header comment.
   const head = /^(?:[ \t]*#[^\n]*\n)+[ \t]*\r?\n/.exec(text)?.[0] ?? '';
   const rest = text.slice(head.length);
   const gap = rest === '' || /^[ \t]*\r?\n/.test(rest) ? '' : eol;

@@ -1,5 +1,5 @@
-// Where keys stand in a TOML file, since the parser gives lines for broken syntax only.
-// Knows tables, arrays of tables and `key = value`, which is all that cluster.toml has; anything else gets no line.
+// Finds the line of each key in a TOML file, because the parser reports lines only for syntax errors. Handles tables, arrays of
+// tables and `key = value`, which is all that cluster.toml uses.
 
 /** Lines (from 1) by dotted path, as `peer[0].raft`; a table's own path gives the line of its header. */
 export function tomlLines(text: string): ReadonlyMap<string, number> {

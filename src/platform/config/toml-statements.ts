@@ -1,5 +1,5 @@
-// The statements of a TOML text with their places in it, so that one of them can be changed and everything else, comments included,
-// stays as it is. Knows where a statement ends, and leaves what it means to the parser. The text is valid TOML.
+// Splits valid TOML into statements with their positions, so that one can be edited while the rest, comments included, is
+// preserved. Finds only their boundaries, and leaves their meaning to the parser.
 
 import { parse } from 'smol-toml';
 
@@ -64,7 +64,7 @@ function endOf(pattern: RegExp, text: string, at: number): number {
   return pattern.lastIndex;
 }
 
-/** Where `mark` stands next, outside of strings. */
+/** The next position of `mark` outside strings. */
 function find(text: string, from: number, mark: string): number {
   token.lastIndex = from;
   for (let found = token.exec(text); found !== null; found = token.exec(text)) {

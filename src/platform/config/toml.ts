@@ -1,4 +1,4 @@
-// TOML as people write it, with the place and the cause of what stops it from being TOML.
+// Parses hand-written TOML, and reports the position and cause of a syntax error.
 
 import { parse, TomlError } from 'smol-toml';
 import { messageOf } from '../../lib/errors.ts';
@@ -20,7 +20,7 @@ export function parseToml(text: string): ParsedToml {
     const why =
       found === undefined
         ? `column ${column}: ${message}`
-        : `column ${found.index + 1}: ${found.name} stands here: ${found.remedy}`;
+        : `column ${found.index + 1}: found ${found.name}: ${found.remedy}`;
     return { kind: 'broken', line, why };
   }
 }

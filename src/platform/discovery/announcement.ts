@@ -1,8 +1,8 @@
-// What peers and agents say to the local network: that they look for a cluster, and where a peer of it is. One datagram of JSON each.
+// The discovery datagram, in JSON: a search for a cluster, or the address of one of its peers.
 //
-// W1. Nothing that is said here is believed: an address is tried, and the connection shows who is there.
+// W1. Announcements are untrusted: an address is only tried, and the connection authenticates the peer.
 
-/** A peer, as it says itself. */
+/** A peer's own, unverified claim. */
 export interface AnnouncedPeer {
   readonly id: string;
   /** URL. */
@@ -16,7 +16,7 @@ export interface Announcement {
   readonly cluster: string;
   /** The sender; absent for an agent. */
   readonly peer?: AnnouncedPeer;
-  /** The sender misses peers: those that hear it say where they are. */
+  /** The sender is missing peers, and asks those that receive this to announce themselves. */
   readonly asks: boolean;
 }
 

@@ -1,10 +1,10 @@
-// Discovery: finds the peers of a cluster on the local network when none of their known addresses leads to them.
-// Owns: when something is said. Does not own: the network (multicast.ts), what becomes of an address (announcement.ts, W1).
+// Finds a cluster's peers on the local network when none of their known addresses works.
+// Owns: when to announce. Does not own: the network (multicast.ts), the use of an address (announcement.ts, W1).
 //
-// D1. Only a program that misses peers speaks first, and less and less often. Others answer it, once in `discoveryAnswerMs` at most.
-//     So a cluster whose peers are connected says nothing.
-// D2. An agent listens only while it misses all peers.
-// D3. Without multicast everything else works: a fault is reported once, and ends the discovery.
+// D1. Only a process that is missing peers sends searches, with back-off. Others respond at most once per `discoveryAnswerMs`. So
+//     a fully connected cluster sends nothing.
+// D2. An agent listens only while it reaches no peer.
+// D3. Multicast is optional: a failure is logged once and stops discovery.
 
 import { isIPv4 } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
@@ -15,7 +15,7 @@ import { discoveryLimits } from './limits.ts';
 import { type Channel, type OpenChannel, openMulticast } from './multicast.ts';
 
 export interface DiscoveryOptions {
-  /** Undefined while this program belongs to none: then it says nothing. */
+  /** Undefined while this process has no cluster; it then sends nothing. */
   readonly clusterId: () => string | undefined;
   /** Addresses of this machine, one for each interface to use. Those of IPv6 are ignored. */
   readonly interfaces: () => readonly string[];
@@ -75,7 +75,7 @@ export class Discovery {
       onReady: () => this.#tick(),
       onMessage: (bytes) => this.#onMessage(bytes),
       onFault: (error) => {
-        report({ error: messageOf(error) }, 'peers cannot be found by multicast'); // D3
+        report({ error: messageOf(error) }, 'cannot discover peers by multicast'); // D3
         this.stop();
       },
     });

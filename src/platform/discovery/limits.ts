@@ -1,14 +1,14 @@
-// Bounds of discovery, each named with its unit.
+// Limits of discovery.
 
 export const discoveryLimits = {
-  /** From one search for peers by multicast to the next, at first, in milliseconds; doubled each time. */
+  /** Initial interval between multicast searches; doubles each time. */
   discoveryPauseMs: 1_000,
-  /** The same, at most, in milliseconds. */
+  /** The longest such interval. */
   discoveryPauseMaxMs: 60_000,
-  /** Between two answers to those who search, in milliseconds: all of them hear each answer. */
+  /** Minimum interval between responses. Every searcher receives each one. */
   discoveryAnswerMs: 500,
   /** Datagrams read from one search to the next; others are dropped. */
   discoveryHeardMax: 1_000,
-  /** Between two looks whether this machine still has the addresses at which its peer listens, in milliseconds. */
+  /** Interval for checking that the machine still has the addresses on which its peer listens. */
   ownAddressLookMs: 2_000,
 } as const;

@@ -5,10 +5,10 @@ import { createServer, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { virtualInterface } from '../../lib/address.ts';
 
-/** Addresses that a machine gives itself when nobody assigned one (RFC 3927, RFC 4291). */
+/** Self-assigned addresses (RFC 3927, RFC 4291). */
 const linkLocal = /^(169\.254\.|fe[89ab][0-9a-f]:)/i;
 
-/** Those of the interface behind which the other networks are come first. */
+/** The addresses of the default route's interface come first. */
 export function machineAddresses(): readonly string[] {
   const main = mainInterface();
   const byInterface = Object.entries(networkInterfaces()).toSorted(
@@ -20,7 +20,7 @@ export function machineAddresses(): readonly string[] {
     .map(({ address }) => address);
 }
 
-/** The interface of the default route, as far as the system tells (Linux). */
+/** The interface of the default route (Linux only). */
 function mainInterface(): string | undefined {
   try {
     const routes = readFileSync('/proc/net/route', 'utf8').split('\n').slice(1);

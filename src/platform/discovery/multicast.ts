@@ -1,6 +1,6 @@
-// A channel to everybody on the local network: UDP multicast on chosen interfaces.
+// UDP multicast on selected interfaces of the local network.
 //
-// C1. It speaks and listens on these interfaces alone, and no router passes it on.
+// C1. It sends and listens only on these interfaces, and routers do not forward its datagrams.
 // C2. A datagram may get lost, and so may all of them: some networks have no multicast.
 
 import { createSocket } from 'node:dgram';
@@ -17,10 +17,10 @@ export interface Channel {
 }
 
 export interface ChannelEvents {
-  /** From now on interfaces can be used. */
+  /** Called once interfaces can be used. */
   readonly onReady: () => void;
   readonly onMessage: (bytes: Uint8Array) => void;
-  /** It cannot be used (any more). */
+  /** Called when multicast fails or is unavailable. */
   readonly onFault: (error: Error) => void;
 }
 

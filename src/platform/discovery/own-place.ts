@@ -1,9 +1,9 @@
-// Where this peer is reached: at the addresses in cluster.toml or, once DHCP gave this machine another one, at its new address.
+// This peer's addresses: those in cluster.toml, or the machine's new one after a DHCP change.
 //
-// P1. Only the peer of a cluster moves. A new one must have the address that the file names: it may have been started on the wrong
+// P1. Only a cluster member moves. A new peer must have the configured address, because it may have been started on the wrong
 //     machine.
-// P2. Others are still told the host name, if the file has one; only the place where this peer listens changes.
-// P3. A machine without any address, as after a power cut that also took the router, is waited for.
+// P2. A configured host name is still advertised; only the listening address changes.
+// P3. If the machine has no address, such as after a power cut that also hit the router, the peer waits.
 
 import { isIP } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -14,7 +14,7 @@ import { discoveryLimits } from './limits.ts';
 import { isHere, machineAddresses, successorOf } from './machine-addresses.ts';
 
 export interface OwnPlace {
-  /** What others are told. */
+  /** The advertised addresses. */
   readonly api: string;
   readonly raft: string;
   /** Where this peer listens. */
@@ -48,12 +48,12 @@ export async function findOwnPlace(options: OwnPlaceOptions): Promise<OwnPlace> 
     if (isFirst) report({ api, raft }, 'this machine has no address yet: waiting'); // P3
     await sleep(discoveryLimits.ownAddressLookMs, undefined, { signal }).catch(() => undefined);
   }
-  throw new OrionError('UNREACHABLE', 'told to stop before this machine had an address');
+  throw new OrionError('UNREACHABLE', 'stopped before this machine had an address');
 }
 
 /**
- * Calls `onMoved` whenever this machine has lost an address of `place`, and has another. The answer ends that, and resolves once a call that
- * has begun is over.
+ * Calls `onMoved` whenever the machine has lost an address of `place` and has another. Returns a function that stops watching,
+ * and resolves once a call in flight has finished.
  */
 export function followOwnPlace(
   place: OwnPlace,

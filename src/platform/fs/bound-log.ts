@@ -1,4 +1,4 @@
-// Bounds the log of a process that runs and keeps the file open: what it has written moves to a second file.
+// Rotates, by copy and truncate, the log of a process that keeps the file open.
 
 import { closeSync, existsSync, ftruncateSync, openSync, readSync, statSync, writeSync } from 'node:fs';
 
@@ -16,14 +16,14 @@ export function boundLog(file: string, bytesMax: number): void {
     moved = openSync(`${file}.1`, 'w', 0o600);
     copy(log, moved);
   } catch {
-    // A full disk has no room for a copy, and even less for a log that grows.
+    // On a full disk the copy fails, and truncating matters all the more.
   }
   ftruncateSync(log); // Right after the last read: closing the copy can take long.
   closeSync(log);
   if (moved !== undefined) closeSync(moved);
 }
 
-/** Up to the end as it is after the last piece. */
+/** Copies until the end of the file, which may grow meanwhile. */
 function copy(from: number, to: number): void {
   const piece = Buffer.allocUnsafe(pieceBytes);
   for (let size = readSync(from, piece); size > 0; size = readSync(from, piece))

@@ -1,5 +1,5 @@
-// Directories with their missing parents, made step by step: Node's own `recursive` tries for ever where nothing can be
-// made (below /proc), and a program that hangs says less than one that fails.
+// Creates a directory and its parents one by one. Node's `recursive` loops forever where nothing can be created, such as below
+// /proc.
 
 import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';

@@ -1,9 +1,9 @@
-// Log lines on their way to a file descriptor, which may be a full disk, a pipe that nobody reads, or a stopped terminal.
+// Writes log lines to a file descriptor, which may be a full disk, an unread pipe or a stopped terminal.
 //
-// W1. Writing never waits and never throws: a log ends no process, and stops none.
-// W2. Lines are written in order and whole. Up to `limits.logWaitingBytesMax` of them wait for a descriptor that takes nothing.
-// W3. Further lines are dropped and counted; a line in their place tells how many, once writing works again.
-// W4. What can be written is written at once: the last words before a crash count.
+// W1. Writing never blocks and never throws.
+// W2. Lines are written whole and in order. Up to `limits.logWaitingBytesMax` are buffered while the descriptor is blocked.
+// W3. Further lines are dropped and counted. Once writing works again, a line in their place reports the count.
+// W4. Lines are written immediately if possible, so that the last ones before a crash survive.
 
 import { constants, fstatSync, openSync, writeSync } from 'node:fs';
 import { limits } from '../../lib/limits.ts';
@@ -11,13 +11,13 @@ import { limits } from '../../lib/limits.ts';
 export interface LogWriterOptions {
   /** Writes bytes and returns how many were taken; throws where it would have to wait. */
   readonly write: (bytes: Uint8Array) => number;
-  /** The line, with its end, that stands where `count` lines are missing. `reason`: the code of the last error. */
+  /** Formats the line that replaces `count` dropped lines. `reason` is the code of the last error. */
   readonly describeLoss: (count: number, reason: string) => string;
 }
 
 export class LogWriter {
   readonly #options: LogWriterOptions;
-  /** What waits, oldest first; the first one may be the rest of a line that was written in part. */
+  /** Buffered lines, oldest first. The first may be partly written. */
   readonly #waiting: Uint8Array[] = [];
   #waitingBytes = 0;
   #dropped = 0;
@@ -36,7 +36,7 @@ export class LogWriter {
     this.flush();
   }
 
-  /** Writes what waits, as far as that is possible now; the rest is tried again later. */
+  /** Writes as much of the buffer as possible, and retries the rest later. */
   flush(): void {
     try {
       this.#drain();
@@ -76,9 +76,8 @@ export class LogWriter {
 }
 
 /**
- * A descriptor for what `fd` leads to on which a write never waits. `fd` may be shared with other processes, which expect it to be as
- * it is, and some of which (every child that Node starts with it) make it wait again: hence one of our own where the system can give
- * one. It cannot for a socket, such as that of systemd's journal; Node has set `fd` itself not to wait there.
+ * Reopens `fd` as non-blocking. `fd` may be shared with processes that rely on its mode, and every child that Node starts with it
+ * makes it blocking again. A socket, such as systemd's journal, cannot be reopened, but Node has already made that non-blocking.
  */
 function withoutWaiting(fd: number): number {
   if (fstatSync(fd).isFile()) return fd;

@@ -1,5 +1,5 @@
-// The log of a long-running process: JSON lines on standard error, a constant message plus fields.
-// Secrets and payloads never stand in a field.
+// The log of a long-running process: JSON lines on standard error, each a constant message plus fields. Never log secrets or
+// payloads.
 
 import { pino } from 'pino';
 import type { Log } from '../../lib/log.ts';

@@ -1,7 +1,7 @@
-// HTTP requests to an endpoint in Node: every request of the client, the command line, the terminal screen and peers begins here.
+// HTTP requests to an endpoint in Node, for the client, the CLI, the terminal UI and peers.
 //
-// Why streams do not use `fetch`: in Node it ends a body that says nothing for five minutes, as the log of a quiet service
-// does, and offers no way to ask for another bound. Nor does it judge a server as a cluster does.
+// Why not `fetch`: in Node it aborts a body that is silent for five minutes, such as a quiet service's log, and that timeout
+// cannot be changed. Nor can it verify a server by the cluster's rules.
 
 import { Agent, type IncomingMessage, request as requestHttp, type RequestOptions } from 'node:http';
 import { request as requestHttps } from 'node:https';
@@ -25,7 +25,7 @@ export const nodeHttp: NodeHttp = {
     return { status: answer.statusCode ?? 0, body: await textOf(answer) };
   },
   stream: async (endpoint, request) => {
-    // A connection of its own: nobody else waits behind it.
+    // A dedicated connection, so that no other request queues behind the stream.
     const agent = endpoint.security === undefined ? false : new SecureAgent(endpoint.security, {});
     const answer = await open(endpoint, request, agent);
     return { status: answer.statusCode ?? 0, headers: answer.headers, body: answer };
@@ -54,10 +54,10 @@ function open(
   });
 }
 
-/** Until a connection that nobody uses is closed, in milliseconds: before the peer does. */
+/** Idle timeout of a connection, shorter than the peer's. */
 const idleMs = 30_000;
 
-/** Its connections lead to peers that prove who they are. */
+/** An agent whose connections authenticate the peer. */
 class SecureAgent extends Agent {
   readonly #security: Security;
 
@@ -71,7 +71,7 @@ class SecureAgent extends Agent {
   }
 }
 
-/** One for each: new credentials begin with new connections. */
+/** One per `Security`, so that new credentials get new connections. */
 const agents = new WeakMap<Security, Agent>();
 
 function agentOf(security: Security): Agent {

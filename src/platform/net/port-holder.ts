@@ -1,4 +1,4 @@
-// Which process listens on a TCP port of this machine: the answer to "port in use" that a person needs next.
+// Finds the process that listens on a TCP port, for "port in use" errors.
 
 import { linkOr, namesIn, readOr } from '../process/proc-files.ts';
 

@@ -1,4 +1,4 @@
-// Sockets to an endpoint: every raft link, probe and agent's session begins here.
+// Opens sockets to an endpoint, for all Raft links, probes and agent sessions.
 
 import { connect, type LookupFunction, type Socket } from 'node:net';
 import { type ClientOptions, WebSocket } from 'ws';

@@ -1,8 +1,8 @@
-// A local socket at which at most one process answers, as the proxy of a machine does (src/protocol/agent/proxy-link.ts).
+// A Unix socket that at most one process serves, such as a machine's proxy (src/protocol/agent/proxy-link.ts).
 //
-// S1. Its name has a number at the end, and the highest one counts. A process that finds nobody behind that one makes the next: only one of
-//     several succeeds. Lower numbers are removed by the process that has a higher one.
-// S2. A successor makes the next number while its predecessor still answers: clients find one of them at any time.
+// S1. The file name ends in a number, and the highest is current. A process that finds that socket dead creates the next; only
+//     one of several contenders succeeds. The winner removes lower numbers.
+// S2. A successor creates the next number while its predecessor still serves, so clients always reach one of them.
 // S3. The directory belongs to this user alone.
 
 import * as fs from 'node:fs';
@@ -17,8 +17,8 @@ export function soleSocketOf(path: string): string | undefined {
 }
 
 /**
- * Answers how to remove the name, before `server` is closed. Undefined: another process answers there, and `server` is closed.
- * `isSuccessor`: that one gives its place up.
+ * Returns a function that removes the name; call it before closing `server`. Returns undefined, and closes `server`, if another
+ * process serves the socket. `isSuccessor`: take over from that process.
  */
 export async function listenAlone(
   server: net.Server,
@@ -43,7 +43,7 @@ export async function listenAlone(
     const mine = `${path}.${newest + 1}`;
     if (!tryLink(own, mine)) continue;
     if (soleSocketOf(path) !== mine) {
-      fs.rmSync(mine, { force: true }); // Others came and went during the wait.
+      fs.rmSync(mine, { force: true }); // Other processes took over during the wait.
       continue;
     }
     for (const number of numbers) fs.rmSync(`${path}.${number}`, { force: true });

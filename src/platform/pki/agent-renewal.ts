@@ -1,5 +1,5 @@
-// An agent keeps its certificate good: it asks the peers once in a while, and they decide.
-// Why not by its own clock: that may be wrong by years, and only peers know of another authority.
+// Renews an agent's certificate. The agent asks periodically and the peers decide, because its own clock may be wrong by years,
+// and only peers know about a CA rotation.
 
 import { isOrionError, messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -18,14 +18,17 @@ export class AgentRenewal {
   readonly #options: AgentRenewalOptions;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
-  /** Told once. */
+  /** The last problem, so that it is logged once. */
   #problem = '';
 
   constructor(options: AgentRenewalOptions) {
     this.#options = options;
   }
 
-  /** Asks at once: after weeks without power the certificate may count nowhere. Again for new credentials: the cluster hears of them. */
+  /**
+   * Asks immediately, because the certificate may have expired while the machine was off. Asks again with new credentials, so
+   * that the cluster learns of them.
+   */
   start(): void {
     void this.#ask();
   }
@@ -43,7 +46,7 @@ export class AgentRenewal {
     } catch (error) {
       const problem = messageOf(error);
       if (problem !== this.#problem && !isOrionError(error, 'UNREACHABLE')) {
-        log({ error: problem }, 'the certificate of this agent cannot be renewed');
+        log({ error: problem }, 'cannot renew the certificate of this agent');
       }
       this.#problem = problem;
     }

@@ -1,8 +1,8 @@
-// A cluster that is protected from its first moment: what `orion cluster init` writes before the first peer starts.
+// Bootstraps a secure cluster: the files that `orion cluster init` writes before the first peer starts.
 //
-// F1. The command that puts the authority into the state waits in a file beside the data. The peer proposes it once it leads, and
+// F1. The command that stores the CA in the state waits in a file in the data directory. The peer proposes it once it leads, and
 //     deletes the file once it is applied (first-command.ts).
-// F2. Everything private stands there sealed. The private half of the recovery key is stored nowhere.
+// F2. All private data in that file is sealed. The private half of the recovery key is never stored.
 
 import { OrionError } from '../../lib/errors.ts';
 import { recipientOf } from '../../model/security/security.ts';
@@ -22,27 +22,27 @@ interface BootstrapMachine {
 
 export interface BootstrapOptions {
   readonly peer: BootstrapMachine;
-  /** On the same box. */
+  /** On the same machine. */
   readonly agent: BootstrapMachine;
-  /** IP addresses of the box, by which programs may call it. */
+  /** The machine's IP addresses, for its certificate. */
   readonly addresses: readonly string[];
-  /** `host:port` of the API, where the next box finds the cluster. */
+  /** `host:port` of the API, where the next machine joins. */
   readonly api: string;
   /** Public half (recovery-key.ts). */
   readonly recoveryKey: string;
   readonly nowMs: number;
-  /** How long the invitation for the next box is valid, from the start of the cluster on. */
+  /** How long the first invitation is valid, counted from the cluster's start. */
   readonly inviteSeconds: number;
-  /** Default: in a process of its own. */
+  /** Default: in a separate process. */
   readonly issue?: Issue;
 }
 
 export interface Founded {
-  /** Invitation for the next box. */
+  /** The invitation for the next machine. */
   readonly token: string;
-  /** PEM: by it the clients of this box know the cluster. */
+  /** The CA certificate, as PEM, for this machine's clients. */
   readonly authority: string;
-  /** For what else the founder signs or seals. */
+  /** For anything else that the caller signs or seals. */
   readonly secret: OpenSecret;
 }
 

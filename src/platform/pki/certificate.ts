@@ -1,4 +1,4 @@
-// One certificate, made with a library that costs 26 MB of memory: peers load it in a process of its own (issuing-main.ts).
+// Issues one certificate. The library costs 26 MB of memory, so peers load it in a separate process (issuing-main.ts).
 
 import 'reflect-metadata';
 import {

@@ -1,4 +1,4 @@
-// The certificate of a machine, and what the cluster remembers of it.
+// Issues a machine's certificate, and the record that the cluster keeps of it.
 
 import { createPublicKey, X509Certificate } from 'node:crypto';
 import type { CaRecord, IssuedCertificate, JoinedMachine } from '../../model/security/security.ts';
@@ -10,7 +10,7 @@ import { keyHashOf } from './public-key.ts';
 import { type BoxKeys, newBoxKeys } from './sealing.ts';
 import { fingerprintOf } from './trust.ts';
 
-/** An authority of the cluster with this domain. */
+/** A CA of the cluster with this domain. */
 export interface Signer extends CaRecord, Authority {
   readonly domain: string;
 }
@@ -21,14 +21,14 @@ export function signerOf(domain: string, authority: Authority): Signer {
   return { ...authority, domain, fingerprint: fingerprintOf(certificate), expires };
 }
 
-/** What the state holds of it. */
+/** The CA's record in the state. */
 export const recordOf = ({ certificate, fingerprint, expires }: Signer): CaRecord => ({
   certificate,
   fingerprint,
   expires,
 });
 
-/** All that a machine keeps for itself. */
+/** A machine's private keys. */
 export interface MachineKeys extends KeyPair {
   readonly box: BoxKeys;
 }
@@ -41,7 +41,7 @@ export interface Certified {
   readonly issued: IssuedCertificate;
 }
 
-/** `issue`: default in a process of its own. */
+/** `issue` defaults to a separate process. */
 export async function certify(
   signer: Signer,
   subject: { readonly identity: Identity; readonly publicKey: string; readonly addresses: readonly string[] },
@@ -51,7 +51,7 @@ export async function certify(
   return { certificate, issued: issuedOf(new X509Certificate(certificate), signer.fingerprint) };
 }
 
-/** For a machine that has no keys yet: its credentials, and what the state holds of it. */
+/** Generates keys for a new machine, and returns its credentials and its record. */
 export async function enrolMachine(
   signer: Signer,
   trust: ClusterTrust,
@@ -67,7 +67,7 @@ export async function enrolMachine(
   };
 }
 
-/** `authority`: fingerprint of the one that signed it. */
+/** `authority` is the fingerprint of the issuing CA. */
 export const issuedOf = (certificate: X509Certificate, authority: string): IssuedCertificate => ({
   authority,
   expires: new Date(certificate.validTo).toISOString(),

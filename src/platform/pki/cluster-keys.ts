@@ -1,14 +1,14 @@
-// What follows from the secret of a cluster: 32 random bytes that every peer can open, sealed for each of them in the state.
+// Keys derived from the cluster secret: 32 random bytes that the state holds sealed for each peer.
 
 import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { type BoxKeys, derivedKey } from './sealing.ts';
 
 export interface ClusterKeys {
-  /** For {@link seal}: of what peers alone may read, as the private key of the authority. */
+  /** For {@link seal}: protects data that only peers may read, such as the CA's private key. */
   readonly sealing: Buffer;
   /** Seals the credentials of dashboard sessions. */
   readonly session: Buffer;
-  /** People seal their secrets for the cluster to its public key. */
+  /** Users seal their secrets to its public key. */
   readonly box: BoxKeys;
   /** Ed25519: signs and verifies access tokens. */
   readonly token: { readonly privateKey: KeyObject; readonly publicKey: KeyObject };

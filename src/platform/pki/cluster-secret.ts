@@ -1,5 +1,5 @@
-// What the records of a cluster hold sealed (src/model/security/security.ts): its secret, for each peer and for the recovery key, and the private
-// key of its authority, for everybody with the secret.
+// Seals and opens the cluster's key material (src/model/security/security.ts): the cluster secret, for each peer and the recovery
+// key, and the CA's private key, for any holder of the secret.
 
 import { randomBytes } from 'node:crypto';
 import type { SecurityRow } from '../../model/security/security.ts';
@@ -20,11 +20,11 @@ export function newSecret(generation: number): OpenSecret {
   return { generation, secret, keys: clusterKeysOf(secret) };
 }
 
-/** `box`: public key of the only one that can open it. */
+/** `box` is the recipient's public key. */
 export const sealSecret = ({ generation, secret }: OpenSecret, domain: string, box: string): Sealed =>
   sealTo(box, secret, purposeOf(domain, generation));
 
-/** Each of them, by generation, for the owner of one box. */
+/** Seals every generation for one recipient. */
 export const sealSecrets = (
   secrets: readonly OpenSecret[],
   domain: string,
@@ -49,7 +49,7 @@ export function openSecrets(
 export const sealCaKey = ({ keys }: OpenSecret, { privateKey }: Authority, domain: string): Sealed =>
   seal(keys.sealing, Buffer.from(privateKey), caPurpose(domain));
 
-/** The current authority, with its private key. Throws FORBIDDEN for another secret than the current one. */
+/** The current CA with its private key. Throws FORBIDDEN unless the secret is the current one. */
 export function openSigner({ keys }: OpenSecret, cluster: SecurityRow): Signer | undefined {
   const { authorities, authorityKey, domain } = cluster;
   const authority = authorities.at(-1);

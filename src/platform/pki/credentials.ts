@@ -1,8 +1,8 @@
-// How a process proves to others of its cluster who it is, and whom it believes: one file beside its data, replaced as a whole.
-// A process without that file speaks plain text.
+// A process's certificate, keys and trusted CAs: one file in its data directory, replaced atomically. A process without the file
+// uses plain text.
 //
 // K1. The file is readable by its owner alone. It is no part of the state, so backups do not have it.
-// K2. Connections that stand go on when it changes; new ones use what it says now.
+// K2. A change applies to new connections. Open ones continue.
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -13,21 +13,21 @@ import { writeDurably } from '../fs/durable-file.ts';
 import type { BoxKeys } from './sealing.ts';
 
 export interface Credentials {
-  /** PEM, in the order in which TLS sends them: its own certificate, then those of authorities that lead to one that others trust. */
+  /** The chain as PEM, in TLS order: the leaf, then the CA certificates that lead to one that others trust. */
   readonly certificates: readonly string[];
   /** PEM. */
   readonly privateKey: string;
-  /** PEM of the authorities that it trusts, the current one last. */
+  /** The trusted CAs as PEM, the current one last. */
   readonly authorities: readonly string[];
-  /** To the public key the cluster seals data for this machine alone: its own secret for peers, those of services for agents. */
+  /** The cluster seals data for this machine to the public key: the cluster secret for peers, service secrets for agents. */
   readonly box: BoxKeys;
-  /** Of a peer: its cluster still takes plain text, as long as the state does not say otherwise. */
+  /** On a peer: the cluster still accepts plain text, unless the state says otherwise. */
   readonly isConverting?: true;
 }
 
 export const fileNameOfCredentials = 'credentials.json';
 
-/** What machines trust, and send along: PEM of each. */
+/** The certificates that machines trust and present, as PEM. */
 export interface ClusterTrust {
   readonly authorities: readonly string[];
   /** CA certificates that lead from earlier CAs to the current one (trust.ts, T2). */
@@ -52,7 +52,7 @@ function chainOf(roots: readonly string[], crosses: readonly string[]): readonly
   return steps.flat().filter((pem) => pem !== undefined);
 }
 
-/** Of a machine that has a certificate for its keys now. */
+/** The credentials of a machine that has just received its certificate. */
 export const newCredentials = (
   { privateKey, box }: Pick<Credentials, 'privateKey' | 'box'>,
   certificate: string,
@@ -82,7 +82,7 @@ export class CredentialFile {
     this.#current = read(this.#path);
   }
 
-  /** Undefined: the cluster is open, or this process has not joined it yet. */
+  /** Undefined in an insecure cluster, or before this process has joined. */
   get current(): Credentials | undefined {
     return this.#current;
   }
@@ -94,7 +94,7 @@ export class CredentialFile {
     for (const listener of this.#listeners) listener(); // K2
   }
 
-  /** Answers how to end it. */
+  /** Returns a function that unsubscribes. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
@@ -112,7 +112,7 @@ function read(path: string): Credentials | undefined {
   const credentials = parsed(text);
   if (credentials !== undefined) return credentials;
   const remedy =
-    'bring it back from a copy, or let this machine join the cluster again with `orion cluster join`';
+    'restore it from a copy, or rejoin the cluster with `orion cluster join`';
   throw new OrionError('CONFIG_INVALID', `${path} is damaged: ${remedy}`);
 }
 

@@ -1,6 +1,6 @@
-// Connections to peers over TLS. A peer is believed by its certificate, wherever it answers: addresses change.
+// TLS connections to peers. A peer is verified by its certificate, not by its address, which may change.
 //
-// D1. Nothing is sent to a server before it was judged: data written earlier waits, and is dropped with the connection.
+// D1. Nothing is sent before the server is verified: earlier writes are buffered, and dropped if verification fails.
 
 import {
   connect,
@@ -15,7 +15,7 @@ import { fingerprintOf, type Verdict, type Presented, Trust } from './trust.ts';
 
 const contexts = new WeakMap<Security, SecureContext>();
 
-/** Ends with an error that says why, if the server is no peer of the cluster. */
+/** Destroys the socket with the reason if the server is not a peer of the cluster. */
 export function connectSecurely(
   security: Security,
   to: Pick<ConnectionOptions, 'host' | 'port' | 'lookup' | 'timeout'>,
@@ -27,7 +27,7 @@ export function connectSecurely(
     ...(lookup !== undefined && { lookup }),
     ...(timeout !== undefined && { timeout }),
     secureContext: contextOf(security),
-    rejectUnauthorized: false, // judged here
+    rejectUnauthorized: false, // verified below
   });
   socket.once('secureConnect', () => {
     validateWith((presented) => judge(security, presented), socket);

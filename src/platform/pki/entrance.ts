@@ -1,11 +1,12 @@
-// What a port of a peer speaks: plain text in an open cluster, TLS 1.3 in a locked one, and both while it is converted.
-// Owns: each connection until it is known what it speaks, and who is at its other end. Does not own: what it is used for.
+// Accepts connections on a peer's port: plain text in an insecure cluster, TLS 1.3 in a secure one, and both during the
+// conversion.
+// Owns: each connection until its protocol and its remote identity are known. Does not own: its use.
 //
-// P1. Without credentials every connection is handed over at once, as it came.
-// P2. The first byte tells TLS from everything else that peers speak. Until its handshake is over, a connection has a bounded time, and
-//     there is a bounded number of them, together and from one address.
-// P3. No connection resumes an earlier one: each proves anew who it is from.
-// P4. New credentials count for new connections; those that stand go on.
+// P1. Without credentials, every connection is passed on immediately and unchanged.
+// P2. The first byte distinguishes TLS from the other protocols. Handshakes are limited in time and in number, in total and per
+//     address.
+// P3. Sessions are never resumed: each connection authenticates again.
+// P4. New credentials apply to new connections. Open ones continue.
 
 import { constants } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -17,7 +18,7 @@ import type { CredentialFile, Credentials } from './credentials.ts';
 import { validateWith } from './tls.ts';
 import { Trust } from './trust.ts';
 
-/** What a process knows of how it may speak. */
+/** The state that decides between TLS and plain text. */
 export interface PortSecurity {
   readonly credentials: Pick<CredentialFile, 'current' | 'onChange'>;
   /** Whether plain text is still taken, though this peer has credentials. */
@@ -30,7 +31,7 @@ export const noSecurity: PortSecurity = {
   isConverting: () => false,
 };
 
-/** How a peer calls the API of another one. Not all have credentials while the cluster is converted, but all take plain text. */
+/** How a peer calls another peer's API. During the conversion some lack credentials, but all accept plain text. */
 export const securityToPeers = ({ credentials, isConverting }: PortSecurity): Security | undefined =>
   isConverting() ? undefined : credentials.current;
 
@@ -38,17 +39,17 @@ export const securityToPeers = ({ credentials, isConverting }: PortSecurity): Se
 const tlsByte = 0x16;
 
 const lockedMessage =
-  'This cluster is locked, and speaks TLS alone: people and programs use `orion login URL`, and a machine joins again with `orion cluster join`.';
+  'This cluster is locked and accepts only TLS. Log in with `orion login URL`, or rejoin a machine with `orion cluster join`.';
 
 export class Entrance {
   readonly #options: PortSecurity;
   readonly #forgetCredentials: () => void;
   /** Takes handshakes; undefined without credentials. */
   #server: Server | undefined;
-  /** Connections of which it is not known yet what they speak, or to whom: by address. */
+  /** The number of unidentified connections, by address. */
   readonly #waiting = new Map<string, number>();
   #waits = 0;
-  /** By the names of both ends: takes the connection once its handshake is over. */
+  /** Callbacks for handshakes in flight, by the addresses of both ends. */
   readonly #shaking = new Map<string, (secure: TLSSocket) => void>();
   /** Those that speak plain text. */
   readonly #plain = new Set<Socket>();
@@ -59,7 +60,7 @@ export class Entrance {
     this.#forgetCredentials = options.credentials.onChange(() => this.#renew()); // P4
   }
 
-  /** Calls `take` with a connection over which one can speak, perhaps later, and with none that fails before. */
+  /** Calls `take` once the connection is usable, or never if it fails first. */
   accept(socket: Socket, take: (socket: Socket) => void): void {
     if (this.#server === undefined) return this.#takePlain(socket, take); // P1
     const endWait = this.#wait(socket);
@@ -79,14 +80,14 @@ export class Entrance {
     });
   }
 
-  /** Why nothing may be asked over `socket`, or undefined. */
+  /** The reason to refuse requests on `socket`, if any. */
   refusalOf(socket: object): OrionError | undefined {
     const isPlain = this.#server !== undefined && !(socket instanceof TLSSocket);
     if (!isPlain || this.#options.isConverting()) return undefined;
     return new OrionError('LOCKED', lockedMessage);
   }
 
-  /** The cluster is locked from now on: connections in plain text end, once earlier requests are answered. */
+  /** Closes plain-text connections once their pending requests have completed. */
   endPlain(): void {
     const ending = [...this.#plain];
     setTimeout(() => ending.forEach((socket) => socket.destroy()), limits.requestMs).unref();
@@ -115,7 +116,7 @@ export class Entrance {
     this.#server?.emit('connection', socket);
   }
 
-  /** P2. Answers how to end the wait; undefined when too many wait already. */
+  /** P2. Returns a function that ends the wait, or undefined at the limit. */
   #wait(socket: Socket): (() => void) | undefined {
     const { remoteAddress = '' } = socket;
     const ofClient = this.#waiting.get(remoteAddress) ?? 0;
@@ -142,13 +143,13 @@ export class Entrance {
     this.#server = createServer(serverOptions(current), (socket) => {
       const take = this.#shaking.get(endsOf(socket));
       validateWith((presented) => trust.judge(presented), socket);
-      if (take === undefined) socket.destroy(); // it has ended meanwhile
+      if (take === undefined) socket.destroy(); // it closed meanwhile
       else take(socket);
     });
   }
 }
 
-/** Tells a connection from all others that stand. */
+/** Identifies an open connection. */
 const endsOf = ({ remoteAddress, remotePort, localAddress }: Socket): string =>
   `${remoteAddress} ${remotePort} ${localAddress}`;
 
@@ -156,11 +157,11 @@ function serverOptions({ certificates, privateKey, authorities }: Credentials): 
   return {
     minVersion: 'TLSv1.3',
     key: privateKey,
-    // The authorities, too: a client that knows only the hash of one needs it.
+    // Include the CAs, for clients that know only a CA's hash.
     cert: [...new Set([...certificates, ...authorities])].join('\n'),
     ca: [...authorities],
     requestCert: true,
-    rejectUnauthorized: false, // judged by `Trust`
+    rejectUnauthorized: false, // verified by `Trust`
     secureOptions: constants.SSL_OP_NO_TICKET, // P3
     ALPNProtocols: ['http/1.1'],
   };

@@ -1,7 +1,6 @@
-// Invitations: one word that a person takes from one box to the next. It says where the cluster is and by which authority to know it,
-// and its secret lets one box in, once.
+// Join tokens. A token holds the cluster's addresses, its CA's fingerprint, and a secret that admits one machine, once.
 //
-// Form: base64url of: role (1 byte), secret (16), SHA-256 of the authority (32), addresses with commas between, checksum (4).
+// Format: base64url of role (1 byte), secret (16), SHA-256 of the CA (32), comma-separated addresses, checksum (4).
 
 import { createHash, randomBytes } from 'node:crypto';
 import { OrionError } from '../../lib/errors.ts';
@@ -11,7 +10,7 @@ export interface Invitation {
   readonly role: MachineRole;
   /** Hex. */
   readonly secret: string;
-  /** SHA-256 of the authority's certificate, in hex. */
+  /** SHA-256 of the CA certificate, in hex. */
   readonly authority: string;
   /** `host:port` of the APIs of peers. */
   readonly peers: readonly string[];
@@ -28,7 +27,7 @@ export const newInvitation = (about: Omit<Invitation, 'secret'>): Invitation => 
   secret: randomBytes(secretBytes).toString('hex'),
 });
 
-/** By which the cluster knows it. */
+/** The id under which the cluster stores it. */
 export const inviteIdOf = ({ secret }: Pick<Invitation, 'secret'>): string =>
   createHash('sha256').update(secret).digest('hex');
 
@@ -42,7 +41,7 @@ export function encodeInvitation({ role, secret, authority, peers }: Invitation)
   return Buffer.concat([content, checksumOf(content)]).toString('base64url');
 }
 
-/** `text`: the token, or the whole line in which it stands last. Throws USAGE. */
+/** `text` is the token, or a line that ends with it. Throws USAGE. */
 export function parseInvitation(text: string): Invitation {
   const token = text.trim().split(/\s+/).at(-1) ?? '';
   const bytes = Buffer.from(token, 'base64url');
@@ -51,7 +50,7 @@ export function parseInvitation(text: string): Invitation {
   const isWhole = checksumOf(content).equals(bytes.subarray(-checksumBytes));
   if (role === undefined || !isWhole || !/^[\w-]+$/.test(token)) {
     const message =
-      'This is no token of `orion cluster invite`, or a part of it is missing: copy the whole line.';
+      'Invalid or incomplete join token. Copy the whole line that `orion cluster invite` printed.';
     throw new OrionError('USAGE', message);
   }
   const secretEnd = 1 + secretBytes;

@@ -1,4 +1,4 @@
-// Certificates of a cluster: its authority, and what that signs for peers and agents. Keys are ECDSA P-256, which browsers take, too.
+// Issues a cluster's CA, peer and agent certificates. Keys are ECDSA P-256, which browsers accept, too.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -24,7 +24,7 @@ interface OrderCommon {
   readonly issuer?: string;
 }
 
-/** What an authority may sign certificates for: DNS names with all below them, and IP addresses by their prefixes, as 10.0.0.0/8. */
+/** What a CA may sign for: DNS names with their subdomains, and IP prefixes such as 10.0.0.0/8. */
 export interface Permitted {
   readonly names: readonly string[];
   readonly addresses: readonly string[];
@@ -46,7 +46,7 @@ export type CertificateOrder =
       readonly isForBrowsers?: true;
     });
 
-/** Answers with PEM. */
+/** Resolves with PEM. */
 export type Issue = (order: CertificateOrder) => Promise<string>;
 
 export interface Authority {
@@ -55,7 +55,7 @@ export interface Authority {
   readonly privateKey: string;
 }
 
-/** A new authority of the cluster with this domain (identity.ts). */
+/** A new CA for the cluster with this domain (identity.ts). */
 export async function newCa(
   domain: string,
   nowMs: number,
@@ -72,7 +72,7 @@ export async function newCa(
   return { certificate, privateKey };
 }
 
-/** The certificate of `next`, signed by the authority before it: machines that trust that one can follow (trust.ts, T2). */
+/** Cross-signs `next` with the previous CA, so that machines that trust the old one can follow (trust.ts, T2). */
 export function crossCertificate(
   next: { readonly domain: string; readonly publicKey: string },
   before: Authority,
@@ -89,7 +89,7 @@ export function crossCertificate(
   });
 }
 
-/** A certificate for a peer or an agent. `publicKey`: PEM, of its own key, which it never tells anybody. */
+/** A certificate for a peer or an agent. `publicKey` is PEM; the private key stays on that machine. */
 export function issueLeaf(
   authority: Authority & { readonly domain: string },
   subject: { readonly identity: Identity; readonly publicKey: string; readonly addresses: readonly string[] },
@@ -110,18 +110,18 @@ export function issueLeaf(
   });
 }
 
-/** From a day before, for boxes whose clocks are behind. */
+/** Backdated by a day, for machines whose clocks are behind. */
 export const validity = (nowMs: number, forMs: number): Pick<OrderCommon, 'fromMs' | 'toMs'> => ({
   fromMs: nowMs - dayMs,
   toMs: nowMs + forMs,
 });
 
-/** In a process of its own, since a certificate is needed a few times a year. */
+/** Runs in a separate process, because a certificate is needed only a few times a year. */
 export async function issueElsewhere(order: CertificateOrder): Promise<string> {
   const main = helperPath('certificateIssuer');
   const child = spawn(process.execPath, [main], { stdio: ['pipe', 'pipe', 'pipe'] });
   const ended = once(child, 'close') as Promise<[number | null]>;
-  child.stdin.on('error', () => {}); // its end says why
+  child.stdin.on('error', () => {}); // the exit status reports the failure
   child.stdin.end(JSON.stringify(order));
   const [certificate, problem, [code]] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
   if (code !== 0) throw new Error(`no certificate was issued for ${order.commonName}: ${problem.trim()}`);

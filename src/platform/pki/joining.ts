@@ -1,8 +1,8 @@
-// A box joins a cluster with a token: it makes its keys, asks one of the peers that the token names for certificates, and keeps them
-// beside its data. Used by `orion cluster join`.
+// Implements `orion cluster join`: generates keys, requests certificates from a peer in the token, and stores them in the data
+// directories.
 //
-// J1. The box believes a peer by the hash of the authority in the token alone.
-// J2. It asks with the same keys again when no answer came: the cluster takes a repeated request of the same machine.
+// J1. The peer is verified only by the CA hash in the token.
+// J2. A request without a response is retried with the same keys, which the cluster accepts as a repeat.
 
 import { parseAddress } from '../../lib/address.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
@@ -23,13 +23,13 @@ import { provedMachine } from './proved-machine.ts';
 import { fingerprintOf, type Presented, Trust } from './trust.ts';
 
 export interface JoiningMachine extends Pick<NewMachine, 'role' | 'name' | 'addresses' | 'joins'> {
-  /** Its data directory; made when it is not there. */
+  /** Its data directory, created if missing. */
   readonly directory: string;
 }
 
 /**
- * Writes the credentials of each machine into its directory. Throws USAGE for a token that is none, CONFLICT for a directory that belongs to
- * a cluster or a name that is taken, FORBIDDEN for a token that is not valid any more, UNREACHABLE when no peer answers.
+ * Writes each machine's credentials into its directory. Throws USAGE for a malformed token, CONFLICT for a directory that belongs
+ * to a cluster or a name that is taken, FORBIDDEN for a token that is no longer valid, and UNREACHABLE if no peer responds.
  */
 export async function joinCluster(token: string, machines: readonly JoiningMachine[]): Promise<JoinResponse> {
   const invitation = parseInvitation(token);
@@ -37,7 +37,7 @@ export async function joinCluster(token: string, machines: readonly JoiningMachi
     makeDirectories(machine.directory, 0o700);
     const file = new CredentialFile(machine.directory);
     if (file.current !== undefined) {
-      const message = `${machine.directory} belongs to a cluster already: remove this box there, and empty the directory first.`;
+      const message = `${machine.directory} belongs to a cluster already: remove this machine from that cluster, and empty the directory first.`;
       throw new OrionError('CONFLICT', message);
     }
     return { machine, file, keys: newMachineKeys() };
@@ -54,7 +54,7 @@ export async function joinCluster(token: string, machines: readonly JoiningMachi
   return answer;
 }
 
-/** J2. The answer of the first peer that can give one. */
+/** J2. The first response from any peer. */
 async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Promise<PeerResponse> {
   const deadlineMs = performance.now() + limits.joinMs;
   for (let turn = 0; ; turn += 1) {
@@ -62,7 +62,7 @@ async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Prom
     let isTrusted = true;
     try {
       const address = parseAddress(text);
-      if (address === undefined) throw new OrionError('USAGE', `The token names no address, but "${text}".`);
+      if (address === undefined) throw new OrionError('USAGE', `The token contains the invalid address "${text}".`);
       const refusalOf = (presented: Presented): string | undefined => {
         const refusal = refusalBy(authority, presented);
         isTrusted = refusal === undefined;
@@ -86,6 +86,6 @@ async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Prom
 /** J1. */
 function refusalBy(fingerprint: string, presented: Presented): string | undefined {
   const authority = presented.authorities.find((one) => fingerprintOf(one) === fingerprint);
-  if (authority === undefined) return 'its authority is not the one in the token';
+  if (authority === undefined) return 'its CA is not the one in the token';
   return new Trust([authority.toString()]).refusalOfPeer(presented);
 }

@@ -1,5 +1,5 @@
-// Access for people on the box of a peer: its credentials allow their reader everything that the peer can do. So the first token
-// of a cluster is made, and another one when all are lost.
+// Creates an admin token with a local peer's credentials, which grant their reader everything that the peer can do. This yields a
+// cluster's first token, and a new one when all are lost.
 
 import { addressOfUrl } from '../../lib/address.ts';
 import { OrionError } from '../../lib/errors.ts';
@@ -10,7 +10,7 @@ import { callPeer } from './peer-call.ts';
 import { Trust } from './trust.ts';
 
 export interface MachineTokenOptions {
-  /** Data directory of the peer on this box. */
+  /** The local peer's data directory. */
   readonly directory: string;
   /** URL of its API. */
   readonly api: string;

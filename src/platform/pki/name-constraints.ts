@@ -1,4 +1,4 @@
-// Name constraints of an authority (RFC 5280 §4.2.1.10): SEQUENCE { permitted [0] { subtree … }, excluded [1] { subtree … } }.
+// Name constraints of a CA (RFC 5280 §4.2.1.10): SEQUENCE { permitted [0] { subtree … }, excluded [1] { subtree … } }.
 
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import type { Permitted } from './issuing.ts';
@@ -17,7 +17,7 @@ export function constraintsOf({ names, addresses }: Permitted): Buffer {
   return tagged(0x30, Buffer.concat([permitted, ...(excluded.length === 0 ? [] : [trees(0xa1, excluded)])]));
 }
 
-/** Whether an authority may sign for this host. */
+/** Whether a CA may sign for this host. */
 export function permits({ names, addresses }: Permitted, host: string): boolean {
   if (isIP(host) === 0) return names.some((name) => host === name || host.endsWith(`.${name}`));
   const list = new BlockList();

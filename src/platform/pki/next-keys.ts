@@ -1,5 +1,5 @@
-// Keys that a machine has made and has no certificate for yet, while its cluster is being locked. They wait in a file beside its data, so
-// that a restart in between changes nothing: the cluster may have sealed its secret for them already.
+// Keys that await their certificate while the cluster is being secured. They are persisted, because the cluster may have sealed
+// its secret for them before a restart.
 
 import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,14 +29,14 @@ export class NextKeys {
     return keys;
   }
 
-  /** The credentials have them now. */
+  /** Call once the credentials contain the keys. */
   forget(): void {
     rmSync(this.#path, { force: true });
     this.#keys = undefined;
   }
 }
 
-/** Undefined for a damaged file, too: other keys do as well. */
+/** Also undefined for a damaged file: new keys work as well. */
 function read(path: string): MachineKeys | undefined {
   try {
     const { publicKey, privateKey, box } = JSON.parse(readFileSync(path, 'utf8')) as Partial<MachineKeys>;

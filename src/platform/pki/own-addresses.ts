@@ -1,10 +1,10 @@
-// The IP addresses of this machine that stand in the certificate of its peer, for browsers and programs that call it by one.
+// The IP addresses in a peer's certificate, for clients that connect by address.
 
 import { networkInterfaces } from 'node:os';
 import { virtualInterface } from '../../lib/address.ts';
 import { limits } from '../../lib/limits.ts';
 
-/** IPv4 alone, beside `::1`: IPv6 addresses change by the day. In an order that stays. */
+/** Only IPv4 and `::1`, because IPv6 addresses change daily. The order is stable. */
 export function ownAddresses(): readonly string[] {
   const found = Object.entries(networkInterfaces()).flatMap(([name, addresses = []]) =>
     virtualInterface.test(name)

@@ -1,7 +1,7 @@
-// One request to the API of a peer, by a machine that joins or renews its certificate: it cannot use the connections of everybody else,
-// since it has no certificate yet, or one that counts nowhere.
+// One API request by a machine that joins or renews its certificate. It cannot use the normal connections, because it has no
+// valid certificate.
 //
-// Q1. Nothing is sent before the peer has proved who it is.
+// Q1. Nothing is sent before the peer is verified.
 
 import { request as requestHttp } from 'node:http';
 import { text } from 'node:stream/consumers';
@@ -84,7 +84,7 @@ function secureConnection(
     const socket = connect({
       ...address,
       minVersion: 'TLSv1.3',
-      rejectUnauthorized: false, // judged by `refusalOf`
+      rejectUnauthorized: false, // verified by `refusalOf`
       ...(credentials !== undefined && {
         cert: credentials.certificates.join('\n'),
         key: credentials.privateKey,

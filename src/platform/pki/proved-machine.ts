@@ -1,4 +1,4 @@
-// What a machine says of itself to get a certificate, with the proof that it has the keys. The keys themselves never leave it.
+// A machine's certificate request, with proof that it holds the keys. The private keys never leave it.
 
 import type { KeyObject } from 'node:crypto';
 import { OrionError } from '../../lib/errors.ts';
@@ -6,10 +6,10 @@ import { type NewMachine, provedText } from '../../protocol/api/machines.ts';
 import type { MachineKeys } from './certify.ts';
 import { isSignatureOf, parsePublicKey, signatureOf } from './public-key.ts';
 
-/** For a machine of a cluster that is being locked, in place of the secret of an invitation: no proof can be used for the other. */
+/** Replaces an invitation's secret while a cluster is being secured. The prefix keeps the two kinds of proof apart. */
 export const secretOfOffer = (nonce: string): string => `offer ${nonce}`;
 
-/** `secret`: the receiver will look for it in the proof. */
+/** The receiver checks that the proof covers `secret`. */
 export function provedMachine(
   secret: string,
   { role, name, addresses, joins }: Pick<NewMachine, 'role' | 'name' | 'addresses' | 'joins'>,
@@ -26,7 +26,7 @@ export function provedMachine(
   return { ...about, proof: signatureOf(provedText(secret, about), keys.privateKey) };
 }
 
-/** Of a machine that said so. Throws INVALID or FORBIDDEN. */
+/** Verifies the proof and returns the public key. Throws INVALID or FORBIDDEN. */
 export function provedKey(secret: string, machine: NewMachine): KeyObject {
   const key = parsePublicKey(machine.publicKey);
   if (isSignatureOf(provedText(secret, machine), machine.proof, key)) return key;

@@ -1,4 +1,4 @@
-// Public keys of machines: by the hash of its key the cluster knows a machine, whatever its certificate says.
+// Machines' public keys. The cluster identifies a machine by its key's hash, regardless of its certificate.
 
 import { createHash, createPublicKey, type KeyObject, sign, verify } from 'node:crypto';
 import { OrionError } from '../../lib/errors.ts';
@@ -9,15 +9,15 @@ export const keyHashOf = (key: KeyObject): string =>
     .update(key.export({ type: 'spki', format: 'der' }))
     .digest('hex');
 
-/** Throws INVALID for text that is no key as machines have it (issuing.ts). */
+/** Throws INVALID unless `pem` is a P-256 public key (issuing.ts). */
 export function parsePublicKey(pem: string): KeyObject {
   try {
     const key = createPublicKey(pem);
     if (key.asymmetricKeyDetails?.namedCurve === 'prime256v1') return key;
   } catch {
-    // Said below.
+    // Reported below.
   }
-  throw new OrionError('INVALID', 'The public key of a machine is a P-256 key in PEM.');
+  throw new OrionError('INVALID', 'The public key of a machine must be a P-256 key in PEM.');
 }
 
 /** Base64url. `privateKey`: PEM. */

@@ -1,4 +1,4 @@
-// The recovery key of a cluster, as people write it down: it opens a backup without any peer. Nobody stores it.
+// The text form of a cluster's recovery key, which opens a backup without any peer. orion never stores it.
 //
 // Form: 32 bytes of a private key and a checksum of 3, in Crockford's base 32 (without I, L, O and U), in groups of 7.
 
@@ -34,7 +34,7 @@ export function parseRecoveryKey(text: string): BoxKeys {
     const key = bytes.subarray(0, keyBytes);
     if (checksumOf(key).equals(bytes.subarray(keyBytes))) return boxKeysOf(key);
   }
-  const message = `This is no recovery key: it has ${chars / 7} groups of 7 letters and digits. Look for a wrong one.`;
+  const message = `Invalid recovery key: it must have ${chars / 7} groups of 7 letters and digits. Check it for typos.`;
   throw new OrionError('USAGE', message);
 }
 

@@ -1,5 +1,4 @@
-// A machine asks the peers of its cluster for another certificate. They decide whether it needs one: their clocks count, and only they
-// know of another authority.
+// Requests a certificate renewal. The peers decide whether one is due, by their clocks and their current CA.
 
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError } from '../../lib/errors.ts';
@@ -10,8 +9,8 @@ import { callPeer } from './peer-call.ts';
 import { Trust } from './trust.ts';
 
 /**
- * `peers`: URLs of their APIs, asked in turn. Throws what the last one said: UNREACHABLE, FORBIDDEN for a machine that was removed, or
- * another code of the API.
+ * Tries the API URLs in `peers` in turn. Throws the last error: UNREACHABLE, FORBIDDEN for a removed machine, or another API
+ * code.
  */
 export async function askForRenewal(
   file: CredentialFile,

@@ -1,5 +1,5 @@
-// Sealed data: encrypted with AES-256-GCM, and bound to what it is for, so that it cannot be moved elsewhere.
-// `sealTo` needs the public key of the receiver alone (X25519, an ephemeral key for each); `seal` a key that both sides have.
+// Sealed data: encrypted with AES-256-GCM and bound to a purpose, so that it cannot be reused elsewhere. `sealTo` needs only the
+// recipient's public key (X25519, with an ephemeral key each time); `seal` needs a shared key.
 
 import {
   createCipheriv,
@@ -23,7 +23,7 @@ const keyBytes = 32;
 const ivBytes = 12;
 const tagBytes = 16;
 
-/** `purpose`: what the data is for; it can be opened for the same alone. */
+/** The data can be opened only with the same `purpose`. */
 export function seal(key: Uint8Array, data: Uint8Array, purpose: string): Sealed {
   const iv = randomBytes(ivBytes);
   const cipher = createCipheriv('aes-256-gcm', key, iv);

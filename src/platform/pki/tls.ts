@@ -1,4 +1,4 @@
-// Who is at the other end of a TLS connection. Each is judged once, after its handshake, on both sides (trust.ts).
+// The verified identity of a TLS connection's other end. Both sides verify it once, after the handshake (trust.ts).
 
 import type { TLSSocket } from 'node:tls';
 import { presentedBy } from './presented.ts';

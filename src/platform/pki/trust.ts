@@ -1,10 +1,10 @@
-// Whether a certificate is one of this cluster, and whose. Every connection is judged here, on both sides.
+// Verifies that a certificate belongs to this cluster, and extracts its identity. Both sides of every connection use it.
 //
-// T1. The signature counts, by a key of an authority that is trusted. Names and error codes of TLS prove nothing: a foreign authority can
-//     have the same name, and its certificates expire with the same code.
-// T2. An authority that a trusted one has signed is trusted, too: so everybody follows when the authority is replaced, once or several
-//     times.
-// T3. Dates are reported, not judged: a box that was off for long, or whose clock is wrong, must be able to renew its certificate.
+// T1. Only a signature by a trusted CA's key counts. Names and TLS error codes prove nothing: a foreign CA can have the same
+//     name, and its certificates expire with the same code.
+// T2. A CA signed by a trusted CA is trusted, too, so machines follow any number of rotations.
+// T3. Dates are reported, not enforced: a machine that was off for long, or whose clock is wrong, must be able to renew its
+//     certificate.
 
 import { X509Certificate } from 'node:crypto';
 import { unknownCa } from '../../model/security/security.ts';
@@ -14,7 +14,7 @@ import { keyHashOf } from './public-key.ts';
 /** What the other side of a TLS connection presented, and proved to have the key of. */
 export interface Presented {
   readonly leaf: X509Certificate;
-  /** Certificates of authorities that came with it. */
+  /** The CA certificates in its chain. */
   readonly authorities: readonly X509Certificate[];
 }
 
@@ -22,9 +22,9 @@ export type Verdict =
   | {
       readonly kind: 'trusted';
       readonly identity: Identity;
-      /** SHA-256 of its public key, in hex: by it the cluster knows its machines. */
+      /** SHA-256 of its public key, in hex, which identifies the machine. */
       readonly key: string;
-      /** Of the authority that signed it: PEM. */
+      /** The issuing CA, as PEM. */
       readonly authority: string;
       readonly validFromMs: number;
       readonly validToMs: number;
@@ -76,15 +76,15 @@ export class Trust {
   refusalOfPeer(presented: Presented): string | undefined {
     const verdict = this.judge(presented);
     if (verdict.kind === 'refused') return verdict.reason;
-    return verdict.identity.role === 'peer' ? undefined : 'it is no peer';
+    return verdict.identity.role === 'peer' ? undefined : 'it is not a peer';
   }
 }
 
-/** SHA-256 of a certificate, in hex: by it, tokens and invitations name the authority. */
+/** SHA-256 of a certificate, in hex. Tokens and invitations name the CA by it. */
 export const fingerprintOf = (certificate: X509Certificate): string =>
   certificate.fingerprint256.replaceAll(':', '').toLowerCase();
 
-/** The cluster's domain, to which the authority is constrained. */
+/** The cluster's domain, to which the CA is constrained. */
 export const domainOf = (authority: X509Certificate): string =>
   /^CN=([a-z0-9.]+)$/m.exec(authority.subject)?.[1] ?? '';
 
@@ -97,6 +97,6 @@ function isSignedBy(certificate: X509Certificate, authority: X509Certificate): b
   }
 }
 
-/** DNS names. A name with characters that none has is quoted there, and no name of ours. */
+/** The DNS names. Node quotes names with invalid characters, and those are never ours. */
 const namesOf = ({ subjectAltName = '' }: X509Certificate): readonly string[] =>
   subjectAltName.split(', ').flatMap((entry) => /^DNS:([a-z0-9.-]+)$/.exec(entry)?.[1] ?? []);

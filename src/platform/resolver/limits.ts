@@ -1,7 +1,7 @@
-// Bounds of resolver, each named with its unit.
+// Limits of the resolver.
 
 export const resolverLimits = {
-  /** Addresses of a host name that are older are looked up again when they are used, in milliseconds. */
+  /** Older cached addresses are refreshed on use. */
   addressFreshMs: 5_000,
   /** Host names whose addresses are kept; those looked up longest ago are forgotten first. */
   namesMax: 256,
@@ -11,6 +11,6 @@ export const resolverLimits = {
   lookupRetryMs: 1_000,
   /** A lookup that takes longer is given up, in milliseconds: resolvers of the system ask several servers several times. */
   lookupMs: 120_000,
-  /** The process that looks names up ends when it had nothing to do for this long, in milliseconds. */
+  /** The lookup process exits after being idle for this long. */
   lookupIdleMs: 30_000,
 } as const;

@@ -1,11 +1,11 @@
-// The program of the process that looks names up (lookup-process.ts): a name in, its addresses or an error code out.
-// It ends with the process that started it, and not before: a Ctrl-C in a terminal reaches both.
+// The lookup process (lookup-process.ts): receives a name, and replies with its addresses or an error code. It exits only with
+// its parent, although Ctrl-C in a terminal reaches both.
 
 import { lookup } from 'node:dns';
 import type { LookupReply } from './lookup-process.ts';
 
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
-process.on('disconnect', () => process.kill(process.pid, 'SIGKILL')); // an exit would wait for lookups that are under way
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL')); // an exit would wait for lookups in flight
 
 process.on('message', (message) => {
   const name = String(message);

@@ -1,10 +1,8 @@
-// The process that looks names up: `dns.lookup` where a silent name server holds up nothing else.
-// Why a process: worker threads share the thread pool that also serves files, and `dns.resolve`, which does without that pool, knows
-// neither /etc/hosts nor mDNS nor anything else in nsswitch.conf, by which machines at home find each other.
+// Runs `dns.lookup` in a child process, where an unresponsive DNS server blocks nothing else. Worker threads share the thread
+// pool with file I/O, and `dns.resolve` ignores /etc/hosts, mDNS and the rest of nsswitch.conf, on which home networks rely.
 //
-// L1. It runs only while there are names to look up, and `limits.lookupIdleMs` longer: links that stand need none.
-// L2. A lookup that has no end within `limits.lookupMs` ends the process; what else was asked fails, too, and is asked again by
-//     whatever needs it.
+// L1. The process runs only during lookups and for `lookupIdleMs` after them. Established links need none.
+// L2. A lookup that exceeds `lookupMs` kills the process. Other pending lookups fail, too, and their callers retry.
 
 import { fork, type ChildProcess } from 'node:child_process';
 import type { LookupAddress } from 'node:dns';
@@ -27,21 +25,21 @@ export class LookupProcess {
   readonly #questions = new Map<string, Question>();
   #idle: NodeJS.Timeout | undefined;
 
-  /** Asks the system for the addresses of `name`; not again before it has answered. */
+  /** Looks up `name`. Do not call it again for that name before it settles. */
   ask(name: string): Promise<readonly LookupAddress[]> {
     clearTimeout(this.#idle);
     return new Promise((resolve, reject) => {
       const child = (this.#child ??= this.#start());
       const deadline = setTimeout(() => this.close(), resolverLimits.lookupMs).unref(); // L2
       this.#questions.set(name, { resolve, reject, deadline });
-      child.ref(); // A process that waits for nothing but an address does not end.
+      child.ref(); // Keeps the parent alive while it waits only for an address.
       child.send(name, (error) => {
         if (error !== null && child === this.#child) this.#onEnd(child);
       });
     });
   }
 
-  /** Ends the process and what is asked of it. The next question starts another one. */
+  /** Kills the process and fails pending lookups. The next lookup starts another. */
   close(): void {
     clearTimeout(this.#idle);
     const child = this.#child;

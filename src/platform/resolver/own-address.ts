@@ -1,6 +1,5 @@
-// Where a peer listens when its configuration names this machine by a host name.
-// A name server that does not answer yet, as after a power cut that also took the router, is waited for; a name that does not
-// exist is an error of the configuration.
+// Resolves the address on which a peer listens when it is configured by host name. An unresponsive DNS server, such as after a
+// power cut that also hit the router, is retried; a name that does not exist is a configuration error.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OrionError } from '../../lib/errors.ts';
@@ -40,7 +39,7 @@ export async function ownAddress(options: {
       await Promise.race([sleep(resolverLimits.lookupRetryMs), aborted]);
     }
   }
-  throw new OrionError('UNREACHABLE', `told to stop before ${host} had an address`);
+  throw new OrionError('UNREACHABLE', `stopped before ${host} had an address`);
 }
 
 const isTemporary = (error: unknown): boolean =>

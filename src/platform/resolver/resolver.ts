@@ -1,11 +1,10 @@
-// The resolver: host names into addresses, for everything in a peer or an agent that connects or listens.
-// Why not `dns.lookup` as it is: it runs on the threads that also read and write files. A name server that does not answer
-// holds such a thread for seconds, and the name of one machine that is off then delays the log and the names of all others.
+// Resolves host names for peers and agents. Plain `dns.lookup` shares its threads with file I/O, and an unresponsive DNS server
+// holds one for seconds, so the name of one machine that is off would delay the log and all other names.
 //
-// N1. At most one lookup of a name is under way; everything that asks for the name meanwhile gets its result.
+// N1. At most one lookup of a name is in flight, and concurrent callers share its result.
 // N2. A lookup delays no other name, and no file: `ask` runs outside of this process (lookup-process.ts).
-// N3. Addresses are kept until a later lookup finds others. They are returned at once, and looked up again in the background when
-//     they are older than `limits.addressFreshMs`: links that stand cause no lookups, and a name server that is off ends none.
+// N3. Addresses are cached until a later lookup finds others. They are returned immediately, and refreshed in the background once
+//     older than `addressFreshMs`. So established links cause no lookups, and survive a DNS outage.
 
 import type { LookupAddress } from 'node:dns';
 import { isIP, type LookupFunction } from 'node:net';
@@ -48,7 +47,7 @@ export class Resolver {
     const known = this.#known.get(name);
     if (known === undefined) return this.#lookUp(name);
     if (this.#clock.monotonicMs() - known.askedMs >= resolverLimits.addressFreshMs) {
-      this.#lookUp(name).catch(() => undefined); // N3: what is known stays
+      this.#lookUp(name).catch(() => undefined); // N3: keep the cached addresses
     }
     return known.addresses;
   }

@@ -1,4 +1,4 @@
-// Bytes of a stream by number, as a format with lengths needs them. Holds one part of the stream at a time.
+// Reads exact byte counts from a stream, buffering one chunk at a time.
 
 import { OrionError } from '../../lib/errors.ts';
 
@@ -13,12 +13,12 @@ export class ByteReader {
     this.#bytesMax = bytesMax;
   }
 
-  /** Since the beginning, of what was taken. */
+  /** Bytes consumed so far. */
   get bytesRead(): number {
     return this.#received - this.#held.length;
   }
 
-  /** Exactly `count` bytes in memory of their own. Throws `MALFORMED` if the stream ends before, `TOO_LARGE` behind `bytesMax`. */
+  /** A copy of exactly `count` bytes. Throws `MALFORMED` if the stream ends first, and `TOO_LARGE` beyond `bytesMax`. */
   async take(count: number): Promise<Buffer> {
     if (count <= this.#held.length) {
       const taken = Buffer.from(this.#held.subarray(0, count));
@@ -34,7 +34,7 @@ export class ByteReader {
     return taken;
   }
 
-  /** What comes next, at least one byte and at most `countMax`: a part of what the stream gave. Throws as {@link take}. */
+  /** The next 1 to `countMax` bytes, without copying. Throws like {@link take}. */
   async next(countMax: number): Promise<Uint8Array> {
     while (this.#held.length === 0) {
       if (!(await this.#receive())) {
@@ -52,7 +52,6 @@ export class ByteReader {
     while (await this.#receive());
   }
 
-  /** Nothing more is needed of the stream. */
   async close(): Promise<void> {
     await this.#source.return?.();
   }

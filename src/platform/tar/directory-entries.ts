@@ -1,5 +1,5 @@
-// What a folder holds, in an order that is the same everywhere.
-// Entries that an archive cannot hold, or that lead out of the folder, are refused here, before any file is read.
+// Lists a directory tree in a deterministic order. Entries that an archive cannot hold, or that lead outside the directory, are
+// refused before any file is read.
 
 import { type Dirent, lstatSync, readdirSync, readlinkSync, type Stats } from 'node:fs';
 import { join } from 'node:path';
@@ -8,15 +8,15 @@ import { linkFault } from './link-target.ts';
 import type { TarEntry } from './tar-header.ts';
 import { Turns } from './turns.ts';
 
-/** Tells of each entry of one folder whether it is packed. */
+/** Decides whether an entry of one directory is packed. */
 export type Selection = (name: string, isFolder: boolean) => boolean;
 
 export interface ListOptions {
-  /** Called for each folder (relative, '' for the first) before its entries. Absent: all are packed. */
+  /** Called for each directory (relative; '' for the root) before its entries. Default: pack everything. */
   readonly select?: ((directory: string) => Selection) | undefined;
-  /** Packs one entry of the folder alone, under the name `as`. */
+  /** Packs only this entry, under the name `as`. */
   readonly only?: { readonly name: string; readonly as: string } | undefined;
-  /** Permissions and empty folders, too, as a copy needs them. Otherwise just whether a file can be executed, as git keeps it. */
+  /** Also keeps permissions and empty directories. Otherwise only the executable bit is kept, as in git. */
   readonly isCopy?: boolean | undefined;
   readonly entriesMax: number;
   /** What to do about entries that cannot be packed. */
@@ -26,14 +26,14 @@ export interface ListOptions {
 export interface DirectoryEntry extends TarEntry {
   /** On the disk. */
   readonly file: string;
-  /** As it was found: tells later whether a file or link has changed. */
+  /** Detects a later change of the file or link. */
   readonly version: string;
 }
 
-/** That one error tells of. */
+/** Problems listed in one error. */
 const faultsMax = 20;
 
-/** Throws `INVALID` with the entries that cannot be packed, `TOO_LARGE`, or `USAGE` if a folder cannot be read. */
+/** Throws `INVALID` with the entries that cannot be packed, `TOO_LARGE`, or `USAGE` if a directory cannot be read. */
 export async function entriesOf(directory: string, options: ListOptions): Promise<readonly DirectoryEntry[]> {
   const { entriesMax, remedy } = options;
   const entries: DirectoryEntry[] = [];
@@ -85,7 +85,7 @@ function contentOf(directory: string): readonly Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true });
   } catch (error) {
-    throw new OrionError('USAGE', `cannot read the folder ${directory}: ${messageOf(error)}`, {
+    throw new OrionError('USAGE', `cannot read the directory ${directory}: ${messageOf(error)}`, {
       cause: error,
     });
   }
@@ -107,7 +107,7 @@ function entryAt(
     const stats = lstatSync(file);
     const permissions = stats.mode & 0o777;
     if (stats.isDirectory()) return { path, kind: 'folder', mode: permissions, bytes: 0, file, version: '' };
-    if (!stats.isFile()) return `${inside}: it is neither a file, nor a folder, nor a link`;
+    if (!stats.isFile()) return `${inside}: it is not a file, directory or link`;
     const mode = isCopy ? permissions : (permissions & 0o100) === 0 ? 0o644 : 0o755;
     return { path, kind: 'file', mode, bytes: stats.size, file, version: versionOf(stats) };
   } catch (error) {
@@ -115,5 +115,5 @@ function entryAt(
   }
 }
 
-/** Another one after each change of a file. */
+/** Changes whenever the file does. */
 export const versionOf = ({ ino, size, ctimeMs }: Stats): string => `${ino} ${size} ${ctimeMs}`;

@@ -1,4 +1,4 @@
-// The blocks of entries in a tar file, read from the disk as they are asked for.
+// Streams the blocks of a tar file, reading files on demand.
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 import { messageOf, OrionError } from '../../lib/errors.ts';
@@ -6,7 +6,7 @@ import { type DirectoryEntry, versionOf } from './directory-entries.ts';
 import { blockBytes, encodeHeader, paddedBytes } from './tar-header.ts';
 import { Turns } from './turns.ts';
 
-/** Of each part of an archive but the last: large enough to be hashed and sent at a good speed. */
+/** The chunk size, large enough for efficient hashing and sending. */
 const partBytes = 256 * 1024;
 
 /** The archive of `entries` from `offset` on. Throws `CONFLICT` when a file is no longer as listed. */
@@ -29,7 +29,7 @@ export async function* archiveOf(
   if (heldBytes > 0) yield Buffer.concat(held);
 }
 
-/** Of its blocks: header and content. */
+/** The size of an entry's header and padded content. */
 export const lengthOf = (entry: DirectoryEntry): number =>
   encodeHeader(entry).length + paddedBytes(entry.bytes);
 

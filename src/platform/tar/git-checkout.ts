@@ -1,4 +1,4 @@
-// One revision of a git repository as files in a temporary folder, by the git of this machine, with the access that its user has.
+// Checks out one revision of a repository into a temporary directory, with the local git and the user's access.
 
 import { execFile } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -17,29 +17,29 @@ export interface GitPlace {
 export interface Checkout {
   readonly directory: string;
   readonly commit: string;
-  /** Removes the folder. */
+  /** Removes the directory. */
   readonly remove: () => void;
 }
 
-/** `git.url` of one without the password that may stand in it. */
+/** Removes any credentials from a URL. */
 export const withoutPassword = (url: string): string => url.replace(/^(https?:\/\/)[^/@]*@/, '$1');
 
 const remoteUrl = /^(?:(?:https?|ssh|git|file):\/\/|[\w.-]+@[\w.-]+:)/;
 
-/** What `source` names if that is a repository; undefined for a folder. `base`: the folder that paths are relative to. */
+/** Parses `source` as a repository; undefined for a directory. Relative paths start at `base`. */
 export function gitPlaceOf(source: string, base: string): GitPlace | undefined {
   const [, url = '', revision = 'HEAD'] = /^([^#]*)(?:#(.*))?$/s.exec(source) ?? [];
   if (remoteUrl.test(source)) return { url, revision };
   return source.includes('#') || source.endsWith('.git') ? { url: resolve(base, url), revision } : undefined;
 }
 
-/** Throws `USAGE` with what git says: it is not installed, or finds no such repository or revision. */
+/** Throws `USAGE` if git is not installed, or cannot find the repository or revision. */
 export async function checkOut({ url, revision }: GitPlace): Promise<Checkout> {
   const told = withoutPassword(url);
   if (!/^[\w][\w./@^~+-]*$/.test(revision)) {
     throw new OrionError(
       'USAGE',
-      `"${revision}" is no revision of ${told}: name a branch, a tag or a commit`,
+      `"${revision}" is not a revision of ${told}: name a branch, a tag or a commit`,
     );
   }
   const directory = mkdtempSync(join(tmpdir(), 'orion-git-'));
@@ -63,7 +63,7 @@ export async function checkOut({ url, revision }: GitPlace): Promise<Checkout> {
 
 type Run = (...args: readonly string[]) => Promise<string>;
 
-/** What git calls `revision` in the repository of `run` once it is there. */
+/** Fetches `revision`, and returns its local name. */
 async function fetched(run: Run, { url, revision }: GitPlace): Promise<string> {
   const told = withoutPassword(url);
   try {
@@ -76,7 +76,7 @@ async function fetched(run: Run, { url, revision }: GitPlace): Promise<string> {
       throw new OrionError('USAGE', `cannot fetch ${told}: ${messageOf(error)}`, { cause: error });
     if (!/^[0-9a-f]{4,64}$/.test(revision)) throw absent(told, revision, error);
   }
-  // Servers know a commit by its full name alone, and some by none: it is looked for in all branches and tags.
+  // Servers resolve only full commit ids, and some resolve none, so fetch all branches and tags.
   await run('fetch', '--quiet', url, '+refs/heads/*:refs/remotes/origin/*', '+refs/tags/*:refs/tags/*');
   try {
     return await run('rev-parse', '--verify', `${revision}^{commit}`);
@@ -90,7 +90,7 @@ const absent = (url: string, revision: string, cause: unknown): OrionError =>
 
 const execute = promisify(execFile);
 
-/** What git prints. Throws what it says when it fails. */
+/** Returns git's output, or throws its error message. */
 async function git(directory: string, args: readonly string[]): Promise<string> {
   // A hook of another repository may have set where git looks.
   const { GIT_DIR: _, GIT_WORK_TREE: __, GIT_INDEX_FILE: ___, ...env } = process.env;
@@ -112,7 +112,7 @@ async function git(directory: string, args: readonly string[]): Promise<string> 
     return stdout.trim();
   } catch (error) {
     if (error instanceof Error && 'code' in error && error.code === 'ENOENT') {
-      throw new OrionError('USAGE', 'git is not installed here: install it, or name a folder as source', {
+      throw new OrionError('USAGE', 'git is not installed here: install it, or name a directory as source', {
         cause: error,
       });
     }

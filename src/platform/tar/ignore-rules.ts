@@ -1,10 +1,10 @@
-// Which files of a folder git would keep: by the .gitignore of each folder, and by .orionignore, which has the last word.
+// Selects files as git would: by each directory's .gitignore, and by .orionignore, which takes precedence.
 //
-// G1. The rules of a folder apply below it; of several that match, the last of the deepest folder counts. Files in an ignored folder
-//     stay ignored.
-// G2. Rules of folders above apply, too, up to the root of the repository; but not if they ignore the whole folder: somebody who
-//     packs `dist` wants its files.
-// G3. Nothing else of this machine counts, as git's own exclude files: the same files give the same archive everywhere.
+// G1. A directory's rules apply below it, and the last match in the deepest directory wins. Files in an ignored directory stay
+//     ignored.
+// G2. Rules of parent directories apply up to the repository root, unless they ignore the whole directory: a user who packs
+//     `dist` wants its files.
+// G3. Machine-local rules, such as git's exclude files, do not apply: the same files give the same archive everywhere.
 
 import ignore, { type Ignore } from 'ignore';
 import { existsSync } from 'node:fs';
@@ -12,13 +12,13 @@ import { dirname, join, relative } from 'node:path';
 import type { Selection } from './directory-entries.ts';
 
 interface Rules {
-  /** Relative to the root, each with the path of its own folder. */
+  /** Rewritten to be relative to the root. */
   readonly patterns: readonly string[];
   readonly matcher: Ignore;
 }
 
 export interface IgnoreOptions {
-  /** Of files with rules, the last one the strongest. */
+  /** Names of the rule files, in rising precedence. */
   readonly fileNames: readonly string[];
   /** Throws for a file that cannot be read. */
   readonly textOf: (file: string) => string;
@@ -26,7 +26,7 @@ export interface IgnoreOptions {
 
 const none: Rules = { patterns: [], matcher: ignore() };
 
-/** For `packDirectory`: what is packed of each folder within `folder`, which is absolute. */
+/** The selection for each directory below `directory`, which is absolute. */
 export function ignoreRules(directory: string, options: IgnoreOptions): (inside: string) => Selection {
   const above = rulesAbove(directory, options);
   const { root } = above;
@@ -44,7 +44,7 @@ export function ignoreRules(directory: string, options: IgnoreOptions): (inside:
 
 const parentOf = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf('/')));
 
-/** The root of the repository around `folder`, and the rules on the way from there (G2). */
+/** The root of the enclosing repository, and the rules on the way down from it (G2). */
 function rulesAbove(
   directory: string,
   options: IgnoreOptions,
@@ -65,7 +65,7 @@ function rulesAbove(
     : { root, rules };
 }
 
-/** Of the folder at `path`, with those of the folders above. */
+/** The rules of the directory at `path`, with those of its parents. */
 function rulesIn(root: string, path: string, outer: Rules, { fileNames, textOf }: IgnoreOptions): Rules {
   const files = fileNames.map((name) => join(root, path, name)).filter((file) => existsSync(file));
   const own = files
@@ -76,7 +76,7 @@ function rulesIn(root: string, path: string, outer: Rules, { fileNames, textOf }
   return { patterns, matcher: ignore({ ignorecase: false }).add(patterns) };
 }
 
-/** A line of the file in the folder `path` as it would stand in the one of the root. */
+/** Rewrites a rule of the directory `path` to be relative to the root. */
 function patternBelow(path: string, line: string): readonly string[] {
   if (/^(?:#|\s*$)/.test(line)) return [];
   if (path === '') return [line];

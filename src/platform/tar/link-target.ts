@@ -1,9 +1,9 @@
-// Where symbolic links in an archive may lead.
-// L1. A target is relative: `..` any number of times, at most up to the root, then names alone. Folders on the way to a link are real ones
-//     (unpacking checks it), so each link ends within the root, also through other links. A `..` behind a name could leave it: that name
-//     may be a link upwards.
+// Validates the targets of symbolic links in an archive.
+// L1. A target is relative: any number of `..`, at most up to the root, followed only by names. A link's parents are real
+//     directories (unpacking checks that), so every link resolves within the root, even through other links. A `..` after a name
+//     could escape, because that name may be a link upwards.
 
-/** What is wrong with `target` of the link at `path` (relative to the root, with /), and its remedy; undefined: nothing. */
+/** The problem with `target` of the link at `path` (relative to the root), with a hint; undefined if it is valid. */
 export function linkFault(path: string, target: string): string | undefined {
   if (target.startsWith('/'))
     return `its target ${target} is absolute: make it relative, or copy what it names`;
@@ -11,8 +11,8 @@ export function linkFault(path: string, target: string): string | undefined {
   const firstName = parts.findIndex((part) => part !== '..');
   const ups = firstName === -1 ? parts.length : firstName;
   if (ups > path.split('/').length - 1)
-    return `its target ${target} is outside the folder: copy what it names`;
+    return `its target ${target} is outside the directory: copy the target instead`;
   return parts.includes('..', ups)
-    ? `its target ${target} has .. behind a name: write it without`
+    ? `its target ${target} has .. after a name: remove it`
     : undefined;
 }

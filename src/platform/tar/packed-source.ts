@@ -21,7 +21,7 @@ export interface SourceOptions extends IgnoreOptions {
   readonly excluded?: ReadonlySet<string>;
 }
 
-/** What `folder` (absolute) holds now, without reading its files. Throws as `packDirectory`, or `INVALID` if nothing is left to pack. */
+/** Lists `directory` (absolute) without reading its files. Throws like `packDirectory`, or `INVALID` if nothing is left to pack. */
 export async function listSource(directory: string, options: SourceOptions): Promise<PackedDirectory> {
   const { excluded = new Set(), ...ignoring } = options;
   const rules = ignoreRules(directory, ignoring);

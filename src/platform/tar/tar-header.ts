@@ -1,5 +1,5 @@
-// Headers of tar files: POSIX ustar, with pax records for what does not fit in it. Reads those of GNU tar, too.
-// The bytes of a header follow from the entry alone, so that equal folders make equal archives everywhere.
+// Encodes and decodes tar headers: POSIX ustar, with pax records for what does not fit. Also reads GNU tar's. A header's bytes
+// depend only on the entry, so equal directories give equal archives everywhere.
 //
 // Why no library reads them: `tar` 7.5 and `tar-stream` 3.3 both accept an archive that is cut off between two entries, and both
 // ignore a damaged pax record and use the name truncated to 100 bytes. `tar` also truncates a long name that contains a newline,
@@ -21,7 +21,7 @@ export interface TarEntry {
   readonly target?: string;
 }
 
-/** What a header block says. `type` is its letter; a size can be larger than anything that fits in memory. */
+/** A decoded header block. `bytes` is untrusted and may exceed any memory. */
 export interface RawHeader {
   readonly name: string;
   readonly mode: number;
@@ -37,15 +37,15 @@ const types: Readonly<Record<TarEntry['kind'], string>> = {
   folder: '5',
 };
 
-/** In seconds: the first day of 1980, since some formats, as zip, know none before. */
+/** 1980-01-01 in seconds, because formats such as zip cannot represent earlier times. */
 const changedAt = 315_532_800;
 
 const nameBytes = 100;
-/** That 11 octal digits tell: 8 GiB. */
+/** The largest size in 11 octal digits: 8 GiB. */
 const octalBytesMax = 0o77777777777;
 const paxName = '@PaxHeader';
 
-/** Of content, with what fills its last block. */
+/** Rounds up to whole blocks. */
 export const paddedBytes = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
 
 /** One block, or more where `entry` needs pax records. */
@@ -104,7 +104,7 @@ function encodeBlock({ name, mode, bytes, type, linkName }: RawHeader): Buffer {
   return block;
 }
 
-/** Of a header block, with spaces in place of the sum that stands in it. */
+/** The checksum field itself counts as spaces. */
 function checksumOf(block: Uint8Array): number {
   let sum = 8 * 0x20;
   for (let at = 0; at < blockBytes; at += 1) {
@@ -120,7 +120,7 @@ export function decodeBlock(block: Buffer): RawHeader | undefined {
     if (checksum === 8 * 0x20) return undefined;
     throw new OrionError(
       'MALFORMED',
-      'This is no tar file, or it is damaged: a header has the wrong checksum.',
+      'This is not a tar file, or it is damaged: a header has the wrong checksum.',
     );
   }
   const isPosix = block.toString('latin1', 257, 263) === 'ustar\0';
@@ -140,7 +140,7 @@ function textAt(block: Buffer, at: number, length: number): string {
   return block.toString('utf8', at, end === -1 ? at + length : Math.min(end, at + length));
 }
 
-/** Octal digits; or, behind a set first bit, a binary number. */
+/** Octal digits, or a binary number if the first bit is set. */
 function numberAt(block: Buffer, at: number, length: number): number {
   if (((block[at] ?? 0) & 0x80) !== 0) {
     let value = (block[at] ?? 0) & 0x7f;

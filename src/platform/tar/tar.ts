@@ -1,8 +1,8 @@
-// Folders as tar files and back: for the sources of services, and for `orion cp`.
+// Packs directories into tar files and unpacks them, for service sources and `orion cp`.
 //
 // T1. The same content gives the same bytes on every machine: no times, owners or groups, and one order.
-// T2. An archive is made while it is read, from any offset, and never held: memory stays flat however large it is.
-// T3. A file that changed since the folder was listed ends the reading with an error. So no archive mixes two states of a file.
+// T2. An archive is generated as it is read, from any offset, so memory use is independent of its size.
+// T3. Reading fails if a file has changed since the listing, so no archive mixes two versions of a file.
 
 import { entriesOf, type ListOptions } from './directory-entries.ts';
 import { archiveOf, lengthOf } from './file-contents.ts';
@@ -12,17 +12,17 @@ import { Unpacking, type UnpackLimits, type Unpacked } from './unpacking.ts';
 export interface PackedDirectory {
   /** Of the tar file. */
   readonly bytes: number;
-  /** Files, links and, in a copy, folders. */
+  /** Files, links and, in a copy, directories. */
   readonly entries: number;
-  /** Of each file, folder and link on the disk: a text that is another one after each change. */
+  /** For each entry on disk, a string that changes whenever the entry does. */
   versions(): ReadonlyMap<string, string>;
   /** The tar file from `offset` on, as often as needed. Throws `CONFLICT` when a file has changed. */
   read(offset?: number): AsyncGenerator<Uint8Array, void, undefined>;
 }
 
 /**
- * Lists `folder`, whose files are read later. Throws `INVALID` with the path of each entry that is no file, folder or link within the
- * folder, `TOO_LARGE`, or `USAGE` if the folder cannot be read.
+ * Lists `directory`; its files are read later. Throws `INVALID` with each entry that is not a file, directory or internal link,
+ * `TOO_LARGE`, or `USAGE` if the directory cannot be read.
  */
 export async function packDirectory(directory: string, options: ListOptions): Promise<PackedDirectory> {
   const entries = await entriesOf(directory, options);
@@ -37,9 +37,8 @@ export async function packDirectory(directory: string, options: ListOptions): Pr
 }
 
 /**
- * Writes the files of a tar file below `folder`, which exists. Reads `source` to its end. Throws `INVALID` with the path of an entry that
- * could land or lead outside the folder, `TOO_LARGE` for an archive that exceeds `limits`, and `MALFORMED` for a damaged one; files that
- * were written by then stay.
+ * Unpacks `source`, which is read to its end, into the existing `directory`. Throws `INVALID` for an entry that could land or
+ * lead outside it, `TOO_LARGE` beyond `limits`, and `MALFORMED` for a damaged archive. Files written before an error remain.
  */
 export async function unpackArchive(
   source: AsyncIterable<Uint8Array>,

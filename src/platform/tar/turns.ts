@@ -1,5 +1,5 @@
-// Turns of long work that reads and writes many small files synchronously, at a third of the processor time that promises take.
-// Between two of them, everything else in this process goes on.
+// Time slices for long work with synchronous file I/O, which takes a third of the CPU time of promises. The event loop runs
+// between slices.
 
 import { setImmediate } from 'node:timers/promises';
 

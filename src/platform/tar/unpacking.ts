@@ -1,9 +1,9 @@
-// The files of one tar file, written below a folder. Nothing lands outside it, whatever the archive says:
+// Unpacks one tar file into a directory. Nothing lands outside it, whatever the archive contains:
 //
-// U1. A path is relative, without `..`; its folders are real ones, never links, so that it names what it seems to name.
-// U2. Links come last, when everything else is written, and lead to places within the folder (link-target.ts, L1).
+// U1. A path is relative and has no `..`. Its parents are real directories, never links.
+// U2. Symbolic links are created last, and resolve within the directory (link-target.ts, L1).
 // U3. Device files, pipes and sparse files are refused. A hard link names a file that this archive wrote.
-// U4. Existing files and links are replaced; a folder never replaces something else, nor the reverse.
+// U4. Existing files and links are replaced. A directory never replaces anything else, nor the reverse.
 
 import {
   closeSync,
@@ -33,7 +33,7 @@ export interface UnpackLimits {
   /** Of the tar file. */
   readonly bytesMax: number;
   readonly entriesMax: number;
-  /** Takes the place of the first name of each path: for an archive of one file or folder. */
+  /** Replaces the first component of each path, for an archive of one file or directory. */
   readonly as?: string | undefined;
 }
 
@@ -43,15 +43,15 @@ export interface Unpacked {
   readonly entries: number;
 }
 
-/** Of the headers for long names and other properties. */
+/** Limit for pax and long-name headers. */
 const extraBytesMax = 1024 * 1024;
-/** As the systems have it. */
+/** PATH_MAX. */
 const pathBytesMax = 4_096;
 
 export class Unpacking {
   readonly #directory: string;
   readonly #limits: UnpackLimits;
-  /** That are known to be real ones. */
+  /** Paths verified to be real directories. */
   readonly #directories = new Set<string>(['']);
   readonly #files = new Set<string>();
   readonly #links = new Map<string, string>();
@@ -84,7 +84,7 @@ export class Unpacking {
     return { bytes: reader.bytesRead, entries };
   }
 
-  /** Throws `INVALID` for a path that could be anywhere but below the folder (U1). */
+  /** Throws `INVALID` for a path that could escape the directory (U1). */
   #placed(entry: TarEntry): TarEntry {
     const { as } = this.#limits;
     const names = namesIn(entry.path);
@@ -148,7 +148,7 @@ export class Unpacking {
     this.#replacing(path, (file) => symlinkSync(target, file));
   }
 
-  /** What `create` makes at `path`, instead of what is there (U4). */
+  /** Calls `create` for `path`, replacing an existing file or link (U4). */
   #replacing<T>(path: string, create: (file: string) => T): T {
     const file = join(this.#directory, path);
     try {
@@ -156,7 +156,7 @@ export class Unpacking {
     } catch (error) {
       if (!hasCode(error, 'EEXIST')) throw error;
     }
-    if (lstatSync(file).isDirectory()) throw refused(path, 'there is a folder of that name');
+    if (lstatSync(file).isDirectory()) throw refused(path, 'a directory of that name exists');
     unlinkSync(file);
     return create(file);
   }
@@ -166,7 +166,7 @@ export class Unpacking {
     if (end !== -1) this.#enter(path.slice(0, end), 0o777);
   }
 
-  /** Makes the folder `path` unless it is there, and the folders above it. */
+  /** Creates the directory `path` and its parents if they are missing. */
   #enter(path: string, mode: number): void {
     if (this.#directories.has(path)) return;
     this.#enterAbove(path);
@@ -175,13 +175,13 @@ export class Unpacking {
       mkdirSync(file, mode);
     } catch (error) {
       if (!hasCode(error, 'EEXIST')) throw error;
-      if (!lstatSync(file).isDirectory()) throw refused(path, 'there is something else than a folder');
+      if (!lstatSync(file).isDirectory()) throw refused(path, 'it exists and is not a directory');
     }
     this.#directories.add(path);
   }
 }
 
-/** What follows in the archive, with its full name; undefined at its end. Throws `MALFORMED` and `INVALID`. */
+/** The next entry, with its full name; undefined at the end. Throws `MALFORMED` and `INVALID`. */
 async function nextEntry(reader: ByteReader): Promise<TarEntry | undefined> {
   const extra = new Map<string, string>();
   for (;;) {
@@ -229,12 +229,12 @@ function entryOf(header: RawHeader, extra: ReadonlyMap<string, string>): TarEntr
   const path = extra.get('path') ?? header.name;
   const kind = kinds[header.type];
   if (kind === undefined || [...extra.keys()].some((key) => key.startsWith('GNU.sparse.'))) {
-    throw refused(path, 'it is neither a file, nor a folder, nor a link');
+    throw refused(path, 'it is not a file, directory or link');
   }
   const isFolder = kind === 'folder' || (kind === 'file' && path.endsWith('/'));
   const bytes = kind === 'file' && !isFolder ? Number(extra.get('size') ?? header.bytes) : 0;
   if (!Number.isSafeInteger(bytes) || bytes < 0) {
-    throw new OrionError('MALFORMED', `This tar file is damaged: it does not say how long ${path} is.`);
+    throw new OrionError('MALFORMED', `This tar file is damaged: the size of ${path} is invalid.`);
   }
   return {
     path,
@@ -248,7 +248,7 @@ function entryOf(header: RawHeader, extra: ReadonlyMap<string, string>): TarEntr
 /** Of a path in an archive, without `.`. Throws `INVALID`. */
 function namesIn(path: string): string[] {
   const names = path.split('/').filter((name) => name !== '' && name !== '.');
-  if (path.startsWith('/') || names.includes('..')) throw refused(path, 'it would land outside the folder');
+  if (path.startsWith('/') || names.includes('..')) throw refused(path, 'it would land outside the directory');
   if (path.includes('\0') || path.includes('\uFFFD')) throw refused(path, 'its name is not UTF-8');
   if (Buffer.byteLength(path) > pathBytesMax) throw refused(`${path.slice(0, 100)}…`, 'its path is too long');
   return names;

@@ -11,7 +11,7 @@ import { openWebSocket } from '../net/sockets.ts';
 import { FrameSocket, writeTo } from './frame-socket.ts';
 
 export interface Tunnel {
-  /** To the program, the port or the file. Its end is told, too. */
+  /** To the program, port or file. Ending it is passed on. */
   readonly input: Writable;
   readonly output: Readable;
   /** Of a program without a terminal. */
@@ -20,14 +20,14 @@ export interface Tunnel {
   signal(name: NodeJS.Signals): void;
   /** Ends everything at once, also the program. */
   close(): void;
-  /** The exit code of the program, otherwise 0. Rejects with why there is none. Its output may still have to be read. */
+  /** The program's exit code, or 0 if there is no program. Rejects if the tunnel fails. Output may still be unread. */
   readonly ended: Promise<number>;
 }
 
-/** What a peer says that does not open it; undefined if that is no answer of orion. */
+/** Converts a peer's refusal to open the tunnel into an error. */
 export type Refused = (status: number, body: string) => Error;
 
-/** `check` rejects when the other end will say nothing more, although the connection is open. */
+/** `check` rejects if the other end is dead although the connection is open. */
 export async function openTunnel(
   peer: ApiEndpoint,
   path: string,
@@ -61,7 +61,7 @@ function connected(peer: ApiEndpoint, path: string, refused: Refused): Promise<W
   });
 }
 
-/** Failed checks in a row after which the other end is given up: this machine may just be busy. */
+/** Consecutive failed checks before giving up: this machine may only be busy. */
 const checksMax = 3;
 
 class ClientTunnel implements Tunnel {
@@ -82,7 +82,7 @@ class ClientTunnel implements Tunnel {
         else reject(end);
       };
     });
-    this.ended.catch(() => undefined); // Its owner may come later.
+    this.ended.catch(() => undefined); // The caller may attach its handler later.
     const looking = setInterval(() => void this.#look(check), limits.tunnelPingMs);
     this.#frames = new FrameSocket(socket, {
       onFrame: (frame) => this.#onFrame(frame),
@@ -99,7 +99,7 @@ class ClientTunnel implements Tunnel {
       },
       final: (done) => void this.#frames.send('input').then(() => done()),
     });
-    this.input.on('error', () => {}); // `ended` tells.
+    this.input.on('error', () => {}); // Reported through `ended`.
   }
 
   resize(size: TerminalSize): void {
@@ -127,7 +127,7 @@ class ClientTunnel implements Tunnel {
       case 'error':
         return this.#settle(new OrionError('INVALID', data.toString()));
       default:
-        return undefined; // Nothing that a node says.
+        return undefined; // Nodes do not send other frames.
     }
   }
 
@@ -145,5 +145,5 @@ class ClientTunnel implements Tunnel {
 const brokenOff = (): OrionError =>
   new OrionError(
     'UNREACHABLE',
-    'The connection to the replica broke off: a peer or the node has stopped, or another peer leads. Run it again.',
+    'The connection to the replica was lost: a peer or the node stopped, or the leader changed. Try again.',
   );

@@ -1,4 +1,4 @@
-// One end of a tunnel: frames over a WebSocket, sent and taken no faster than the other end takes and sends them (T2 of tunnel.ts).
+// One end of a tunnel: frames over a WebSocket, with backpressure in both directions (T2 of tunnel.ts).
 
 import type { Readable, Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
@@ -12,7 +12,7 @@ import {
 import { noticeEnd } from './joining.ts';
 
 export interface FrameHandler {
-  /** While a promise is open, nothing more is read, except what has arrived already. */
+  /** Reading pauses while the returned promise is pending. Frames already received are still delivered. */
   readonly onFrame: (frame: TunnelFrame) => void | Promise<void>;
   /** Called once. */
   readonly onClose: () => void;
@@ -38,13 +38,13 @@ export class FrameSocket {
         const taken = onFrame(frame);
         if (taken !== undefined) this.#holdBack(taken);
       } catch {
-        socket.terminate(); // It is not what its kind says.
+        socket.terminate(); // The frame is malformed.
       }
     });
     socket.on('close', onClose);
   }
 
-  /** Resolves when it is on its way, or never will be. */
+  /** Resolves once the frame is sent or dropped. */
   async send(kind: TunnelFrameKind, data: Uint8Array | string = ''): Promise<void> {
     const bytes = typeof data === 'string' ? Buffer.from(data) : data;
     for (let at = 0; at === 0 || at < bytes.length; at += dataBytesMax) {
@@ -57,12 +57,12 @@ export class FrameSocket {
     }
   }
 
-  /** Sends all that `source` gives. Resolves at its end, also if it breaks off. */
+  /** Sends all of `source`. Resolves when it ends or fails. */
   async sendAll(kind: TunnelFrameKind, source: Readable): Promise<void> {
     try {
       for await (const chunk of source) await this.send(kind, chunk as Buffer);
     } catch {
-      // The other end is told by the last frame.
+      // The final frame reports the failure.
     }
   }
 
@@ -75,13 +75,13 @@ export class FrameSocket {
     } while (this.#sending > 0 || this.#sent !== sent);
   }
 
-  /** The last word. */
+  /** Sends the final frame. */
   async end(kind: 'exit' | 'error', words: string): Promise<void> {
     await this.send(kind, words);
     this.#socket.close();
   }
 
-  /** Without a word. */
+  /** Closes without a final frame. */
   terminate(): void {
     this.#socket.terminate();
   }

@@ -1,4 +1,4 @@
-// Two connections as one: messages from each side go to the other, no faster than that one takes them.
+// Relays messages between two WebSockets, with backpressure.
 
 import type { WebSocket } from 'ws';
 import { limits } from '../../lib/limits.ts';
@@ -6,7 +6,7 @@ import { limits } from '../../lib/limits.ts';
 /** At most about `waitingBytes` wait for `to`. */
 export function passMessages(from: WebSocket, to: WebSocket, waitingBytes: number): void {
   from.on('message', (data: Buffer, binary) => {
-    if (to.readyState !== to.OPEN) return; // `from` is read on, up to its own end.
+    if (to.readyState !== to.OPEN) return; // Keep draining `from` until it closes.
     to.send(data, { binary }, () => {
       if (to.bufferedAmount < waitingBytes && from.isPaused) from.resume();
     });
@@ -14,7 +14,7 @@ export function passMessages(from: WebSocket, to: WebSocket, waitingBytes: numbe
   });
 }
 
-/** A connection that is not read tells of its end only when something is sent. */
+/** A paused connection notices that it was closed only when it sends something. */
 export function noticeEnd(socket: WebSocket): void {
   const timer = setInterval(() => {
     if (socket.readyState === socket.OPEN) socket.ping();
@@ -23,7 +23,7 @@ export function noticeEnd(socket: WebSocket): void {
   socket.on('close', () => clearInterval(timer));
 }
 
-/** Each side ends with the other one, after what was sent before it. */
+/** Each side closes with the other, after pending messages. */
 export function join(a: WebSocket, b: WebSocket): void {
   for (const [from, to] of [
     [a, b],

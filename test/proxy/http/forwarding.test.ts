@@ -147,7 +147,7 @@ test('an answer that breaks off is seen as broken', async () => {
   });
   await expect(rig.ask('/')).rejects.toThrow(/aborted|hang up|reset/);
   await until(() => rig.answered.length === 1);
-  expect(rig.answered[0]?.problem).toMatch(/web\/0 did not answer completely/);
+  expect(rig.answered[0]?.problem).toMatch(/web\/0 .*complete response/);
 });
 
 test('a client that goes away ends its request at the replica', async () => {

@@ -49,7 +49,7 @@ test('a client that does not take the end of its answer is given up', async () =
   expect(rig.answered).toEqual([]);
   lastWatched().look(performance.now() + httpLimits.clientSilenceMs + httpLimits.lookMs * 3);
   await until(() => rig.answered.length === 1);
-  expect(rig.answered[0]).toMatchObject({ status: 200, problem: 'The client was silent for too long.' });
+  expect(rig.answered[0]).toMatchObject({ status: 200, problem: expect.stringContaining('waiting for the client') });
 });
 
 test('a connection without requests ends, also when its client does not close it', async () => {
