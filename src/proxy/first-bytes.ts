@@ -30,7 +30,7 @@ export function speechOf(socket: Socket, waitMs?: number): Promise<Speech> {
       const chunk = socket.read() as Buffer | null;
       if (chunk === null) return;
       head = head.length === 0 ? chunk : Buffer.concat([head, chunk]);
-      const isHttp = judge(head.toString('latin1', 0, 96));
+      const isHttp = classify(head.toString('latin1', 0, 96));
       if (isHttp !== undefined) end(isHttp ? 'http' : 'other');
     };
     const onEnd = (): void => end('other');
@@ -58,7 +58,7 @@ export function firstToSpeak(client: Socket, server: Duplex): Promise<'client' |
 }
 
 /** Undefined: too few bytes to tell. */
-function judge(text: string): boolean | undefined {
+function classify(text: string): boolean | undefined {
   if (text.startsWith(preface) || requestPattern.test(text)) return true;
   return openPattern.test(text) || preface.startsWith(text) ? undefined : false;
 }

@@ -165,8 +165,8 @@ export class Proxy implements Heir {
   /** Waiting requests continue as soon as the leader or a local agent reports a ready replica. */
   #waitingRoom(): WaitingRoom {
     const room = new WaitingRoom(this.#demand);
-    this.#table.onChange(() => room.look());
-    this.#local.onChange(() => room.look());
+    this.#table.onChange(() => room.poll());
+    this.#local.onChange(() => room.poll());
     this.#waitingRooms.push(room);
     return room;
   }
@@ -212,7 +212,7 @@ export class Proxy implements Heir {
     if (!(await this.#links.listen({ isSuccessor }))) return this.#options.onEnd();
     this.#timers = [
       setTimeout(() => this.#endWithoutNodes(), proxyLimits.firstAgentMs),
-      setInterval(() => this.#look(), proxyLimits.directoryLookMs),
+      setInterval(() => this.#poll(), proxyLimits.directoryLookMs),
       setInterval(() => this.#tellTraffic(), proxyLimits.trafficMs),
       setInterval(() => this.#demand.sweep(), proxyLimits.demandSweepMs),
     ];
@@ -239,7 +239,7 @@ export class Proxy implements Heir {
     switch (message.type) {
       case 'attach':
         this.#local.attach(message);
-        this.#look();
+        this.#poll();
         this.#serve();
         break;
       case 'rows':
@@ -285,7 +285,7 @@ export class Proxy implements Heir {
     const isWaiting = (): boolean => this.#waitingRooms.some((room) => !room.isEmpty);
     if (isWaiting()) this.#options.log({}, 'another build takes over after the waiting requests');
     const endMs = systemClock.monotonicMs() + maxMs;
-    while (isWaiting() && systemClock.monotonicMs() < endMs) await sleep(httpLimits.replicaLookMs);
+    while (isWaiting() && systemClock.monotonicMs() < endMs) await sleep(httpLimits.replicaPollMs);
   }
 
   #sockets(): Sockets {
@@ -306,11 +306,11 @@ export class Proxy implements Heir {
   }
 
   /** Polls for what agents change without a message: credentials, directories and socket files. */
-  #look(): void {
+  #poll(): void {
     for (const node of this.#local.withoutDirectory()) this.#detach(node);
     for (const { socket } of this.#local.attachments) if (socket !== undefined) void this.#links.keep(socket);
     try {
-      this.#security.look(this.#local.attachments.map(credentialSourceOf));
+      this.#security.poll(this.#local.attachments.map(credentialSourceOf));
     } catch (error) {
       this.#options.log({ error: messageOf(error) }, 'the credentials of an agent cannot be used');
     }

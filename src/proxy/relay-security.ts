@@ -46,7 +46,7 @@ export class RelaySecurity {
   }
 
   /** C1. Throws CONFIG_INVALID for a damaged file. */
-  look(sources: readonly CredentialSource[]): void {
+  poll(sources: readonly CredentialSource[]): void {
     for (const source of sources) {
       const text = credentialTextFrom(source);
       if (text === '') continue;
@@ -72,7 +72,7 @@ function diallingWith({ certificates, privateKey, authorities }: Credentials): D
     refusalOf: (socket, nodes) => {
       const presented = presentedBy(socket);
       if (presented === undefined) return 'it has no certificate';
-      const verdict = trust.judge(presented);
+      const verdict = trust.classify(presented);
       if (verdict.kind === 'refused') return verdict.reason;
       const { role, name } = verdict.identity;
       return role === 'agent' && nodes.includes(name)

@@ -75,7 +75,7 @@ test('held requests are bounded in number and time, and count as use until they 
     return demand.current;
   };
   for (let i = 0; i <= httpLimits.waitingMax; i += 1)
-    room.wait({ service: 'db', sinceMs, look: () => false, giveUp });
+    room.wait({ service: 'db', sinceMs, poll: () => false, giveUp });
   expect(pass()).toEqual({ used: { db: httpLimits.waitingMax }, drained: [] });
   expect(refused).toBe(1);
   expect(pass()).toEqual({ used: {}, drained: ['db'] });

@@ -157,10 +157,10 @@ test('while a cluster is being locked, machines with and without credentials rea
   const machineOf = async (name: string) => {
     const directory = await tempDirectory();
     const security = new RelaySecurity();
-    security.look([directory]);
+    security.poll([directory]);
     const lock = async (): Promise<void> => {
       await home.equip(directory, { role: 'agent', name });
-      security.look([directory]);
+      security.poll([directory]);
     };
     return { security, lock };
   };

@@ -4,7 +4,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Observer } from '../observer.ts';
 import { httpLimits } from './limits.ts';
-import type { Watched } from './under-way.ts';
+import type { Watched } from './in-flight.ts';
 
 /** A service to which all requests of a published port go. */
 export interface PublishedTarget {
@@ -58,9 +58,9 @@ export class ClientConnection implements Watched {
     this.onLeave?.();
   }
 
-  look(): void {
+  poll(): void {
     if (this.#open > 0) return;
-    this.#idleMs += httpLimits.lookMs;
+    this.#idleMs += httpLimits.pollMs;
     if (this.#idleMs <= (this.isLeaving ? httpLimits.leavingIdleMs : httpLimits.clientIdleMs)) return;
     if (this.#socket.writableEnded) this.#socket.destroy(); // many clients do not poll their idle connections
     else this.onIdle?.();

@@ -6,7 +6,7 @@ import { httpLimits } from './limits.ts';
 /** Calls `then` with the first defined result of `classify`. Disconnects a client that does not send enough in time. */
 export function inspectFirstPiece<Verdict>(
   socket: Socket,
-  judge: (bytes: Buffer) => Verdict | undefined,
+  classify: (bytes: Buffer) => Verdict | undefined,
   then: (verdict: Verdict) => void,
 ): void {
   let bytes: Buffer = Buffer.alloc(0);
@@ -14,7 +14,7 @@ export function inspectFirstPiece<Verdict>(
     const piece = socket.read() as Buffer | null;
     if (piece === null) return false;
     bytes = bytes.length === 0 ? piece : Buffer.concat([bytes, piece]);
-    const verdict = judge(bytes);
+    const verdict = classify(bytes);
     if (verdict === undefined) return false;
     socket.unshift(bytes);
     then(verdict);

@@ -16,7 +16,7 @@ import type { ReplicaPool } from './replica-pool.ts';
 import { requestHead } from './request-head.ts';
 import type { ResponseHead } from './response-head.ts';
 import type { Route } from './route.ts';
-import type { Watched } from './under-way.ts';
+import type { Watched } from './in-flight.ts';
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
@@ -53,8 +53,8 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
   }
 
   /** Times out a silent client or replica. */
-  look(nowMs: number): void {
-    const silentMs = nowMs - this.#activeMs - httpLimits.lookMs;
+  poll(nowMs: number): void {
+    const silentMs = nowMs - this.#activeMs - httpLimits.pollMs;
     const { timeoutMs } = this.to.route;
     if (this.#awaitsClient) {
       if (silentMs <= httpLimits.clientSilenceMs) return;

@@ -29,7 +29,7 @@ import { serve2 } from './requests-2.ts';
 import { Router } from './router.ts';
 import { routeRequest } from './routing.ts';
 import { SecureEntrance } from './secure-entrance.ts';
-import { InFlight } from './under-way.ts';
+import { InFlight } from './in-flight.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 export interface HttpFrontOptions {
@@ -81,7 +81,7 @@ export class HttpFront {
     this.#pool = new ReplicaPool(backends);
     this.#sessions = new GrpcSessions(backends);
     this.#traffic = { backends, waiting, inFlight: new InFlight(), nowMs: performance.now() };
-    this.#timer = setInterval(() => this.#look(), httpLimits.lookMs).unref();
+    this.#timer = setInterval(() => this.#poll(), httpLimits.pollMs).unref();
     table.onChange((changed) => {
       if (changed.some((key) => key.startsWith('route/') || key.startsWith('certificate/'))) {
         router.update();
@@ -173,11 +173,11 @@ export class HttpFront {
     else new Forwarding(this.#traffic, this.#pool, exchange, to).start();
   };
 
-  #look(): void {
+  #poll(): void {
     this.#traffic.nowMs = performance.now();
-    this.#traffic.inFlight.look(this.#traffic.nowMs);
-    this.#connections.look(this.#traffic.nowMs);
-    this.#pool.look();
+    this.#traffic.inFlight.poll(this.#traffic.nowMs);
+    this.#connections.poll(this.#traffic.nowMs);
+    this.#pool.poll();
     if (this.#isClosed && this.#connections.all.length === 0 && this.#pool.isEmpty)
       clearInterval(this.#timer);
   }

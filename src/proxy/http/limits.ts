@@ -46,11 +46,11 @@ export const httpLimits = {
   /** The same for a service that scales to zero. */
   wakeWaitMs: 60_000,
   /** Polling interval of waiting requests. */
-  replicaLookMs: 50,
+  replicaPollMs: 50,
   /** Requests that wait for a replica; the next is refused. */
   waitingMax: 4_096,
   /** Interval of the timeout checks. */
-  lookMs: 500,
+  pollMs: 500,
   /** Shorter responses are not compressed. */
   compressBytesMin: 1_024,
   /** Size of the cache from Host headers to routes. */
@@ -59,4 +59,4 @@ export const httpLimits = {
 
 assert(httpLimits.keptUnsafeMs < httpLimits.keptMs, 'requests that may not be repeated are more careful');
 assert(httpLimits.headReadMs < httpLimits.clientSilenceMs, 'a head is read before its body');
-assert(httpLimits.replicaLookMs * 10 < httpLimits.replicaWaitMs, 'a request that waits looks several times');
+assert(httpLimits.replicaPollMs * 10 < httpLimits.replicaWaitMs, 'a request that waits looks several times');

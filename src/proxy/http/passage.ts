@@ -9,7 +9,7 @@ import type { Exchange } from './exchange.ts';
 import { refuse } from './pages.ts';
 import type { HeadChanges } from './request-head.ts';
 import type { Route } from './route.ts';
-import type { InFlight } from './under-way.ts';
+import type { InFlight } from './in-flight.ts';
 import type { WaitingRoom } from './waiting-room.ts';
 
 /** Where a request goes, and how. Middleware sets the optional fields. */
@@ -128,7 +128,7 @@ export abstract class Passage<Connection> {
 
   #wait(): void {
     const { service } = this.to;
-    const look = (): boolean => {
+    const poll = (): boolean => {
       this.#except = undefined; // a replica that refused connections may have started again
       return this.isOver || this.next();
     };
@@ -138,6 +138,6 @@ export abstract class Passage<Connection> {
       else this.refuse(502, `No replica of ${service} accepts connections: ${this.#reason}. ${help}`);
     };
     this.#waitsSinceMs ??= performance.now();
-    this.traffic.waiting.wait({ service, sinceMs: this.#waitsSinceMs, look, giveUp });
+    this.traffic.waiting.wait({ service, sinceMs: this.#waitsSinceMs, poll, giveUp });
   }
 }

@@ -67,9 +67,9 @@ export class ReplicaConnection {
     this.#socket.cork();
     this.#socket.write(`${data.length.toString(16)}\r\n`, 'latin1');
     this.#socket.write(data);
-    const hasRoom = this.#socket.write('\r\n', 'latin1');
+    const isWritable = this.#socket.write('\r\n', 'latin1');
     this.#socket.uncork();
-    return hasRoom;
+    return isWritable;
   }
 
   /** The request has ended. */

@@ -45,7 +45,7 @@ export class ReplicaPool {
   }
 
   /** Closes expired connections. */
-  look(): void {
+  poll(): void {
     const nowMs = performance.now();
     for (const [key, kept] of this.#kept) {
       const staying = kept.filter(({ connection, untilMs }) => {

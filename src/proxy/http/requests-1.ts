@@ -23,7 +23,7 @@ export function requests1(options: RequestsOptions): Server {
     headersTimeout: httpLimits.headReadMs,
     requestTimeout: 0, // a body may take any time while it makes progress (forwarding.ts)
     keepAliveTimeout: 0, // two timers for each request; client-connection.ts needs none
-    connectionsCheckingInterval: httpLimits.lookMs,
+    connectionsCheckingInterval: httpLimits.pollMs,
     insecureHTTPParser: false,
   });
   server.maxHeadersCount = 0; // Node would silently drop the rest

@@ -12,7 +12,7 @@ interface Waiter {
   /** When the request first found no replica, by `performance.now`. */
   readonly sinceMs: number;
   /** Returns true to stop waiting. */
-  readonly look: () => boolean;
+  readonly poll: () => boolean;
   readonly giveUp: () => void;
 }
 
@@ -43,14 +43,14 @@ export class WaitingRoom {
     if (this.#waiters.size >= httpLimits.waitingMax || this.#isOver(waiter, nowMs)) return waiter.giveUp();
     this.#waiters.add(waiter);
     this.#demand?.begin(service);
-    this.#timer ??= setInterval(() => this.look(), httpLimits.replicaLookMs);
+    this.#timer ??= setInterval(() => this.poll(), httpLimits.replicaPollMs);
   }
 
   /** Like {@link wait}. Resolves with false on timeout. */
   until(service: string, isReady: () => boolean, sinceMs: number = performance.now()): Promise<boolean> {
     return new Promise((resolve) => {
-      const look = (): boolean => isReady() && (resolve(true), true);
-      this.wait({ service, sinceMs, look, giveUp: () => resolve(false) });
+      const poll = (): boolean => isReady() && (resolve(true), true);
+      this.wait({ service, sinceMs, poll, giveUp: () => resolve(false) });
     });
   }
 
@@ -59,10 +59,10 @@ export class WaitingRoom {
     if (this.#missing.size > 0) this.#missing.delete(service);
   }
 
-  look(): void {
+  poll(): void {
     const nowMs = performance.now();
     for (const waiter of this.#waiters) {
-      if (waiter.look()) this.#remove(waiter);
+      if (waiter.poll()) this.#remove(waiter);
       else if (this.#isOver(waiter, nowMs)) {
         this.#remove(waiter);
         waiter.giveUp();

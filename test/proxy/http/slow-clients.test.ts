@@ -8,7 +8,7 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { httpLimits } from '../../../src/proxy/http/limits.ts';
-import { InFlight, type Watched } from '../../../src/proxy/http/under-way.ts';
+import { InFlight, type Watched } from '../../../src/proxy/http/in-flight.ts';
 import { until } from '../../dispatcher/harness.ts';
 import { startRig } from './rig.ts';
 
@@ -31,7 +31,7 @@ test('a replica is not blamed for a client that sends its request slowly', async
   request.write(Buffer.alloc(40_000)); // so much that the proxy waits for the replica for a moment
   const answer = once(request, 'response') as Promise<[http.IncomingMessage]>;
   await until(() => seen === 40_000);
-  await sleep(1_000 + httpLimits.lookMs * 3);
+  await sleep(1_000 + httpLimits.pollMs * 3);
   request.end();
   const [response] = await answer;
   expect([response.statusCode, await text(response)]).toEqual([200, 'all']);
@@ -47,7 +47,7 @@ test('a client that does not take the end of its answer is given up', async () =
   session.request({ ':path': '/' }).on('error', () => {});
   await until(() => rig.backends.outcomes.length === 1);
   expect(rig.answered).toEqual([]);
-  lastWatched().look(performance.now() + httpLimits.clientSilenceMs + httpLimits.lookMs * 3);
+  lastWatched().poll(performance.now() + httpLimits.clientSilenceMs + httpLimits.pollMs * 3);
   await until(() => rig.answered.length === 1);
   expect(rig.answered[0]).toMatchObject({ status: 200, problem: expect.stringContaining('waiting for the client') });
 });
@@ -59,7 +59,7 @@ test('a connection without requests ends, also when its client does not close it
   client.write('GET / HTTP/1.1\r\nHost: a\r\n\r\n');
   await until(() => rig.answered.length === 1);
   const connection = lastWatched();
-  for (let ms = 0; ms <= httpLimits.clientIdleMs + httpLimits.lookMs; ms += httpLimits.lookMs)
-    connection.look(0);
+  for (let ms = 0; ms <= httpLimits.clientIdleMs + httpLimits.pollMs; ms += httpLimits.pollMs)
+    connection.poll(0);
   await until(() => !isWatched(connection));
 });

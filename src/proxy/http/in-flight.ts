@@ -4,7 +4,7 @@
 export interface Watched {
   /** The array index, set by {@link InFlight}. */
   slot: number;
-  look(nowMs: number): void;
+  poll(nowMs: number): void;
 }
 
 export class InFlight<One extends Watched = Watched> {
@@ -26,7 +26,7 @@ export class InFlight<One extends Watched = Watched> {
     last.slot = one.slot;
   }
 
-  look(nowMs: number): void {
-    for (const one of this.all) one.look(nowMs);
+  poll(nowMs: number): void {
+    for (const one of this.all) one.poll(nowMs);
   }
 }
