@@ -210,10 +210,7 @@ export class ArchiveClient {
         if (state === 'complete' || !isExpected) break; // another client is uploading it, too
       }
       if (state !== 'complete' && sent === 0) {
-        throw new OrionError(
-          'INVALID',
-          `The archive has only ${received} of ${bytes} bytes.`,
-        );
+        throw new OrionError('INVALID', `The archive has only ${received} of ${bytes} bytes.`);
       }
     }
   }

@@ -13,8 +13,5 @@ export function securityOf(ca: string | undefined): Security | undefined {
   if (pem !== null) return { authorities: pem };
   const hash = ca.trim().replaceAll(':', '').toLowerCase();
   if (sha256.test(hash)) return { authorities: [hash] };
-  throw new OrionError(
-    'USAGE',
-    'The cluster CA must be a certificate in PEM format, or its SHA-256 in hex.',
-  );
+  throw new OrionError('USAGE', 'The cluster CA must be a certificate in PEM format, or its SHA-256 in hex.');
 }

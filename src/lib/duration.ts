@@ -13,7 +13,10 @@ export function parseLifetime(text: string, what: string): number {
   const [, digits, unit = ''] = /^([1-9]\d{0,5})([mhdy])$/.exec(text) ?? [];
   const seconds = Number(digits) * (lifetimeSeconds[unit] ?? Number.NaN);
   if (digits !== undefined && seconds <= 100 * 31_536_000) return seconds;
-  throw new OrionError('USAGE', `${what} must be a duration such as 12h, 30d or 1y, up to 100y, not "${text}"`);
+  throw new OrionError(
+    'USAGE',
+    `${what} must be a duration such as 12h, 30d or 1y, up to 100y, not "${text}"`,
+  );
 }
 
 /** Milliseconds of `30s`, `5m`, `1h`, `500ms`, or of seconds without a unit; at most 24 days. */

@@ -34,7 +34,8 @@ export async function hearRelay(socket: Socket): Promise<Preamble> {
   const { replica, port, isUdp } = JSON.parse(await readLine(socket)) as Partial<
     Record<keyof Preamble, unknown>
   >;
-  if (typeof replica !== 'string' || typeof port !== 'string') throw new Error('the other side is not an orion proxy');
+  if (typeof replica !== 'string' || typeof port !== 'string')
+    throw new Error('the other side is not an orion proxy');
   return { replica, port, isUdp: isUdp === true };
 }
 

@@ -89,10 +89,7 @@ function hear(child: ChildProcess, word: FromSuccessor): Promise<void> {
     };
     const onMessage = (message: unknown): void => void (message === word && end());
     const onExit = (): void => end(new Error('the new process exited'));
-    const timer = setTimeout(
-      () => end(new Error('the new process timed out')),
-      proxyLimits.replacementMs,
-    );
+    const timer = setTimeout(() => end(new Error('the new process timed out')), proxyLimits.replacementMs);
     child.on('message', onMessage).on('exit', onExit).on('error', end);
   });
 }

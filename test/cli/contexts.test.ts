@@ -166,7 +166,7 @@ test('whoever uses a context brings its peers up to date', async () => {
 
 test.each([
   ['no = toml = file', /Invalid TOML/],
-  ['other = 1', /"other" is no key here/],
+  ['other = 1', /unknown key "other"/],
   ['context = 1', /must be a table/],
   ['[context.a]\npeers = []', /\[context\.a\] needs peers/],
   ['[context.a]\npeers = ["ftp://x"]', /\[context\.a\] needs peers/],
@@ -181,11 +181,11 @@ test.each([
 });
 
 test.each([
-  ['[context.home]\npeers = ["http://x:1"]\ncurrent = "home"\n', '"current" is no key of [context.home]'],
-  ['[context.home]\npeers = ["http://x:1"]\ncolour = 1\n', '"colour" is no key of [context.home]'],
+  ['[context.home]\npeers = ["http://x:1"]\ncurrent = "home"\n', 'unknown key "current" in [context.home]'],
+  ['[context.home]\npeers = ["http://x:1"]\ncolour = 1\n', 'unknown key "colour" in [context.home]'],
   [
     '[context]\ncurrent = "home"\n',
-    '"current" is no key of [context]: write it above the first [context...]',
+    'unknown key "current" in [context]: write it above the first [context...]',
   ],
 ])('a key that TOML counts to a table above it is told, not passed over: %j', (text, why) => {
   expect(() => parseContexts(text, 'config.toml')).toThrow(`config.toml: ${why}`);

@@ -127,7 +127,7 @@ test('what cannot be packed is told with the line of the manifest', async () => 
     /orion\.yaml:7: spec\.services\[1\]\.source: .* cannot be packed: etc: its target \/etc is absolute/,
   );
   await expect(specsOf('source: nowhere')).rejects.toThrow(
-    /:6: spec\.services\[0\]\.source: cannot read the folder/,
+    /:6: spec\.services\[0\]\.source: cannot read the directory/,
   );
   mkdirSync(join(directory, 'empty'));
   await expect(specsOf('source: empty')).rejects.toThrow('empty holds no files');

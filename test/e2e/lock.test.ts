@@ -175,7 +175,7 @@ test('machines that are cut off are told how to come back, and change nothing', 
   expect(await orionCluster('lock', '--finish', '--yes')).toMatchObject({ exitCode: 0 });
   late?.start();
   agent?.start();
-  const remedy = 'a machine joins again with `orion cluster join`';
+  const remedy = 'rejoin a machine with `orion cluster join`';
   await cluster.until('both are told', () => late?.log().includes(remedy) && agent?.log().includes(remedy));
   await secure.putSetting('motd', 'hello');
   expect((await secure.cluster()).term).toBe(term);

@@ -136,7 +136,7 @@ test('tokens that are altered, expired or of another cluster let nobody in', asy
     ...invitation,
     peers: parseInvitation(other.founded.token).peers,
   });
-  await expect(joinCluster(elsewhere, await box('pi-2'))).rejects.toThrow('its authority is not the one');
+  await expect(joinCluster(elsewhere, await box('pi-2'))).rejects.toThrow('its CA is not the one');
   const guessed = encodeInvitation({ ...invitation, secret: '00'.repeat(16) });
   await expect(joinCluster(guessed, await box('pi-2'))).rejects.toMatchObject({ code: 'FORBIDDEN' });
   cluster.lab.time += 900_000;

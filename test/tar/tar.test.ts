@@ -163,15 +163,15 @@ describe('packing', () => {
     expect(
       error.message
         .replace(directory, 'DIR')
-        .split(/(?<=packed): |; |(?<=nor a link)\. /)
+        .split(/(?<=packed): |; |(?<=or link)\. /)
         .toSorted(),
     ).toEqual([
       'DIR cannot be packed',
       'Do this.',
-      'a/out: its target ../../x is outside the folder: copy what it names',
-      'a/round: its target b/../c has .. behind a name: write it without',
+      'a/out: its target ../../x is outside the directory: copy the target instead',
+      'a/round: its target b/../c has .. after a name: remove it',
       'absolute: its target /etc/passwd is absolute: make it relative, or copy what it names',
-      'pipe: it is neither a file, nor a folder, nor a link',
+      'pipe: it is not a file, directory or link',
     ]);
   });
 
@@ -218,7 +218,7 @@ describe('unpacking', () => {
   test.each<[string, Partial<TarEntry> & { readonly path: string }, string]>([
     ['a path upwards', { path: 'a/../../x' }, 'would land outside'],
     ['an absolute path', { path: '/tmp/x' }, 'would land outside'],
-    ['a link outwards', { path: 'a/b', kind: 'link', target: '../../x' }, 'is outside the folder'],
+    ['a link outwards', { path: 'a/b', kind: 'link', target: '../../x' }, 'is outside the directory'],
     ['an absolute link', { path: 'a', kind: 'link', target: '/x' }, 'is absolute'],
     ['a hard link outwards', { path: 'a', kind: 'hardLink', target: '../x' }, 'would land outside'],
     [
@@ -226,9 +226,9 @@ describe('unpacking', () => {
       { path: 'a', kind: 'hardLink', target: 'there' },
       'no file in the archive',
     ],
-    ['a file in place of a folder', { path: 'folder' }, 'there is a folder'],
-    ['a file below a file', { path: 'there/x' }, 'something else than a folder'],
-    ['a file through a link that was there', { path: 'link/x' }, 'something else than a folder'],
+    ['a file in place of a folder', { path: 'folder' }, 'a directory of that name'],
+    ['a file below a file', { path: 'there/x' }, 'is not a directory'],
+    ['a file through a link that was there', { path: 'link/x' }, 'is not a directory'],
   ])('%s is refused', async (_, entry, message) => {
     const outside = newFolder();
     const directory = folderOf({ there: '1', 'folder/x': '1', link: `->${outside}` });
@@ -256,7 +256,7 @@ describe('unpacking', () => {
       0,
     );
     device.write(sum.toString(8).padStart(6, '0'), 148);
-    await expect(unpacked(device)).rejects.toThrow('null in this archive is refused: it is neither a file');
+    await expect(unpacked(device)).rejects.toThrow('null in this archive is refused: it is not a file');
     const sound = archive({ path: 'a', content: 'text' });
     await expect(unpacked(Buffer.concat([Buffer.from('x'), sound.subarray(1)]))).rejects.toThrow(
       'wrong checksum',

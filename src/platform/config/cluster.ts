@@ -199,7 +199,10 @@ function addressProblems(options: {
   if (twin !== undefined) problems.push({ path, message: `${text} is ${twin} already` });
   seen.set(text, path);
   if (isWildcard(address.host)) {
-    problems.push({ path, message: `${address.host} is a wildcard address; use the address of that machine` });
+    problems.push({
+      path,
+      message: `${address.host} is a wildcard address; use the address of that machine`,
+    });
   } else if (!mayBeReached && !isLoopback(address.host)) {
     const message = `other machines reach ${address.host}, and this peer has no credentials: let it join a locked cluster with \`orion cluster join\`, or set insecure = true in [cluster] if that network is yours alone`;
     problems.push({ path, message });

@@ -20,7 +20,7 @@ export function parseToml(text: string): ParsedToml {
     const why =
       found === undefined
         ? `column ${column}: ${message}`
-        : `column ${found.index + 1}: found ${found.name}: ${found.remedy}`;
+        : `column ${found.index + 1}: ${found.name} stands here: ${found.remedy}`;
     return { kind: 'broken', line, why };
   }
 }

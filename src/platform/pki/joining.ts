@@ -62,7 +62,8 @@ async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Prom
     let isTrusted = true;
     try {
       const address = parseAddress(text);
-      if (address === undefined) throw new OrionError('USAGE', `The token contains the invalid address "${text}".`);
+      if (address === undefined)
+        throw new OrionError('USAGE', `The token contains the invalid address "${text}".`);
       const refusalOf = (presented: Presented): string | undefined => {
         const refusal = refusalBy(authority, presented);
         isTrusted = refusal === undefined;

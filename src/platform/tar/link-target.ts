@@ -12,7 +12,5 @@ export function linkFault(path: string, target: string): string | undefined {
   const ups = firstName === -1 ? parts.length : firstName;
   if (ups > path.split('/').length - 1)
     return `its target ${target} is outside the directory: copy the target instead`;
-  return parts.includes('..', ups)
-    ? `its target ${target} has .. after a name: remove it`
-    : undefined;
+  return parts.includes('..', ups) ? `its target ${target} has .. after a name: remove it` : undefined;
 }

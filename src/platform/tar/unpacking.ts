@@ -248,7 +248,8 @@ function entryOf(header: RawHeader, extra: ReadonlyMap<string, string>): TarEntr
 /** Of a path in an archive, without `.`. Throws `INVALID`. */
 function namesIn(path: string): string[] {
   const names = path.split('/').filter((name) => name !== '' && name !== '.');
-  if (path.startsWith('/') || names.includes('..')) throw refused(path, 'it would land outside the directory');
+  if (path.startsWith('/') || names.includes('..'))
+    throw refused(path, 'it would land outside the directory');
   if (path.includes('\0') || path.includes('\uFFFD')) throw refused(path, 'its name is not UTF-8');
   if (Buffer.byteLength(path) > pathBytesMax) throw refused(`${path.slice(0, 100)}…`, 'its path is too long');
   return names;

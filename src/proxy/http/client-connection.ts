@@ -3,8 +3,8 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { Observer } from '../observer.ts';
-import { httpLimits } from './limits.ts';
 import type { Watched } from './in-flight.ts';
+import { httpLimits } from './limits.ts';
 
 /** A service to which all requests of a published port go. */
 export interface PublishedTarget {

@@ -7,6 +7,7 @@ import type { Duplex } from 'node:stream';
 import type { Backend } from '../backends.ts';
 import { splice } from '../splice.ts';
 import type { BodySink, Exchange } from './exchange.ts';
+import type { Watched } from './in-flight.ts';
 import { httpLimits } from './limits.ts';
 import type { OutgoingResponse } from './middleware/middleware.ts';
 import { bodyTooLarge } from './pages.ts';
@@ -16,7 +17,6 @@ import type { ReplicaPool } from './replica-pool.ts';
 import { requestHead } from './request-head.ts';
 import type { ResponseHead } from './response-head.ts';
 import type { Route } from './route.ts';
-import type { Watched } from './in-flight.ts';
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 

@@ -20,6 +20,7 @@ import { inspectFirstPiece, speaksHttp2 } from './first-piece.ts';
 import { Forwarding } from './forwarding.ts';
 import { GrpcForwarding, isGrpc } from './grpc-forwarding.ts';
 import { GrpcSessions } from './grpc-sessions.ts';
+import { InFlight } from './in-flight.ts';
 import { httpLimits } from './limits.ts';
 import type { Destination, Traffic } from './passage.ts';
 import { Passwords } from './passwords.ts';
@@ -29,7 +30,6 @@ import { serve2 } from './requests-2.ts';
 import { Router } from './router.ts';
 import { routeRequest } from './routing.ts';
 import { SecureEntrance } from './secure-entrance.ts';
-import { InFlight } from './in-flight.ts';
 import { WaitingRoom } from './waiting-room.ts';
 
 export interface HttpFrontOptions {

@@ -58,7 +58,8 @@ export function refuse(exchange: Exchange, { status, text, headers = [], errorPa
   );
 }
 
-export const bodyTooLarge = (bytesMax: number): string => `The request body exceeds this route's limit of ${bytesMax} bytes.`;
+export const bodyTooLarge = (bytesMax: number): string =>
+  `The request body exceeds this route's limit of ${bytesMax} bytes.`;
 
 /** Browsers may cache it for an hour only, because a route can change. */
 export const sendRedirect = (exchange: Exchange, url: string): void =>

@@ -6,10 +6,10 @@
 import { messageOf } from '../../lib/errors.ts';
 import type { Backend, Backends } from '../backends.ts';
 import type { Exchange } from './exchange.ts';
+import type { InFlight } from './in-flight.ts';
 import { refuse } from './pages.ts';
 import type { HeadChanges } from './request-head.ts';
 import type { Route } from './route.ts';
-import type { InFlight } from './in-flight.ts';
 import type { WaitingRoom } from './waiting-room.ts';
 
 /** Where a request goes, and how. Middleware sets the optional fields. */

@@ -78,7 +78,8 @@ export function parseResponseHead(text: string, keptMs: number): ResponseHead {
 function checkedLength(value: string, before: number | undefined): number {
   if (!/^\d{1,15}$/.test(value)) throw new Error('its response has an invalid Content-Length');
   const length = Number(value);
-  if (before !== undefined && before !== length) throw new Error('its response has conflicting Content-Length headers');
+  if (before !== undefined && before !== length)
+    throw new Error('its response has conflicting Content-Length headers');
   return length;
 }
 

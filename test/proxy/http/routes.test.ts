@@ -3,8 +3,8 @@
 import http from 'node:http';
 import { gunzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
-import { parsePath } from '../../../src/proxy/http/paths.ts';
 import { InFlight } from '../../../src/proxy/http/in-flight.ts';
+import { parsePath } from '../../../src/proxy/http/paths.ts';
 import { until } from '../../dispatcher/harness.ts';
 import { type Rig, startRig } from './rig.ts';
 

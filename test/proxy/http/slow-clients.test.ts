@@ -7,8 +7,8 @@ import net from 'node:net';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { httpLimits } from '../../../src/proxy/http/limits.ts';
 import { InFlight, type Watched } from '../../../src/proxy/http/in-flight.ts';
+import { httpLimits } from '../../../src/proxy/http/limits.ts';
 import { until } from '../../dispatcher/harness.ts';
 import { startRig } from './rig.ts';
 
@@ -49,7 +49,10 @@ test('a client that does not take the end of its answer is given up', async () =
   expect(rig.answered).toEqual([]);
   lastWatched().poll(performance.now() + httpLimits.clientSilenceMs + httpLimits.pollMs * 3);
   await until(() => rig.answered.length === 1);
-  expect(rig.answered[0]).toMatchObject({ status: 200, problem: expect.stringContaining('waiting for the client') });
+  expect(rig.answered[0]).toMatchObject({
+    status: 200,
+    problem: expect.stringContaining('waiting for the client'),
+  });
 });
 
 test('a connection without requests ends, also when its client does not close it', async () => {
