@@ -41,7 +41,7 @@ function reasonOf(error: unknown): string {
   if (isTimeout(error)) return 'no answer in time';
   const cause = error instanceof Error ? error.cause : undefined;
   if (cause instanceof Error && cause.message === 'bad port')
-    return 'Node's fetch blocks this port; choose another';
+    return "Node's fetch blocks this port; choose another";
   if (cause instanceof Error && 'code' in cause) return String(cause.code);
   return messageOf(cause ?? error);
 }

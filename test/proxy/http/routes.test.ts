@@ -202,7 +202,7 @@ test('a service without a replica is answered with the reason and what helps, an
   const added = vi.spyOn(InFlight.prototype, 'add');
   const deleted = vi.spyOn(InFlight.prototype, 'delete');
   const { status, body } = await rig.ask('/', { headers: { accept: 'text/html' } });
-  expect([status, /No replica of web is ready\. <code>orion why web<\/code>/.test(body)]).toEqual([
+  expect([status, /No replica of web is ready\. Run <code>orion why web<\/code>/.test(body)]).toEqual([
     503,
     true,
   ]);
