@@ -69,7 +69,7 @@ test('the first peer and the recovery key open the secret of a new cluster, and 
     expect(command).not.toContain(founded.secret.secret.toString(encoding));
   }
   expect(() => parseRecoveryKey(recoveryKey.replace(/.$/, (last) => (last === '0' ? '1' : '0')))).toThrow(
-    'no recovery key',
+    'Invalid recovery key',
   );
 });
 

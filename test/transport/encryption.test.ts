@@ -55,7 +55,7 @@ test('peers with credentials talk, and large messages come whole', async () => {
 });
 
 test.each<[string, () => Promise<readonly [Secured, Secured]>, RegExp]>([
-  ['no credentials', () => pair([undefined, home]), /speaks TLS alone/],
+  ['no credentials', () => pair([undefined, home]), /accepts only TLS/],
   ['another cluster', async () => pair([await testCluster(), home]), /not signed by the authority/],
   [
     'an authority of the same name',
