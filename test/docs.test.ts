@@ -3,6 +3,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import { agentDownSchema, agentUpSchema } from '../src/protocol/agent/agent.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const pages = [
@@ -86,4 +87,15 @@ test('every function in the traces of docs/internals/architecture.md is in the f
       !existsSync(join(root, file)) || !declares(textOf(file), owner, name),
   );
   expect(missing.map(([row]) => row)).toEqual([]);
+});
+
+test('the architecture page lists every message of the agent protocol', () => {
+  const rows = /^\| topic \| agent to leader.*\n.*\n((?:\|.*\n)+)/m.exec(
+    textOf('docs/internals/architecture.md'),
+  );
+  const cells = (rows?.[1] ?? '').split('\n').map((row) => row.split('|'));
+  for (const [column, schema] of [agentUpSchema, agentDownSchema].entries()) {
+    const listed = cells.flatMap((row) => row[column + 2]?.match(/[\w.]+/g) ?? []);
+    expect(listed.toSorted()).toEqual(schema.options.map(({ shape }) => shape.type.value).toSorted());
+  }
 });
