@@ -1,4 +1,4 @@
-// A peer as seen by API, gateway and controllers: it implements the control plane (control-plane.ts) on top of Lifecycle.
+// A peer as seen by the API, the dispatcher and controllers: implements the control plane (control-plane.ts) on Lifecycle.
 // Owns: the listeners to changes. Does not own: Raft, links, phases, the messages of refusals (refusals.ts).
 //
 // E3. A request ends within `limits.requestMs` in every phase.
