@@ -81,8 +81,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const user = users.workloads && withEnvironment(users.workloads, directory.path);
   const memory = user && openMemoryDirectory(agentId, user);
   const lease = new Lease(agentId, timing.lease, log, memory);
-  const controlGroups = new Cgroups(agentId);
-  const lacks = process.getuid?.() === 0 ? undefined : lacksWithoutRoot(controlGroups.isUsable);
+  const cgroups = new Cgroups(agentId);
+  const lacks = process.getuid?.() === 0 ? undefined : lacksWithoutRoot(cgroups.isUsable);
   if (lacks !== undefined) log({ lacks }, 'the agent is not root');
   const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
   const secrets = new SecretOpening(agentId, directory.path, user);
@@ -98,7 +98,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
     eventLoops,
-    controlGroups,
+    cgroups,
     secrets,
     machine,
   });
@@ -194,7 +194,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     indexOf: (assignmentId) => supervisor.indexOf(assignmentId),
     send: (chunk) => session.send(chunk),
     runsOf: (service, replica) => supervisor.runsOf(service, replica),
-    hasRoom: () => session.hasRoom,
+    canSend: () => session.canSend,
     isTolerant: () => session.capabilities.has('tolerant'),
   });
   const tunnels = new Tunnels({
@@ -258,7 +258,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.remove': (message) => logs.pruneRuns(message),
       shutdown: () => departure.onAcknowledged(),
     },
-    onHeard: (sentSeconds) => lease.renew(sentSeconds),
+    onAcknowledged: (sentSeconds) => lease.renew(sentSeconds),
     onClosed: () => {
       streams.clear();
       tunnels.clear();
@@ -297,7 +297,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     supervisor,
     isAssigned,
     inventory,
-    controlGroups,
+    cgroups,
     eventLoops,
     secrets,
     masking,

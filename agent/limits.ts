@@ -7,7 +7,7 @@ export const agentLimits = {
   /** Discovered addresses that an agent also tries while no peer responds. The newest are kept. */
   agentPeersFoundMax: 8,
   /** Interval between scans of the software installed on the machine. */
-  agentLookMs: 30_000,
+  inventoryScanMs: 30_000,
   /** An unused cgroup of this age belongs to no start. */
   abandonedGroupMs: 60_000,
   /** From the leader's last contact with a node until its replicas with `onIsolation: stop` are asked to stop. */

@@ -74,7 +74,7 @@ async function start(agent: Components, users: Users): Promise<void> {
   await agent.supervisor.start(agent.desired.set);
   if (users.workloads !== undefined) endOldGuards(agent.directory.identity.agentId);
   agent.secrets.protect(agent.supervisor.assigned);
-  agent.controlGroups.prune();
+  agent.cgroups.prune();
   agent.eventLoops.prune(agent.isAssigned);
   agent.secrets.prune(agent.isAssigned);
   agent.sources.start();

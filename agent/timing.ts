@@ -50,5 +50,5 @@ export const defaultTiming: AgentTiming = {
   saveRetryMs: 1_000,
   logPollMs: 200,
   usageSampleMs: limits.usageSampleMs,
-  lookMs: agentLimits.agentLookMs,
+  lookMs: agentLimits.inventoryScanMs,
 };

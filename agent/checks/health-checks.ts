@@ -1,6 +1,6 @@
-// Health checks of all replicas of this node. They go on while no peer answers.
+// Runs the health checks of all replicas on this node, even while no peer is reachable.
 //
-// C1. A process is checked from its start, or from the moment in which it is found again, until it ends or is asked to.
+// C1. A process is checked from its start or adoption until it exits or is asked to stop.
 
 import type { Clock } from '../../src/lib/clock.ts';
 import type { ProcessIdentity } from '../../src/protocol/agent/agent-directory.ts';
@@ -19,7 +19,7 @@ export interface HealthChecksOptions {
   readonly isWaking: (service: string) => boolean;
   /** The report on an assignment has changed. */
   readonly onReport: (assignmentId: string) => void;
-  /** Its process must be started again: what failed, in words. */
+  /** The process must be restarted. `message` says what failed. */
   readonly onUnhealthy: (assignmentId: string, process: ProcessIdentity, message: string) => void;
 }
 
@@ -74,7 +74,7 @@ export class HealthChecks {
     return this.#replicas.get(assignmentId)?.report;
   }
 
-  /** Whether nothing says that the process may have to be started again soon. */
+  /** False if the process may soon have to be restarted. */
   isStable(assignmentId: string): boolean {
     return this.#replicas.get(assignmentId)?.isStable ?? true;
   }

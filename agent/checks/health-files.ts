@@ -1,5 +1,5 @@
-// What is known of the health of each replica, for the next agent. The files are beside the replicas' records, which released agents read
-// and which therefore cannot have new fields.
+// Saves each replica's health for the next agent. These are separate files because released agents read the replica records,
+// which therefore cannot gain fields.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ export class HealthFiles {
     }
   }
 
-  /** Not synced: a process that it speaks of does not survive a loss of power. */
+  /** Not synced: the process that it describes does not survive a power cut either. */
   save(assignmentId: string, known: HealthRecord): void {
     const path = this.#path(assignmentId);
     try {
@@ -43,7 +43,7 @@ export class HealthFiles {
     fs.rmSync(this.#path(assignmentId), { force: true });
   }
 
-  /** Removes what is left of replicas that another agent, which did not know these files, has forgotten. */
+  /** Removes the files of replicas that an older agent, unaware of these files, has removed. */
   prune(assignmentIds: ReadonlySet<string>): void {
     const known = new Set([...assignmentIds].map((id) => this.#path(id)));
     for (const name of fs.readdirSync(this.#directory)) {

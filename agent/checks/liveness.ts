@@ -1,6 +1,6 @@
-// Whether the process of a replica still works, by its live check. A process that does not is started again.
+// Runs a replica's liveness check. A process that fails it is restarted.
 //
-// L1. Failures count after the first success, or once the time for it is over.
+// L1. Failures count only after the first success, or after the start period.
 
 import type { Check } from '../../src/model/services/health.ts';
 import type { Probe } from './probe.ts';
@@ -12,10 +12,10 @@ export interface LivenessOptions extends CheckTime {
   readonly probe: Probe;
   /** It has passed before: L1. */
   readonly hasPassed: boolean;
-  /** When the time for the first success is over, on the monotonic clock. */
+  /** The end of the start period, on the monotonic clock. */
   readonly countsFromMs: number;
   readonly onFirstPass: () => void;
-  /** Called once, with what failed in words. */
+  /** Called once, with a description of the failure. */
   readonly onFailed: (message: string) => void;
 }
 
@@ -35,7 +35,7 @@ export class Liveness {
       everyMs,
       timeoutMs,
       isEager: () => false,
-      onAnswer: (answer) => {
+      onResult: (answer) => {
         this.#results.add(answer);
         if (this.#results.passes >= successes) {
           if (!this.#hasPassed) options.onFirstPass();
@@ -49,7 +49,7 @@ export class Liveness {
     });
   }
 
-  /** The last answer was a success. */
+  /** The last probe passed. */
   get isPassing(): boolean {
     return this.#results.passes > 0;
   }

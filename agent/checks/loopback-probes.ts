@@ -1,5 +1,4 @@
-// Checks by HTTP and TCP. Replicas are reached on loopback, first by IPv4, then by IPv6: a program that listens on `localhost` may have
-// either.
+// HTTP and TCP probes. They try IPv4 loopback first, then IPv6, since a program that listens on `localhost` may use either.
 
 import { get, type IncomingMessage } from 'node:http';
 import { connect } from 'node:net';
@@ -8,7 +7,7 @@ import type { Answer, Probe } from './probe.ts';
 
 type Settle = (result: Answer | Error) => void;
 
-/** Asks at one address; answers how to end that. */
+/** Probes one address. Returns a function that cancels the probe. */
 type Attempt = (host: string, settle: Settle) => () => void;
 
 /** How long a connection to a container has to last, in milliseconds. */
@@ -41,7 +40,7 @@ export function httpProbe(options: {
 }): Probe {
   const { port, path, headers } = options;
   return loopbackProbe(`GET ${path} on port ${port}`, 'could not connect', (host, settle) => {
-    // A connection of its own: one that stays open could keep the replica from ending.
+    // A dedicated connection: one that stayed open could keep the replica from exiting.
     const request = get({ host, port, path, headers, agent: false }, (response) => {
       const { statusCode = 0 } = response;
       settle({ passed: statusCode >= 200 && statusCode < 400, words: `answered ${statusCode}` });
@@ -52,7 +51,7 @@ export function httpProbe(options: {
   });
 }
 
-/** `refused`: in words, that nothing listens. */
+/** `refused` is the message for a port on which nothing listens. */
 function loopbackProbe(subject: string, refused: string, attempt: Attempt): Probe {
   const responseOf = (result: Answer | Error): Answer =>
     result instanceof Error ? failureOf(result, refused) : result;
@@ -78,7 +77,7 @@ function failureOf(result: Error, refused: string): Answer {
   return failed(`failed with ${'code' in result ? String(result.code) : result.message}`);
 }
 
-/** Of the body of an answer, so much is read that an ordinary one ends in order. */
+/** Enough of a response body is read for an ordinary response to finish cleanly. */
 const bodyBytesMax = 64 * 1024;
 const bodyMs = 1_000;
 
@@ -86,7 +85,7 @@ function discard(response: IncomingMessage): void {
   let bytes = 0;
   const timer = setTimeout(() => response.destroy(), bodyMs);
   response.once('close', () => clearTimeout(timer));
-  response.on('error', () => {}); // The answer counts already.
+  response.on('error', () => {}); // The result is already decided.
   response.on('data', (data: Buffer) => {
     bytes += data.length;
     if (bytes > bodyBytesMax) response.destroy();

@@ -1,9 +1,10 @@
-// A probe asks a replica one question. The words of its answer follow the subject: `GET /livez on port 4321` `answered 503`.
+// A probe tests a replica once. Its subject and the words of its result form a sentence: `GET /livez on port 4321` `answered
+// 503`.
 
 export interface Answer {
   readonly passed: boolean;
   readonly words: string;
-  /** Belongs to this answer alone, as the output of a command. */
+  /** Specific to this result, such as the output of a command. */
   readonly detail?: string;
   /** Counts neither as a success nor as a failure: the container engine is down, for example. */
   readonly isInconclusive?: boolean | undefined;
@@ -11,8 +12,8 @@ export interface Answer {
 
 export interface Probe {
   readonly subject: string;
-  /** Calls `settle` at most once, in a later turn. The returned function ends the question; it may be called at any time. */
+  /** Calls `settle` at most once, in a later turn. The returned function cancels the probe, and may be called at any time. */
   ask(settle: (answer: Answer) => void): () => void;
-  /** No question follows. */
+  /** Called after the last probe. */
   close?(): void;
 }

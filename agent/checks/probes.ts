@@ -1,4 +1,4 @@
-// From a check of a manifest to the question that it asks of one replica.
+// Creates the probe for a manifest's check and one replica.
 
 import type { Check } from '../../src/model/services/health.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -13,7 +13,7 @@ export interface Running {
   readonly runtime: Runtime;
 }
 
-/** Of the first port; undefined without ports. */
+/** Probes the first port. Undefined without ports. */
 export function portProbeOf({ assigned, ports }: Running): Probe | undefined {
   return portProbe(assigned.workload.ports[0]?.name ?? '', { assigned, ports });
 }
@@ -27,7 +27,9 @@ function portProbe(
   return port === undefined ? undefined : tcpProbe(port, declared?.target !== undefined);
 }
 
-/** Undefined if the process cannot be asked in this way: it was started before the check, and does not record its messages. */
+/**
+ * Undefined if the process cannot be probed this way: it started before the check was added, and does not record its messages.
+ */
 export function probeOf(check: Check, running: Running): Probe | undefined {
   const { assigned, ports } = running;
   if (check.command !== undefined) return commandProbe(check.command, running, check.failures === 1);
@@ -38,11 +40,11 @@ export function probeOf(check: Check, running: Running): Probe | undefined {
   return path === undefined || port === undefined ? undefined : httpProbe({ port, path, headers });
 }
 
-/** While a command passes, its output is not read, unless its first failure is told (`isFirstTold`). */
+/** The output of a passing command is not read, unless its first failure must be reported (`isFirstReported`). */
 function commandProbe(
   argv: readonly string[],
   { assigned, ports, runtime }: Running,
-  isFirstTold: boolean,
+  isFirstReported: boolean,
 ): Probe {
   const beside = { assigned, ports, argv };
   const quiet = runtime.repeatBeside(beside);
@@ -51,7 +53,7 @@ function commandProbe(
     subject: `the command ${argv[0]}`,
     ask: (settle) => {
       const onEnd = ({ hasSucceeded, words, output, isInconclusive }: BesideEnd): void => {
-        withOutput = isFirstTold || !hasSucceeded;
+        withOutput = isFirstReported || !hasSucceeded;
         settle({ passed: hasSucceeded, words, isInconclusive, ...(output !== '' && { detail: output }) });
       };
       if (withOutput) return runtime.runBeside(beside, onEnd);

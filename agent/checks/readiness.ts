@@ -1,8 +1,9 @@
-// Whether the process of a replica serves.
+// Decides whether a replica's process is ready to serve.
 //
-// R1. By its ready check: after `successes` in a row it is ready, after `failures` in a row it is not.
-// R2. Without one: when its first port accepts a connection, at the latest `closedPortMs` after its start; without ports at once.
-// R3. The result of an earlier agent holds until a check says otherwise.
+// R1. With a ready check, it is ready after `successes` consecutive passes, and unready after `failures` consecutive failures.
+// R2. Without one, it is ready when its first port accepts a connection, or `closedPortMs` after its start. Without ports it is
+//     ready at once.
+// R3. An earlier agent's result holds until a check changes it.
 
 import { limits } from '../../src/lib/limits.ts';
 import type { Check } from '../../src/model/services/health.ts';
@@ -13,11 +14,11 @@ import { Results } from './results.ts';
 export interface ReadinessOptions extends CheckTime {
   /** Undefined: R2. */
   readonly check: { readonly of: Check; readonly probe: Probe } | undefined;
-  /** Of the first port; undefined without ports. */
+  /** Probes the first port. Undefined without ports. */
   readonly portProbe: Probe | undefined;
   /** How long the process has run. */
   readonly ageMs: number;
-  /** R3. Undefined: nobody has checked the process yet. */
+  /** R3. Undefined if the process has not been checked yet. */
   readonly isReady: boolean | undefined;
   /** See `RepeatedCheckOptions`. */
   readonly eagerMsMax?: (() => number) | undefined;
@@ -26,14 +27,14 @@ export interface ReadinessOptions extends CheckTime {
 }
 
 const portTimeoutMs = 1_000;
-/** For a check by message, which costs little: it reads what the program has sent. */
+/** Interval of a message check, which is cheap: it reads what the program has sent. */
 const messageEveryMs = 500;
 
 export class Readiness {
   readonly #options: ReadinessOptions;
   #ready: boolean | undefined;
   #failure: string | undefined;
-  /** While it is the same, the failure is, too: what a command writes may differ each time. */
+  /** The failure counts as unchanged while this is, since a command's output may differ each time. */
   #failureWords: string | undefined;
   readonly #stops: (() => void)[] = [];
 
@@ -48,7 +49,7 @@ export class Readiness {
     return this.#ready;
   }
 
-  /** The last answer of a check that failed; undefined while it passes, and while none has failed. */
+  /** The latest failure. Undefined while the check passes or has not failed yet. */
   get failure(): string | undefined {
     return this.#failure;
   }
@@ -67,14 +68,14 @@ export class Readiness {
     const repeated = new RepeatedCheck({
       probe,
       clock,
-      // Replicas that are found again together are not all asked at once.
+      // Spread the probes of replicas that are adopted together.
       firstMs: this.#ready === undefined || this.#ready ? fraction() * everyMs : 0,
       everyMs,
       timeoutMs,
       isAwaited,
       eagerMsMax,
       isEager: () => this.#ready === false && results.passes === 0,
-      onAnswer: (answer) => {
+      onResult: (answer) => {
         results.add(answer);
         if (results.passes >= successes) {
           this.#change(true);
@@ -104,7 +105,7 @@ export class Readiness {
       timeoutMs: portTimeoutMs,
       isAwaited,
       isEager: () => true,
-      onAnswer: ({ passed }) => passed && onReady(),
+      onResult: ({ passed }) => passed && onReady(),
     });
     this.#stops.push(clock.after(limits.closedPortMs - ageMs, onReady), () => port.stop());
   }

@@ -1,18 +1,18 @@
-// One check of a replica, again and again.
+// Repeats one check of a replica.
 //
-// K1. At most one question is open. One without an answer fails after `timeoutMs`, and no other check waits for it.
-// K2. The first question follows after `firstMs`. While `isEager` says so, the next ones follow quickly, so that a replica is known to be
-//     ready soon after it is; then one comes `everyMs` after the other.
-// K3. A check whose period is a multiple of `gridMs` asks at multiples of it. Many checks then share one wake-up of the agent, which
-//     costs more than a question.
+// K1. At most one probe is in flight. It fails after `timeoutMs`, and blocks no other check.
+// K2. The first probe runs after `firstMs`. While `isEager` is true, probes follow quickly, so that readiness is noticed early.
+//     After that they run every `everyMs`.
+// K3. A check whose period is a multiple of `gridMs` is aligned to that grid. Many checks then share one wake-up of the agent,
+//     which costs more than a probe.
 
 import type { Clock } from '../../src/lib/clock.ts';
 import { type Check, checkDefaults } from '../../src/model/services/health.ts';
 import type { Answer, Probe } from './probe.ts';
 
-/** Between the first questions to a replica that starts, in milliseconds; the pauses grow with the time that it takes. */
+/** Initial interval between probes of a starting replica. It grows with the time since the start. */
 const eagerMs = 100;
-/** The same while requests wait for the replica, and for how long that pace is kept, in milliseconds. */
+/** The interval while requests wait for the replica, and how long that pace is kept. */
 const awaited = { pauseMs: 10, forMs: 60_000 };
 
 /** K3, in milliseconds. */
@@ -20,13 +20,13 @@ const gridMs = 100;
 
 export interface CheckTime {
   readonly clock: Clock;
-  /** A random number in `[0, 1)`: the checks of many replicas are spread by it. */
+  /** A random number in `[0, 1)`, which spreads the checks of many replicas. */
   readonly fraction: () => number;
   /** Whether requests wait for the replica. Default: none do. */
   readonly isAwaited?: (() => boolean) | undefined;
 }
 
-/** The numbers of a check, with its defaults. */
+/** The timing of a check, with defaults. */
 export const paceOf = (
   check: Check,
 ): {
@@ -50,7 +50,7 @@ export interface RepeatedCheckOptions extends Pick<CheckTime, 'isAwaited'> {
   readonly isEager: () => boolean;
   /** The longest pause while it is eager, if that is shorter than `everyMs`. */
   readonly eagerMsMax?: (() => number) | undefined;
-  readonly onAnswer: (answer: Answer) => void;
+  readonly onResult: (answer: Answer) => void;
 }
 
 export class RepeatedCheck {
@@ -79,7 +79,7 @@ export class RepeatedCheck {
       if (!isOpen) return;
       isOpen = false;
       cancelTimeout();
-      this.#onAnswer(answer, askedMs);
+      this.#onResult(answer, askedMs);
     };
     const cancelQuestion = probe.ask(settle);
     const cancelTimeout = clock.after(timeoutMs, () => {
@@ -93,9 +93,9 @@ export class RepeatedCheck {
     };
   }
 
-  #onAnswer(answer: Answer, askedMs: number): void {
-    const { clock, everyMs, isEager, eagerMsMax, onAnswer } = this.#options;
-    if (answer.isInconclusive !== true) onAnswer(answer);
+  #onResult(answer: Answer, askedMs: number): void {
+    const { clock, everyMs, isEager, eagerMsMax, onResult } = this.#options;
+    if (answer.isInconclusive !== true) onResult(answer);
     if (this.#isStopped) return;
     const nowMs = clock.monotonicMs();
     const sinceMs = everyMs % gridMs === 0 ? Math.round(askedMs / gridMs) * gridMs : askedMs; // K3

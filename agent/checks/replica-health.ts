@@ -1,11 +1,13 @@
-// The health of one process of a replica: what its agent reports of it, and when it must be started again.
+// The health of one process of a replica: what the agent reports, and when it restarts the process.
 //
-// H1. The agent continues with the results of an earlier one.
-// H2. Changed checks apply at once. A changed live check gets the time of a start for its first success, so that a mistake in a
-//     manifest does not end running replicas within seconds.
-// H3. Only changes are reported. Why a replica is not ready may change often: that is reported `explainMs` after the last report.
-// H4. The HEALTHCHECK of an image applies if the manifest has no check. It is the ready check, and a replica that fails it after passing it
-//     is restarted, as in Swarm. One that has never passed is only unready, as in Docker: it may be recovering a database.
+// H1. The agent resumes from an earlier agent's results.
+// H2. Changed checks apply at once. A changed liveness check gets a full start period for its first success, so that a mistake in
+//     a manifest does not kill running replicas within seconds.
+// H3. Only changes are reported. The reason why a replica is unready may change often, so it is reported `explainMs` after the
+//     last report.
+// H4. An image's HEALTHCHECK applies if the manifest has no check. It is the ready check, and a replica that fails it after
+//     passing it is restarted, as in Swarm. One that has never passed is only unready, as in Docker: it may be recovering a
+//     database.
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Check, type Health, startSecondsDefault } from '../../src/model/services/health.ts';
@@ -15,9 +17,9 @@ import type { Probe } from './probe.ts';
 import { Readiness } from './readiness.ts';
 import type { CheckTime } from './repeated-check.ts';
 
-/** What the next agent has to know of a process. */
+/** Saved for the next agent. */
 export interface KnownHealth {
-  /** Undefined: no agent that checks replicas has seen the process before. */
+  /** Undefined if no agent has checked the process yet. */
   readonly ready: boolean | undefined;
   /** Its live check has passed. */
   readonly hasLived: boolean;
@@ -27,14 +29,14 @@ export interface HealthReport {
   readonly ready: boolean | undefined;
   /** Why it is not ready: which check failed, and how. */
   readonly failure: string | undefined;
-  /** It is not ready, but was before, or had its time to become so. */
+  /** It is unready, although it was ready before or its start period is over. */
   readonly isOverdue: boolean;
 }
 
 export interface ReplicaHealthOptions extends CheckTime {
-  /** Undefined: the process cannot be asked in this way. */
+  /** Undefined if the process cannot be probed this way. */
   readonly probeOf: (check: Check) => Probe | undefined;
-  /** Of the first port; undefined without ports. */
+  /** Probes the first port. Undefined without ports. */
   readonly portProbe: Probe | undefined;
   /** H4. */
   readonly imageCheck?: ImageCheck | undefined;
@@ -43,7 +45,7 @@ export interface ReplicaHealthOptions extends CheckTime {
   readonly known: KnownHealth;
   readonly onReport: () => void;
   readonly onKnown: (known: KnownHealth) => void;
-  /** It must be started again. Called once, with what failed in words. */
+  /** The process must be restarted. Called once, with a description of the failure. */
   readonly onUnhealthy: (message: string) => void;
 }
 
@@ -65,22 +67,22 @@ export class ReplicaHealth {
   #liveness: Liveness | undefined;
   #hasLived: boolean;
   #wasReady: boolean;
-  #told: HealthReport;
-  #toldMs: number;
+  #reported: HealthReport;
+  #reportedMs: number;
   readonly #cancels = new Map<'explain' | 'overdue', () => void>();
 
   constructor(health: Health | undefined, options: ReplicaHealthOptions) {
     const { clock, ageMs, known } = options;
     this.#options = options;
-    this.#toldMs = clock.monotonicMs();
-    this.#startedMs = this.#toldMs - ageMs;
+    this.#reportedMs = clock.monotonicMs();
+    this.#startedMs = this.#reportedMs - ageMs;
     this.#health = health ?? {};
     this.#hasLived = known.hasLived;
     this.#readiness = this.#checkReady(known.ready);
     this.#wasReady = this.#readiness.ready !== false;
     this.#liveness = this.#checkLive(this.#startedMs);
-    this.#told = this.report;
-    this.#tellKnown();
+    this.#reported = this.report;
+    this.#reportKnown();
     this.#awaitStart();
   }
 
@@ -90,7 +92,7 @@ export class ReplicaHealth {
     return { ready, failure, isOverdue: ready === false && failure !== undefined && hadTime };
   }
 
-  /** No live check says that the process may have to be started again soon. */
+  /** False if the liveness check may soon cause a restart. */
   get isStable(): boolean {
     return this.#liveness?.isPassing ?? true;
   }
@@ -162,7 +164,7 @@ export class ReplicaHealth {
     this.#options.onUnhealthy(failure);
   }
 
-  /** `sinceMs`: when its time for the first success began. */
+  /** `sinceMs` is the beginning of the start period. */
   #checkLive(sinceMs: number): Liveness | undefined {
     const { clock, fraction, probeOf, onUnhealthy } = this.#options;
     const check = this.#health.live;
@@ -177,7 +179,7 @@ export class ReplicaHealth {
       countsFromMs: sinceMs + this.#startMs,
       onFirstPass: () => {
         this.#hasLived = true;
-        this.#tellKnown();
+        this.#reportKnown();
       },
       onFailed: (message) => {
         this.stop();
@@ -186,7 +188,7 @@ export class ReplicaHealth {
     });
   }
 
-  /** A replica that is not ready at the end of its time is reported then. */
+  /** Reports a replica that is still unready at the end of its start period. */
   #awaitStart(): void {
     const leftMs = this.#startedMs + this.#startMs - this.#options.clock.monotonicMs();
     if (leftMs <= 0 || this.#readiness.ready === true) return;
@@ -199,26 +201,27 @@ export class ReplicaHealth {
   // H3
   #onChange(): void {
     const report = this.report;
-    if (report.ready !== this.#told.ready || report.isOverdue !== this.#told.isOverdue) return this.#tell();
-    if (report.failure === this.#told.failure) return;
-    const leftMs = this.#toldMs + explainMs - this.#options.clock.monotonicMs();
-    this.#after('explain', Math.max(0, leftMs), () => this.#tell());
+    if (report.ready !== this.#reported.ready || report.isOverdue !== this.#reported.isOverdue)
+      return this.#report();
+    if (report.failure === this.#reported.failure) return;
+    const leftMs = this.#reportedMs + explainMs - this.#options.clock.monotonicMs();
+    this.#after('explain', Math.max(0, leftMs), () => this.#report());
   }
 
-  #tell(): void {
-    const before = this.#told;
-    this.#told = this.report;
-    this.#toldMs = this.#options.clock.monotonicMs();
-    if (isDeepStrictEqual(before, this.#told)) return;
-    if (this.#told.ready === true) {
+  #report(): void {
+    const before = this.#reported;
+    this.#reported = this.report;
+    this.#reportedMs = this.#options.clock.monotonicMs();
+    if (isDeepStrictEqual(before, this.#reported)) return;
+    if (this.#reported.ready === true) {
       this.#wasReady = true;
       this.#cancels.get('overdue')?.();
     }
-    if (this.#told.ready !== before.ready) this.#tellKnown();
+    if (this.#reported.ready !== before.ready) this.#reportKnown();
     this.#options.onReport();
   }
 
-  #tellKnown(): void {
+  #reportKnown(): void {
     this.#options.onKnown({ ready: this.#readiness.ready, hasLived: this.#hasLived });
   }
 

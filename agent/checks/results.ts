@@ -1,9 +1,9 @@
-// The results of one check in a row, and how people read them.
+// Counts the consecutive results of a check, and describes them for users.
 
 import type { Answer } from './probe.ts';
 
 export class Results {
-  /** In a row, up to the last answer. */
+  /** Consecutive, up to the latest result. */
   passes = 0;
   failures = 0;
   #last: Answer | undefined;
@@ -16,7 +16,7 @@ export class Results {
     this.#last = answer;
   }
 
-  /** `GET /livez on port 4321 answered 503 three times`, and the detail of the last answer in further lines. */
+  /** Such as `GET /livez on port 4321 answered 503 three times`, followed by the detail of the last result. */
   describeFailures(subject: string): string {
     const { words = '', detail } = this.#last ?? {};
     const times = timesOf(this.failures);

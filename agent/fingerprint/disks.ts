@@ -1,4 +1,4 @@
-// The disks of a machine, as the kernel tells of them.
+// Reads the machine's disks from the kernel.
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
@@ -11,11 +11,11 @@ const disksMax = 64;
 /** `root`: where /proc and /sys are. */
 export async function findDisks(root = '/'): Promise<Disk[]> {
   const mounts = await readText(join(root, 'proc/self/mounts'));
-  /** By device: the first mount is the one that others repeat. */
+  /** By device. Only its first mount counts. */
   const paths = new Map<string, string>();
   for (const line of mounts.split('\n')) {
     const [device = '', path = ''] = line.split(' ').map(unescaped);
-    // A network file system that hangs is never asked.
+    // Skip network file systems, which may hang.
     const isDisk = device.startsWith('/dev/') && !/^\/dev\/(loop|ram|zram|fuse)/.test(device);
     if (isDisk && !paths.has(device)) paths.set(device, path);
   }
@@ -39,7 +39,7 @@ async function kindOf(device: string, root: string): Promise<Disk['kind']> {
   return rotational === '0' ? 'ssd' : 'hdd';
 }
 
-/** The kernel writes spaces and the like as `\040`. */
+/** The kernel escapes whitespace in octal, such as `\040`. */
 const unescaped = (text: string): string =>
   text.replace(/\\([0-7]{3})/g, (_, code: string) => String.fromCharCode(Number.parseInt(code, 8)));
 

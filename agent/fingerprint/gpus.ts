@@ -1,14 +1,14 @@
-// The graphics processors of a machine, and what they do: those from NVIDIA by nvidia-smi, others by /sys.
+// Detects the machine's GPUs and measures their load: NVIDIA's through nvidia-smi, others through /sys.
 //
-// G1. Order and ids stay as they are while nobody changes the machine: replicas are given processors by them.
-// G2. If nvidia-smi fails once, its last answer still counts.
+// G1. Order and ids are stable while the hardware is unchanged, because replicas are assigned GPUs by them.
+// G2. If nvidia-smi fails once, its previous result is used.
 
 import { execFile } from 'node:child_process';
 import { isErrno } from '../files.ts';
 import { type MeasuredGpu, usageOf } from './measured-gpu.ts';
 import { findRenderers } from './renderers.ts';
 
-/** A driver that has to be woken up takes seconds. */
+/** A sleeping driver takes seconds to wake up. */
 const answerMs = 20_000;
 const mebibyte = 2 ** 20;
 
@@ -30,11 +30,11 @@ export class Gpus {
   }
 
   async look(): Promise<void> {
-    this.#look ??= this.#lookAtAll().finally(() => (this.#look = undefined));
+    this.#look ??= this.#scanAll().finally(() => (this.#look = undefined));
     return this.#look;
   }
 
-  async #lookAtAll(): Promise<void> {
+  async #scanAll(): Promise<void> {
     [this.#nvidia, this.#others] = await Promise.all([this.#askDriver(), findRenderers(this.#root)]);
   }
 
@@ -49,11 +49,11 @@ export class Gpus {
   }
 }
 
-/** From a line as `GPU-5f2…, NVIDIA A100, 40960, 12, 300, 41`, with `[N/A]` for unknown figures. */
+/** Parses a line such as `GPU-5f2…, NVIDIA A100, 40960, 12, 300, 41`. Unknown values are `[N/A]`. */
 function gpuOf(line: string): readonly MeasuredGpu[] {
-  const [id = '', model = '', ...figures] = line.split(', ').map((text) => text.trim());
+  const [id = '', model = '', ...stats] = line.split(', ').map((text) => text.trim());
   if (!id.startsWith('GPU-')) return [];
-  const [total = 0, load, used, celsius] = figures.map((text) =>
+  const [total = 0, load, used, celsius] = stats.map((text) =>
     /^\d+$/.test(text) ? Number(text) : undefined,
   );
   const gpu = {
@@ -65,7 +65,7 @@ function gpuOf(line: string): readonly MeasuredGpu[] {
   return [{ gpu, usage: usageOf(id, { load, memory: used && used * mebibyte, celsius }) }];
 }
 
-/** Variables that show a program only the processors `ids`, of `all` that the machine has. */
+/** Variables that restrict a program to the GPUs `ids`, out of `all`. */
 export function gpuVariables(
   ids: readonly string[],
   all: readonly MeasuredGpu[],

@@ -1,5 +1,5 @@
-// The runtimes and the hardware of this node, as its leader is told. The agent looks again once in a while, so that a new installation can
-// be used without a restart.
+// The runtimes and hardware that this node reports to the leader. They are rescanned periodically, so new software is usable
+// without a restart.
 
 import type { Capability } from '../../src/model/capabilities.ts';
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
@@ -12,11 +12,11 @@ import type { Machine } from './machine.ts';
 export interface InventoryOptions {
   readonly machine: Machine;
   readonly runtimes: Runtimes;
-  /** The features that it cannot offer without root. Absent: it is root. */
+  /** The features that the agent cannot offer without root. Absent if it is root. */
   readonly lacks?: readonly string[] | undefined;
-  /** Between two looks, in milliseconds. */
+  /** Interval between scans. */
   readonly lookMs: number;
-  /** The leader should be told anew. */
+  /** The leader needs a new hello. */
   readonly onChange: () => void;
 }
 
@@ -24,7 +24,7 @@ export class Inventory {
   readonly #options: InventoryOptions;
   #installed: readonly RuntimeName[] = [];
   /** In the last hello. */
-  #told = '';
+  #reported = '';
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -32,7 +32,7 @@ export class Inventory {
     this.#options = options;
   }
 
-  /** Resolves when everything was looked at once. */
+  /** Resolves after the first scan. */
   async start(): Promise<void> {
     await this.#look();
     this.#wait();
@@ -45,7 +45,7 @@ export class Inventory {
 
   /** `known`: capabilities of the peer. */
   helloFor(known: ReadonlySet<Capability>): Pick<Extract<AgentUp, { type: 'hello' }>, 'runtimes' | 'facts'> {
-    this.#told = this.#current;
+    this.#reported = this.#current;
     const runtimes = this.#installed.filter((name) => known.has('runtimes') || isFirstRuntime(name));
     return { runtimes, ...(known.has('hardware') && { facts: this.#facts }) };
   }
@@ -62,12 +62,12 @@ export class Inventory {
 
   #wait(): void {
     if (this.#isClosed) return;
-    this.#timer = setTimeout(() => void this.#lookAgain(), this.#options.lookMs);
+    this.#timer = setTimeout(() => void this.#rescan(), this.#options.lookMs);
   }
 
-  async #lookAgain(): Promise<void> {
-    await this.#look().catch(() => {}); // No program can be started now, for example: what is known still counts.
-    if (!this.#isClosed && this.#current !== this.#told) this.#options.onChange();
+  async #rescan(): Promise<void> {
+    await this.#look().catch(() => {}); // If the scan fails, such as when no process can be started, the previous result stays valid.
+    if (!this.#isClosed && this.#current !== this.#reported) this.#options.onChange();
     this.#wait();
   }
 
@@ -77,7 +77,7 @@ export class Inventory {
     this.#installed = await findInstalled(runtimes);
   }
 
-  /** What placement depends on: a disk that is mounted now and then is no reason for a new session. */
+  /** The facts that placement depends on. A disk that is mounted occasionally is no reason for a new session. */
   get #current(): string {
     const { disks: _disks, ...facts } = this.#facts;
     return JSON.stringify([this.#installed, facts]);

@@ -1,4 +1,4 @@
-// What the agent finds on its machine for workloads: versions of runtimes, graphics processors, disks.
+// What the machine offers to workloads: runtime versions, GPUs and disks.
 
 import { delimiter, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -11,7 +11,7 @@ import { findDisks } from './disks.ts';
 import { Gpus, gpuVariables } from './gpus.ts';
 
 const listMax = 64;
-/** How long a look waits for the driver of a graphics processor, in milliseconds: a later answer counts with the next look. */
+/** How long a scan waits for a GPU driver. A later result is used by the next scan. */
 const driverMs = 2_000;
 
 export class Machine {
@@ -21,7 +21,7 @@ export class Machine {
   readonly #gpus = new Gpus();
   #disks: MachineFacts['disks'] = [];
 
-  /** `linksDirectory`: of the agent, for links to programs. */
+  /** `linksDirectory` is the agent's directory for links to programs. */
   constructor(linksDirectory: string, user?: SystemUser) {
     this.user = user;
     this.interpreters = new Interpreters({ linksDirectory, user });
@@ -36,13 +36,13 @@ export class Machine {
     };
   }
 
-  /** Finds also what was installed since the last time. */
+  /** Also finds software that was installed since the last scan. */
   async look(): Promise<void> {
     const gpus = Promise.race([this.#gpus.look(), sleep(driverMs, undefined, { ref: false })]);
     [this.#disks] = await Promise.all([findDisks(), this.interpreters.search(), gpus]);
   }
 
-  /** What the graphics processors do; undefined: there are none. */
+  /** Undefined without GPUs. */
   async measureGpus(): Promise<readonly GpuUsage[] | undefined> {
     if (this.#gpus.all.length === 0) return undefined;
     await this.#gpus.look();
@@ -58,7 +58,7 @@ export class Machine {
     return [...(chosen === undefined ? [] : [chosen]), ...directories].join(delimiter);
   }
 
-  /** Variables that show a replica the graphics processors that it has for itself. */
+  /** Variables that expose a replica's assigned GPUs to it. */
   gpuVariables({ gpus }: Assigned): Readonly<Record<string, string>> {
     return gpus === undefined ? {} : gpuVariables(gpus, this.#gpus.all);
   }

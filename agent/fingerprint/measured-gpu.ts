@@ -1,4 +1,4 @@
-// A graphics processor and its load, from any source.
+// A GPU and its load, from any source.
 
 import type { Gpu, GpuUsage } from '../../src/model/scheduling/machine-facts.ts';
 

@@ -1,4 +1,4 @@
-// What this machine is and does: capacity, address, load.
+// The machine's capacity, address and load.
 
 import * as fs from 'node:fs';
 import * as os from 'node:os';
@@ -6,8 +6,8 @@ import { isLoopback } from '../../src/lib/address.ts';
 import type { Resources } from '../../src/model/objects.ts';
 
 /**
- * Where others reach this machine: the address from which it speaks to its leader. A leader on this machine may be reached over
- * loopback, where nobody else reaches anything: with peers elsewhere it is the first address of a network then.
+ * The address at which other machines reach this one: the local address of the connection to the leader. If that is loopback
+ * but there are remote peers, the first network address is used instead.
  */
 export function addressOf(
   {
@@ -29,7 +29,7 @@ export function capacityOf(): Resources {
   return { cpu: os.cpus().length, memory: os.totalmem() };
 }
 
-/** Cores in use since the last call (of the first: since the machine started) and bytes in use. */
+/** Returns cores in use since the previous call (at first, since boot), and bytes in use. */
 export function createLoadMeter(): () => Resources {
   let last = { busy: 0, total: 0 };
   let cpu = 0;
@@ -53,7 +53,7 @@ function cpuTimes(): { readonly busy: number; readonly total: number } {
   return { busy: total - idle, total };
 }
 
-/** Caches that the kernel would give back count as free, where it tells. */
+/** Reclaimable caches count as free, if the kernel reports them. */
 function memoryInUse(): number {
   try {
     const available = /^MemAvailable:\s+(\d+) kB$/m.exec(fs.readFileSync('/proc/meminfo', 'utf8'))?.[1];

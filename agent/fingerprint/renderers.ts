@@ -1,5 +1,4 @@
-// Graphics processors as the kernel shows them below /sys/class/drm. One that only drives a screen, as those of servers do, has no node to
-// render, and does not count.
+// GPUs under /sys/class/drm. A display-only adapter, as in servers, has no render node and is ignored.
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
@@ -7,11 +6,11 @@ import type { Gpu } from '../../src/model/scheduling/machine-facts.ts';
 import { type MeasuredGpu, usageOf } from './measured-gpu.ts';
 
 const vendors: Readonly<Record<string, Gpu['vendor']>> = { '0x1002': 'amd', '0x8086': 'intel' };
-/** The driver tells more of these. */
+/** nvidia-smi reports more about these. */
 const nvidia = '0x10de';
 const modelLists = ['usr/share/misc/pci.ids', 'usr/share/hwdata/pci.ids'];
 
-/** By their place on the bus, as other programs number them. */
+/** In bus order, as other programs number them. */
 export async function findRenderers(root: string): Promise<readonly MeasuredGpu[]> {
   const directory = join(root, 'sys/class/drm');
   const names = (await namesIn(directory)).filter((name) => /^renderD\d+$/.test(name));
@@ -45,7 +44,7 @@ async function temperatureOf(device: string): Promise<number | undefined> {
   return first === undefined ? undefined : numberOf(await textOf(join(sensors, first, 'temp1_input')));
 }
 
-/** Names that were looked up once: the list is long. */
+/** A cache, because the list is long. */
 const models = new Map<string, string>();
 
 async function modelOf(device: string, vendor: string, root: string): Promise<string> {

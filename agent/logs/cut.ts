@@ -1,27 +1,26 @@
-// What remains of a log file that has grown past its bound: planned first, then moved to the front of the same file, in pieces of
-// bounded size.
+// Shortens an oversized log file: plans which parts to keep, then moves them to the front of the same file in bounded chunks.
 //
-// C1. A line longer than a reader gets is shortened first, and ends in a mark: one endless line costs no other line.
-// C2. If that is not enough, the oldest lines go, until the file is half full.
-// C3. At most `logScanBytesMax` are read. A file that grew further than that, while no agent was there, loses its middle, whose lines
-//     are not counted.
-// C4. Of a flood only the end is looked at line by line, if that is enough to fill half the file. The lines before it are counted in
-//     samples: an agent has other things to do.
+// C1. Overlong lines are truncated and marked first, so one endless line displaces no other.
+// C2. If that is not enough, the oldest lines are dropped until the file is half full.
+// C3. At most `logScanBytesMax` are read. A file that grew beyond that while no agent ran loses its middle, whose lines are not
+//     counted.
+// C4. After a flood, only the tail is scanned line by line, if it fills half the file. Earlier lines are counted by sampling, to
+//     keep the agent responsive.
 
 import * as fs from 'node:fs';
 import { agentLimits } from '../limits.ts';
 
-/** Ends a line of which the rest is gone. */
+/** Marks the end of a truncated line. */
 export const cutMark = ' [...] (too long, cut)';
 
 const newline = 0x0a;
-/** C4: so much of the bound is looked at; more than half, since lines are given up in groups. */
+/** C4: the fraction of the limit that is scanned. More than half, since lines are dropped in groups. */
 const floodPart = 5 / 8;
 const countedBytesMax = 2 * 1024 * 1024;
-/** Parts of the bound in which lines are given up. */
+/** Lines are dropped in groups of this fraction of the limit. */
 const groupsPerBound = 64;
 
-/** A part of the file that stays, `[from, to)`, followed by the mark if it is the beginning of a line that was cut. */
+/** A range `[from, to)` to keep. The mark is appended if it is the start of a truncated line. */
 export interface KeptRange {
   readonly from: number;
   readonly to: number;
@@ -29,10 +28,10 @@ export interface KeptRange {
 }
 
 export interface CutPlan {
-  /** In their order. What is written behind `size` meanwhile stays, too. */
+  /** In file order. Anything written after `size` in the meantime is kept too. */
   readonly kept: readonly KeptRange[];
   readonly size: number;
-  /** Lines in front of the first one that stays. */
+  /** The number of lines before the first kept one. */
   readonly linesGone: number;
 }
 
@@ -44,7 +43,7 @@ interface Group {
 
 export const lengthOf = ({ from, to, isCut }: KeptRange): number => to - from + (isCut ? cutMark.length : 0);
 
-/** Judges the first `size` bytes of the file. */
+/** Plans the cut for the first `size` bytes of the file. */
 export function planCut(
   file: number,
   { size, bytesMax }: { readonly size: number; readonly bytesMax: number },
@@ -62,7 +61,7 @@ export function planCut(
   return { kept: groups.ranges, size, linesGone };
 }
 
-/** C4. Undefined: its end is too little, once long lines are shortened. */
+/** C4. Undefined if the tail is too short once long lines are truncated. */
 function planFlood(
   file: number,
   { size, bytesMax }: { readonly size: number; readonly bytesMax: number },
@@ -119,7 +118,7 @@ function* newlinesIn(file: number, spans: readonly (readonly [number, number])[]
   }
 }
 
-/** Lines that stay, a few together. */
+/** The kept lines, in groups. */
 class Groups {
   readonly #file: number;
   readonly #groupBytes: number;
@@ -161,7 +160,7 @@ class Groups {
     if (isWhole) keep(group, { from: to - 1, to, isCut: false });
   }
 
-  /** C2. Answers how many lines went. */
+  /** C2. Returns the number of dropped lines. */
   dropOldest(bytesMax: number): number {
     let { bytes } = this;
     let lines = 0;
@@ -184,7 +183,7 @@ function keep(group: Group, range: KeptRange): void {
   else group.ranges.splice(-1, 1, { ...range, from: last.from });
 }
 
-/** `offset`, or the start of the UTF-8 character within which it stands. */
+/** The start of the UTF-8 character at `offset`. */
 function characterStart(file: number, offset: number): number {
   const bytes = Buffer.alloc(4);
   const from = Math.max(0, offset - 3);
@@ -194,8 +193,8 @@ function characterStart(file: number, offset: number): number {
 }
 
 /**
- * Moves what stays to the front, and what writers add meanwhile, up to `bytesMax` of it, behind that. Answers how much there is
- * then. The caller cuts the file there.
+ * Moves the kept ranges to the front, followed by up to `bytesMax` of concurrent output. Returns the size to truncate the file
+ * to.
  */
 export function moveToFront(file: number, { kept, size }: CutPlan, bytesMax: number): number {
   const block = Buffer.allocUnsafe(agentLimits.logReadBytes);

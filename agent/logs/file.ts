@@ -1,10 +1,10 @@
-// The log of one replica: a file that its processes append to by themselves, and that an agent reads and keeps small.
+// The log of one replica: a file that its processes append to directly, and that the agent reads and keeps within its limit.
 //
-// F1. A position counts from the file's first byte ever, so that it means the same before and after a cut.
-// F2. Past `bytesMax` long lines are shortened and the oldest ones given up (log-cut.ts): what stays is copied to the front, what came
-//     meanwhile as well, and the rest cut off. Writers append, so they go on at the new end; what is written between the last copy
-//     and the cut is lost (why not a rename: the processes hold the file open, and no signal is theirs to understand).
-// F3. A reader that was behind what was given up can tell how many lines it missed: `linesGone`, less those that it has seen.
+// F1. Positions count from the first byte ever written, so they stay valid across a cut.
+// F2. Beyond `bytesMax`, long lines are truncated and the oldest dropped (cut.ts). The kept part and any new output are copied to
+//     the front, and the file is truncated. Writers append, so they continue at the new end; output between the last copy and the
+//     truncation is lost. Rotation by rename would not work: the processes hold the file open, and have no signal to reopen it.
+// F3. A reader that fell behind a cut can compute how many lines it missed: `linesGone` minus those it has seen.
 
 import * as fs from 'node:fs';
 import { isErrno } from '../files.ts';
@@ -16,11 +16,11 @@ export interface TimedLine {
   readonly text: string;
   /** Milliseconds since 1970 at which the agent read it. */
   readonly timeMs: number;
-  /** The position behind it. */
+  /** The position after it. */
   readonly end: number;
 }
 
-/** Where a stretch of the file begins that nothing was cut out of. */
+/** The start of a contiguous part of the file. */
 interface Stretch {
   readonly offset: number;
   readonly position: number;
@@ -30,7 +30,7 @@ export class LogFile {
   #path: string;
   readonly #bytesMax: number;
   readonly #marks: LogMarks;
-  /** In their order; the first begins with the file. */
+  /** In file order. The first starts at offset 0. */
   #stretches: readonly Stretch[] = [{ offset: 0, position: 0 }];
   #linesGone = 0;
 
@@ -44,22 +44,22 @@ export class LogFile {
     return this.#path;
   }
 
-  /** Up to this position the file was read, and lines have a time. */
+  /** The file has been read and timestamped up to this position. */
   get end(): number {
     return this.#positionOf(this.#marks.end);
   }
 
-  /** Position of the first byte that is still there. */
+  /** The position of the oldest remaining byte. */
   get start(): number {
     return this.#positionOf(0);
   }
 
-  /** Lines that were given up in front of `start`, since this agent looks after the file. */
+  /** Lines dropped before `start` since this agent opened the file. */
   get linesGone(): number {
     return this.#linesGone;
   }
 
-  /** `linesGone`, and the lines from there up to a position. */
+  /** `linesGone` plus the lines from `start` up to `position`. */
   linesBefore(position: number): number {
     let lines = this.#linesGone;
     withFile(this.path, 'r', (file) => {
@@ -68,17 +68,17 @@ export class LogFile {
     return lines;
   }
 
-  /** Looks at the file; true when it has grown. */
+  /** Returns true if the file has grown. */
   poll(nowMs: number): boolean {
     const size = sizeOf(this.path);
     if (size === this.#marks.end) return false;
-    if (size < this.#marks.end) this.#beginAgain(); // Somebody else cut it.
+    if (size < this.#marks.end) this.#beginAgain(); // Another process truncated it.
     if (size > 0) this.#marks.add({ end: size, timeMs: nowMs });
     if (size > this.#bytesMax) this.#cut(nowMs);
     return size > 0;
   }
 
-  /** Lines from position `from` on that were read, at most `linesMax`; `withRest` also what has no newline yet. */
+  /** Up to `linesMax` polled lines from position `from`. `withRest` includes an unterminated last line. */
   read(options: {
     readonly from: number;
     readonly linesMax: number;
@@ -106,12 +106,12 @@ export class LogFile {
     return this.#positionOf(offset);
   }
 
-  /** Up to this position the file was read by then. */
+  /** The position that had been read by `timeMs`. */
   endAt(timeMs: number): number {
     return this.#positionOf(this.#marks.endAt(timeMs));
   }
 
-  /** The last lines that stand in the file now, read or not. */
+  /** The last lines of the file, polled or not. */
   last(lines: number): string[] {
     const texts: string[] = [];
     withFile(this.path, 'r', (file) => {
@@ -122,7 +122,7 @@ export class LogFile {
     return texts.slice(-lines);
   }
 
-  /** Adds a line of the agent's own. */
+  /** Appends a line from the agent. */
   note(text: string): void {
     let isWithinLine = false;
     withFile(this.path, 'r', (file) => {
@@ -133,7 +133,7 @@ export class LogFile {
     fs.appendFileSync(this.path, `${isWithinLine ? '\n' : ''}[orion] ${text}\n`, { mode: 0o600 });
   }
 
-  /** Gives it another place, with all that was noted of it. */
+  /** Moves the file together with its timestamps. */
   moveTo(path: string): void {
     if (fs.existsSync(this.path)) fs.renameSync(this.path, path);
     this.#path = path;
@@ -177,7 +177,7 @@ export class LogFile {
     return stretch.position + offset - stretch.offset;
   }
 
-  /** Of a position that was given up: where the file goes on behind it. */
+  /** A dropped position maps to the next remaining byte. */
   #offsetOf(position: number): number {
     const at = this.#stretches.findLastIndex((one) => one.position <= position);
     const stretch = this.#stretches[at];
@@ -187,7 +187,7 @@ export class LogFile {
   }
 }
 
-/** Where `offset` stands after the cut; what was given up, where the file goes on. */
+/** Maps `offset` to its value after the cut. A dropped offset maps to the next kept byte. */
 function offsetAfter({ kept, size }: CutPlan, offset: number): number {
   let end = 0;
   for (const range of kept) {
@@ -202,7 +202,7 @@ function sizeOf(path: string): number {
   return fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
-/** Nothing happens when the file is not there: its replica has not started yet. */
+/** Does nothing if the file does not exist, because its replica has not started yet. */
 function withFile(path: string, flags: 'r' | 'r+', use: (file: number) => void): void {
   let file: number;
   try {

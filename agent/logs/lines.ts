@@ -1,4 +1,4 @@
-// Lines out of a growing file, forwards and from its end, in pieces of bounded size.
+// Reads lines from a growing file, forwards or from its end, in bounded chunks.
 
 import * as fs from 'node:fs';
 import { agentLimits } from '../limits.ts';
@@ -8,13 +8,13 @@ const newline = 0x0a;
 
 export interface FileLine {
   readonly text: string;
-  /** Offset behind the line and its newline. */
+  /** The offset after the line and its newline. */
   readonly end: number;
 }
 
 /**
- * The lines in `[from, to)`, each cut to `logLineBytesMax`, with a mark at its end if it is longer. What stands behind the last newline comes only with
- * `withRest`: it may still grow.
+ * The lines in `[from, to)`, each truncated to `logLineBytesMax` and marked if it was longer. An unterminated last line may
+ * still grow, so it is included only with `withRest`.
  */
 export function* linesOf(
   file: number,

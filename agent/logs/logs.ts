@@ -1,5 +1,4 @@
-// The logs of all replicas of this node: looked at in turns, so that lines get their time, readers their lines, and no
-// file grows past its bound.
+// The logs of all replicas on this node. They are polled in turn to timestamp lines, feed readers and enforce the size limit.
 
 import { join } from 'node:path';
 import type { Log } from '../../src/lib/log.ts';
@@ -13,9 +12,9 @@ import { RunLogs } from './runs.ts';
 export interface LogsOptions {
   /** The agent's directory. */
   readonly directory: string;
-  /** Bound of one file; the default is `agentLimits.logFileBytesMax`. */
+  /** Maximum size of one file. Default: `agentLimits.logFileBytesMax`. */
   readonly fileBytesMax: number;
-  /** Between two looks at every file, in milliseconds; a line reaches its readers in about this time. */
+  /** Interval for polling the files, and so roughly the delay until a line reaches its readers. */
   readonly pollMs: number;
   readonly log: Log;
 }
@@ -33,15 +32,15 @@ export class Logs {
     this.runs = new RunLogs(options);
   }
 
-  /** `onPolled` is called after each look at the files. */
+  /** `onPolled` is called after each poll. */
   start(onPolled: () => void): void {
-    const look = (): void => {
+    const poll = (): void => {
       for (const assignmentId of this.#files.keys()) this.poll(assignmentId);
       onPolled();
     };
     this.#prune();
     this.#timers = [
-      setInterval(look, this.#options.pollMs),
+      setInterval(poll, this.#options.pollMs),
       setInterval(() => this.#prune(), agentLimits.logPruneMs),
     ];
   }
@@ -50,7 +49,7 @@ export class Logs {
     for (const timer of this.#timers) clearInterval(timer);
   }
 
-  /** The log of an assignment, from now on looked at. */
+  /** Returns the log of an assignment, and starts polling it. */
   open(assignmentId: string): LogFile {
     const known = this.#files.get(assignmentId);
     if (known !== undefined) return known;
@@ -68,7 +67,7 @@ export class Logs {
     return this.#files.get(assignmentId);
   }
 
-  /** The replica of an assignment is no more: its log is kept among the previous ones, or those of runs. */
+  /** Moves the log of a removed replica to the previous logs, or to those of runs. */
   retire(of: { readonly assignmentId: string; readonly service: string; readonly index: number }): void {
     const file = this.#files.get(of.assignmentId);
     if (file === undefined) return;
@@ -78,7 +77,7 @@ export class Logs {
     else this.runs.keep(file, of.assignmentId);
   }
 
-  /** Removes the logs of runs that are gone. What cannot be removed now is found again in the next session. */
+  /** Removes the logs of deleted runs. A failed removal is retried in the next session. */
   pruneRuns({ type, assignmentIds }: Extract<AgentDown, { type: 'logs.keep' | 'logs.remove' }>): void {
     try {
       if (type === 'logs.keep') return this.runs.removeAllBut(assignmentIds);
@@ -87,7 +86,7 @@ export class Logs {
         else this.runs.remove(id);
       }
     } catch (error) {
-      this.#options.log({ error: String(error) }, 'logs of runs cannot be removed');
+      this.#options.log({ error: String(error) }, 'cannot remove the logs of runs');
     }
   }
 
@@ -95,25 +94,31 @@ export class Logs {
     try {
       this.previous.prune(Date.now());
     } catch (error) {
-      this.#options.log({ error: String(error) }, 'previous logs cannot be cleared away');
+      this.#options.log({ error: String(error) }, 'cannot remove previous logs');
     }
   }
 
-  /** Tells the readers of a log what the agent saw of its replica. */
+  /** Appends a note from the agent to a replica's log. */
   note(assignmentId: string, text: string): void {
     try {
       this.open(assignmentId).note(text);
     } catch (error) {
-      this.#options.log({ assignment: assignmentId, error: String(error) }, 'a note cannot be written');
+      this.#options.log(
+        { assignment: assignmentId, error: String(error) },
+        'cannot write a note to the log of a replica',
+      );
     }
   }
 
-  /** Looks at one file now. A disk that fails costs lines, never the agent. */
+  /** Polls one file now. A disk error loses lines, but never stops the agent. */
   poll(assignmentId: string): void {
     try {
       this.#files.get(assignmentId)?.poll(Date.now());
     } catch (error) {
-      this.#options.log({ assignment: assignmentId, error: String(error) }, 'log file cannot be kept');
+      this.#options.log(
+        { assignment: assignmentId, error: String(error) },
+        'cannot read or shorten the log of a replica',
+      );
     }
   }
 }

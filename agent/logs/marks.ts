@@ -1,5 +1,5 @@
-// When the parts of a log file were read: for each moment, the offset up to which the file was known by then.
-// A line's time is the moment at which its end was first seen. Kept beside the file, so that it outlives the agent.
+// Timestamps for a log file: each mark is a time and the offset that the file had reached by then. A line's time is when its end
+// was first seen. Marks are stored next to the log, so they survive agent restarts.
 
 import * as fs from 'node:fs';
 import { agentLimits } from '../limits.ts';
@@ -14,14 +14,14 @@ export class LogMarks {
   #path: string;
   #marks: Mark[];
 
-  /** `fileBytes`: what the log file holds; marks that reach beyond it belong to a file that is no more. */
+  /** `fileBytes` is the size of the log. Marks beyond it belong to an earlier file. */
   constructor(path: string, fileBytes: number) {
     this.#path = path;
     const marks = load(path);
     this.#marks = (marks.at(-1)?.end ?? 0) <= fileBytes ? marks : [];
   }
 
-  /** Up to here the file was read before. */
+  /** The offset up to which the file has been read. */
   get end(): number {
     return this.#marks.at(-1)?.end ?? 0;
   }
@@ -32,12 +32,12 @@ export class LogMarks {
       fs.appendFileSync(this.#path, `${mark.end} ${mark.timeMs}\n`, { mode: 0o600 });
       return;
     }
-    // Of two neighbours the later one stays: a line may seem read a little late, never before it was.
+    // Keep the later of two adjacent marks: a line's time may be slightly late, but never early.
     this.#marks = this.#marks.filter((_, i, all) => i % 2 === 1 || i === all.length - 1);
     this.#save();
   }
 
-  /** Up to here the file was read by then. */
+  /** The offset that had been read by `timeMs`. */
   endAt(timeMs: number): number {
     return this.#marks.findLast((mark) => mark.timeMs <= timeMs)?.end ?? 0;
   }
@@ -59,7 +59,7 @@ export class LogMarks {
     this.#path = path;
   }
 
-  /** Parts of the file are gone; `moved` says where an offset stands now. */
+  /** Adjusts the marks after a cut. `moved` maps an old offset to the new one. */
   move(moved: (offset: number) => number): void {
     const marks: Mark[] = [];
     for (const { end, timeMs } of this.#marks) {
@@ -77,7 +77,7 @@ export class LogMarks {
   }
 }
 
-/** As far as the file makes sense: its last line may have been cut short. */
+/** Loads the valid prefix of the file, whose last line may be incomplete. */
 function load(path: string): Mark[] {
   const marks: Mark[] = [];
   if (!fs.existsSync(path)) return marks;

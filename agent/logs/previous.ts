@@ -1,7 +1,7 @@
-// Logs of replicas that are no more on this node: kept for a while, so that people can read why one was replaced.
+// Keeps the logs of removed replicas for a while, so that users can see why one was replaced.
 //
-// P1. They are kept for `logPreviousMs`, and all of them together take at most `logPreviousBytesMax`: the oldest go first.
-// P2. What a log belongs to stands in its name: END.SERVICE.INDEX.ASSIGNMENT.log, END in milliseconds since 1970.
+// P1. They are kept for `logPreviousMs` and use at most `logPreviousBytesMax` in total. The oldest are removed first.
+// P2. The file name identifies the replica: END.SERVICE.INDEX.ASSIGNMENT.log, with END in milliseconds since 1970.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ export interface PreviousLogsOptions {
   readonly directory: string;
   /** Default `limits.logPreviousBytesMax`. */
   readonly bytesMax?: number | undefined;
-  /** Bound of each file while it was written. */
+  /** The size limit of each file while it was written. */
   readonly fileBytesMax: number;
 }
 
@@ -64,7 +64,7 @@ export class PreviousLogs {
     for (const { path, endMs } of this.#kept().toReversed()) {
       left -= sizeOf(path) + sizeOf(`${path}.times`);
       if (left >= 0 && nowMs - endMs < limits.logPreviousMs) continue;
-      left = Math.min(left, 0); // Nothing older than one that went stays.
+      left = Math.min(left, 0); // Once one is removed, so are all older ones.
       for (const gone of [path, `${path}.times`]) fs.rmSync(gone, { force: true });
     }
   }

@@ -1,7 +1,7 @@
-// A place in a log file from which lines are read on, and what was given up before it was read.
+// A cursor in a log file, which also counts the lines that were dropped before it read them.
 //
-// R1. While lines are selected, one call looks at `logScanLines` of them at most, however few are wanted, and at no further one after
-//     `logTurnMs`: the caller decides when to go on.
+// R1. With a filter, one call scans at most `logScanLines` lines, however few match, and stops after `logTurnMs`. The caller
+//     decides when to continue.
 
 import { lineTestOf } from '../../src/platform/logging/line-filter.ts';
 import type { LogSelection } from '../../src/protocol/agent/log-selection.ts';
@@ -9,15 +9,15 @@ import { agentLimits } from '../limits.ts';
 import type { LogFile, TimedLine } from './file.ts';
 
 export interface ReadLines {
-  /** Lines in front of these that went before they could be read. */
+  /** Lines before these that were dropped unread. */
   readonly skipped: number;
   readonly lines: readonly TimedLine[];
-  /** There was nothing left to look at. */
+  /** Nothing is left to scan. */
   readonly isAtEnd: boolean;
 }
 
 export interface LogReaderOptions {
-  /** Lines to begin with, of those that are wanted. */
+  /** The number of matching lines to start with. */
   readonly tail: number;
   /** The position at which it ends. */
   readonly until?: number | undefined;
@@ -29,14 +29,14 @@ export class LogReader {
   readonly #until: number;
   /** Nothing before this position is wanted. */
   readonly #since: number;
-  /** The position up to which the file was known at first. */
+  /** The end of the file when the reader was created. */
   readonly #knownEnd: number;
   readonly #isWanted: ((line: string) => boolean) | undefined;
-  /** While the first wanted line is looked for, from the end on. */
+  /** State of the backward search for the first wanted line. */
   #search: { readonly end: number; readonly left: number } | undefined;
   #position = 0;
   #isCurrent = false;
-  /** Lines of the file in front of it, given up or not. */
+  /** The number of lines before the cursor, including dropped ones. */
   #line = 0;
 
   constructor(file: LogFile, { tail, until = Number.POSITIVE_INFINITY, select = {} }: LogReaderOptions) {
@@ -50,7 +50,7 @@ export class LogReader {
     else this.#search = { end, left: tail };
   }
 
-  /** The next lines, at most `linesMax` of them; `withRest` also what has no newline yet. */
+  /** Up to `linesMax` lines. `withRest` includes an unterminated last line. */
   next({ linesMax, withRest }: { readonly linesMax: number; readonly withRest: boolean }): ReadLines {
     if (this.#search !== undefined) {
       this.#searchBack(this.#search);
@@ -73,12 +73,12 @@ export class LogReader {
     return { skipped, lines, isAtEnd };
   }
 
-  /** Lines were given up that it has not read. */
+  /** Unread lines have been dropped. */
   get isBehind(): boolean {
     return this.#search === undefined && this.#position < this.#file.start;
   }
 
-  /** What there was at first has been read, apart from a line without its end. */
+  /** The initial content has been read, except for an unterminated line. */
   get isCurrent(): boolean {
     return this.#isCurrent;
   }

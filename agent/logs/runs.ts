@@ -1,4 +1,4 @@
-// Logs of attempts of jobs that have ended, in `logs/runs/`. They stay until the leader says that their runs are gone.
+// Logs of finished job attempts, in `logs/runs/`. They are kept until the leader reports that their runs are deleted.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -8,7 +8,7 @@ import { LogFile } from './file.ts';
 export class RunLogs {
   readonly #directory: string;
   readonly #fileBytesMax: number;
-  /** Attempts whose runs went before their processes. */
+  /** Attempts whose runs were deleted before their processes exited. */
   readonly #unwanted = new Set<string>();
 
   constructor(options: { readonly directory: string; readonly fileBytesMax: number }) {

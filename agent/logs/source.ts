@@ -1,4 +1,4 @@
-// Lines of one log, or of several as one, in the form in which they are sent.
+// Reads one log, or several merged, as lines in their wire format.
 
 import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { LogReader } from './reader.ts';
@@ -7,13 +7,13 @@ export type SentLine = Extract<AgentUp, { type: 'logs.chunk' }>['lines'][number]
 
 export interface NextLines {
   readonly lines: readonly SentLine[];
-  /** `more`: ask again. Without lines, `waiting`: until more is written; `ended`: there is no more. */
+  /** `more`: call again. Without lines: `waiting` until more is written, or `ended`. */
   readonly state: 'more' | 'waiting' | 'ended';
 }
 
 export interface LogSource {
   next(linesMax: number): NextLines;
-  /** What there was at first has been given. */
+  /** The initial content has been returned. */
   readonly isCurrent: boolean;
 }
 
@@ -21,9 +21,9 @@ export interface OneLogOptions {
   /** Of the replica. */
   readonly index: number;
   readonly reader: LogReader;
-  /** More may be written to it, and the reader waits for that. */
-  readonly goesOn: () => boolean;
-  /** Whether the other side takes fields that it does not know. */
+  /** The log may still grow, and the reader follows it. */
+  readonly isFollowed: () => boolean;
+  /** Whether the peer accepts unknown fields. */
   readonly isTolerant: () => boolean;
 }
 
@@ -40,8 +40,8 @@ export class OneLog implements LogSource {
 
   next(linesMax: number): NextLines {
     const { index, reader, isTolerant } = this.#options;
-    const goesOn = this.#options.goesOn(); // Before it is read, so that the last lines are in it.
-    const read = reader.next({ linesMax: linesMax - (reader.isBehind ? 1 : 0), withRest: !goesOn });
+    const isFollowed = this.#options.isFollowed(); // Checked before reading, so that the last lines are included.
+    const read = reader.next({ linesMax: linesMax - (reader.isBehind ? 1 : 0), withRest: !isFollowed });
     const lines = read.lines.map(({ text, timeMs }) => ({
       index,
       time: new Date(timeMs).toISOString(),
@@ -49,21 +49,21 @@ export class OneLog implements LogSource {
     }));
     const { skipped } = read;
     if (skipped > 0) {
-      // Before the next line, so that a reader that goes on by the time of its last one finds its place.
+      // Dated before the next line, so a reader that resumes from its last timestamp finds its place.
       const time = new Date((read.lines[0]?.timeMs ?? Date.now()) - 1).toISOString();
       const about = skipped < 10_000 ? '' : 'about '; // C4 of log-cut.ts
-      const line = `[orion] ${about}${skipped} line(s) of replica ${index} were skipped: they were written faster than they could be sent`;
+      const line = `[orion] ${about}${skipped} ${skipped === 1 ? 'line' : 'lines'} of replica ${index} skipped: they were written faster than they could be sent`;
       return { lines: [{ index, time, line, ...(isTolerant() && { skipped }) }, ...lines], state: 'more' };
     }
     if (!read.isAtEnd) return { lines, state: 'more' };
-    return { lines, state: goesOn ? 'waiting' : 'ended' };
+    return { lines, state: isFollowed ? 'waiting' : 'ended' };
   }
 }
 
 /** Lines of each log that are read at once. */
 const batchLines = 16;
 
-/** Several logs that do not grow, in the order of time. */
+/** Merges finished logs by time. */
 export class MergedLogs implements LogSource {
   #logs: { readonly log: LogSource; lines: SentLine[] }[];
 

@@ -1,11 +1,11 @@
-// Log streams: lines of a replica on their way to a reader somewhere behind the leader.
+// Streams a replica's log lines to a reader through the leader.
 //
-// G1. No more lines are sent than the reader gave credit for.
-// G2. Every stream ends with exactly one chunk that says so, unless the reader or the connection ended it.
-// G3. Streams belong to a session: they end with it, and the reader opens new ones.
-// G4. A file that cannot be read ends its streams with the reason, and nothing else.
-// G5. A reader that is too slow for a log is told, in a line of its own, how many lines went before they could be sent.
-// G6. After `logTurnMs` everything else has its turn. Then the streams go on that have waited longest.
+// G1. No more lines are sent than the reader has granted credit for.
+// G2. Every stream ends with exactly one final chunk, unless the reader or the connection closed it.
+// G3. Streams end with their session, and the reader opens new ones.
+// G4. An unreadable file ends its own streams with the reason, and affects nothing else.
+// G5. A reader that is too slow gets an extra line with the number of lines that were dropped.
+// G6. Streaming yields to the event loop after `logTurnMs`, and resumes with the streams that have waited longest.
 
 import { assert } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -29,11 +29,11 @@ interface Stream {
   readonly streamId: number;
   readonly source: LogSource;
   credit: number;
-  /** The reader is still to be told that it has what there was. */
+  /** The reader has yet to be notified that it has caught up. */
   isBehind: boolean;
 }
 
-/** Lines in one chunk: with each at its longest, and each byte of it escaped as six, a chunk is within one message. */
+/** Small enough that a chunk fits in one message, even if every line has the maximum length and every byte is escaped as six. */
 const chunkLinesMax = 32;
 assert(
   chunkLinesMax * agentLimits.logLineBytesMax * 6 < limits.agentMessageBytesMax,
@@ -46,12 +46,12 @@ export interface LogStreamsOptions {
   readonly indexOf: (assignmentId: string) => number | undefined;
   /** The assignments of a service that are here now. */
   readonly runsOf: (service: string, replica: number | undefined) => readonly AssignedRun[];
-  /** With the newest lines. */
+  /** Polled, so it has the newest lines. */
   readonly accessLogOf: (service: string) => LogFile;
   readonly send: (chunk: Chunk) => void;
   /** False while too much waits to be sent; lines stay in their files meanwhile. */
-  readonly hasRoom: () => boolean;
-  /** Whether the other side takes fields that it does not know. */
+  readonly canSend: () => boolean;
+  /** Whether the peer accepts unknown fields. */
   readonly isTolerant: () => boolean;
 }
 
@@ -81,11 +81,11 @@ export class LogStreams {
     }
   }
 
-  /** Sends what there is, on every stream. */
+  /** Sends the available lines of every stream. */
   pump(): void {
     const endMs = turnEndMs();
     for (const stream of this.#streams.values()) {
-      if (performance.now() > endMs) return this.#goOnSoon();
+      if (performance.now() > endMs) return this.#resumeSoon();
       this.#attempt(stream.streamId, () => this.#pump(stream, endMs));
     }
   }
@@ -98,7 +98,7 @@ export class LogStreams {
   }
 
   // G6
-  #goOnSoon(): void {
+  #resumeSoon(): void {
     this.#next ??= setImmediate(() => {
       this.#next = undefined;
       this.pump();
@@ -160,28 +160,28 @@ export class LogStreams {
     return new MergedLogs([...replaced, ...earlier]);
   }
 
-  #logOf(index: number, reader: LogReader, goesOn: () => boolean): LogSource {
-    return new OneLog({ index, reader, goesOn, isTolerant: this.#options.isTolerant });
+  #logOf(index: number, reader: LogReader, isFollowed: () => boolean): LogSource {
+    return new OneLog({ index, reader, isFollowed, isTolerant: this.#options.isTolerant });
   }
 
   #pump(stream: Stream, endMs: number): void {
     const { streamId, source } = stream;
-    while (stream.credit > 0 && this.#options.hasRoom()) {
+    while (stream.credit > 0 && this.#options.canSend()) {
       const { lines, state } = source.next(Math.min(stream.credit, chunkLinesMax));
       stream.credit -= lines.length;
       if (lines.length > 0)
         this.#options.send({ type: 'logs.chunk', streamId, lines: [...lines], end: false });
       if (state === 'ended') return this.#end(streamId, undefined);
-      if (stream.isBehind && source.isCurrent) this.#tellCurrent(stream);
+      if (stream.isBehind && source.isCurrent) this.#reportCurrent(stream);
       if (state === 'waiting') return;
       if (performance.now() < endMs) continue;
       this.#streams.delete(streamId);
       this.#streams.set(streamId, stream);
-      return this.#goOnSoon();
+      return this.#resumeSoon();
     }
   }
 
-  #tellCurrent(stream: Stream): void {
+  #reportCurrent(stream: Stream): void {
     stream.isBehind = false;
     const { streamId } = stream;
     this.#options.send({ type: 'logs.chunk', streamId, lines: [], current: true, end: false });

@@ -1,4 +1,5 @@
-// The access logs that the proxy writes into the agent's directory (src/proxy/access-log.ts): kept small, and read like logs of replicas.
+// The proxy's access logs in the agent's directory (src/proxy/access-log.ts). They are limited in size, and read like replica
+// logs.
 
 import { appendFileSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,8 +10,8 @@ import { accessLogDirectory, accessLogOf } from '../../src/protocol/agent/access
 import { agentLimits } from '../limits.ts';
 import { LogFile } from '../logs/file.ts';
 
-/** Between two looks at all files, in milliseconds. */
-const lookMs = 5_000;
+/** Interval for polling all files. */
+const pollMs = 5_000;
 
 export class AccessLogs {
   readonly #directory: string;
@@ -26,14 +27,14 @@ export class AccessLogs {
   }
 
   start(): void {
-    this.#timer = setInterval(() => this.#look(), lookMs);
+    this.#timer = setInterval(() => this.#poll(), pollMs);
   }
 
   stop(): void {
     clearInterval(this.#timer);
   }
 
-  /** With the newest lines; it may not be there yet. */
+  /** Polled, so it has the newest lines. The file may not exist yet. */
   of(service: string): LogFile {
     const file =
       this.#files.get(service) ??
@@ -43,7 +44,7 @@ export class AccessLogs {
     return file;
   }
 
-  /** For a proxy that cannot open the directory. A full disk costs the lines. */
+  /** For a proxy that cannot open the directory. On a full disk, the lines are lost. */
   append(service: string, lines: string): void {
     try {
       mkdirSync(join(this.#directory, accessLogDirectory), { recursive: true, mode: 0o700 });
@@ -55,7 +56,7 @@ export class AccessLogs {
     }
   }
 
-  #look(): void {
+  #poll(): void {
     try {
       const folder = join(this.#directory, accessLogDirectory);
       for (const name of namesIn(folder)) {
@@ -69,7 +70,7 @@ export class AccessLogs {
         }
       }
     } catch (error) {
-      this.#log({ error: messageOf(error) }, 'access logs cannot be kept small');
+      this.#log({ error: messageOf(error) }, 'cannot shorten the access logs');
     }
   }
 }

@@ -1,5 +1,5 @@
-// The keys of a proxy that runs as another user than its agent (src/protocol/agent/proxy-link.ts, L5). The agent's box key also opens the secrets of
-// replicas, so the proxy gets a key of its own, and its secrets sealed to that one.
+// Keys for a proxy that runs as a different user than its agent (src/protocol/agent/proxy-link.ts, L5). The agent's box key also
+// opens the secrets of replicas, so the proxy gets a separate key, and its secrets are sealed to that.
 
 import { readRelayPort } from '../../src/platform/fs/relay-port-file.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';

@@ -1,8 +1,8 @@
-// The rows that this agent has for the proxy of its machine (src/model/network/network-rows.ts), as a leader told them last.
+// The latest network rows from the leader, for this machine's proxy (src/model/network/network-rows.ts).
 //
-// W1. They are kept on disk, so that the proxy serves after a reboot before any peer answers. Which replicas are ready changes often, and proxies
-//     find it out by themselves: for that alone the file is seldom written.
-// W2. A file that cannot be read or written costs only that.
+// W1. They are saved, so the proxy can serve after a reboot before any peer responds. Readiness changes often and proxies detect
+//     it themselves, so a change of readiness alone is rarely written.
+// W2. If the file cannot be read or written, only that ability is lost.
 
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -17,7 +17,7 @@ import { readWhole, writeWhole } from '../files.ts';
 type Row = NonNullable<NetworkRows[string]>;
 type RowsMessage = Extract<AgentDown, { type: 'network' }>;
 
-/** Until a change is in the file, in milliseconds. W1 */
+/** W1: the delay before a change is saved. */
 const saveMs = limits.flushMs;
 const saveReplicasMs = 600_000;
 
@@ -41,7 +41,7 @@ export class KnownRows {
     }
   }
 
-  /** Undefined: no leader has told any. */
+  /** Undefined until a leader has sent rows. */
   get version(): SetVersion | undefined {
     return this.#version;
   }
@@ -50,12 +50,12 @@ export class KnownRows {
     return Object.fromEntries(this.#rows);
   }
 
-  /** Whether a proxy has something to do. */
+  /** Whether there is anything for a proxy to serve. */
   get needProxy(): boolean {
     return [...this.#rows.keys()].some((key) => key.startsWith('service/') || key.startsWith('route/'));
   }
 
-  /** By which the leader knows them. */
+  /** Identifies the rows to the leader. */
   get digest(): string | undefined {
     if (this.#version === undefined) return undefined;
     return digestOfRows(new Map([...this.#rows].map(([key, row]) => [key, JSON.stringify(row)])));
@@ -74,7 +74,7 @@ export class KnownRows {
     if (complete || Object.keys(rows).length > 0) this.#saveWithin(isOfReplicas ? saveReplicasMs : saveMs);
   }
 
-  /** Writes what is not in the file yet. */
+  /** Saves pending changes. */
   close(): void {
     if (this.#save !== undefined) this.#write();
   }

@@ -1,6 +1,6 @@
-// The secrets of the proxy of this machine: private keys of certificates, and passwords of routes. The agent has them sealed, in memory and on disk.
+// The secrets of this machine's proxy: certificate keys and route passwords. The agent holds them sealed, in memory and on disk.
 //
-// Each session seals them anew. Only other versions of them, or another key of this agent, change the file.
+// Each session seals them again, but the file is rewritten only when their versions or the agent's key change.
 
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -26,7 +26,10 @@ export class KnownSecrets {
       this.#box = known?.box ?? '';
       this.#secrets = known?.secrets ?? {};
     } catch (error) {
-      log({ error: messageOf(error) }, 'the secrets of the proxy come from the next leader');
+      log(
+        { error: messageOf(error) },
+        'cannot read the saved secrets of the proxy; waiting for the leader to send them',
+      );
     }
   }
 
@@ -34,7 +37,7 @@ export class KnownSecrets {
     return this.#secrets;
   }
 
-  /** `box`: the agent's public key, to which they are sealed. Answers whether anything has changed. */
+  /** `box` is the agent's public key, to which they are sealed. Returns whether anything changed. */
   replace(secrets: Secrets, box: string): boolean {
     if (box === this.#box && versionsOf(secrets) === versionsOf(this.#secrets)) return false;
     this.#box = box;

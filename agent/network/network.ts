@@ -1,9 +1,10 @@
-// The part of this node in the network of the cluster: the proxy of the machine hears of services and routes from the leader, and the leader
-// hears where that proxy listens.
+// Connects the machine's proxy to the cluster: passes services and routes from the leader to the proxy, and reports the proxy's
+// listeners to the leader.
 //
-// N1. There is a proxy while some service has ports, or there is a route. It also serves while no peer answers.
-// N2. What this agent knows of its own replicas is newer than the rows of the leader: the proxy hears it at once.
-// N3. Each cluster has a proxy of its own. An agent that moves to another cluster leaves the proxy of the old one, which would keep its ports.
+// N1. A proxy runs while any service has ports or any route exists. It keeps serving while no peer is reachable.
+// N2. The agent knows its own replicas sooner than the leader's rows do, so it sends their changes to the proxy at once.
+// N3. Each cluster has its own proxy. An agent that moves to another cluster leaves the old proxy, which would otherwise keep its
+//     ports.
 
 import { dirname } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -33,7 +34,7 @@ type LocalReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
 
 export interface NetworkOptions {
   readonly nodeId: string;
-  /** The agent's. */
+  /** The agent's directory. */
   readonly directory: string;
   /** Undefined before the first leader. */
   readonly clusterId: () => string | undefined;
@@ -43,9 +44,9 @@ export interface NetworkOptions {
   readonly users: Users;
   /** From a proxy that runs as another user. */
   readonly onAccessLog: (service: string, lines: string) => void;
-  /** Of this node, with ports. */
+  /** This node's replicas that have ports. */
   readonly replicas: () => readonly LocalReplica[];
-  /** To a leader that takes it. */
+  /** Sends to the leader, if it supports the message. */
   readonly send: (message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' }>) => void;
   readonly fraction: () => number;
   readonly log: Log;
@@ -53,10 +54,10 @@ export interface NetworkOptions {
   readonly program?: string;
 }
 
-/** A proxy without services and routes ends after so long, in milliseconds. */
+/** A proxy without services and routes exits after this long. */
 const idleMs = 60_000;
-/** Between two looks at the size of its log, in milliseconds. */
-const logLookMs = 60_000;
+/** Interval between checks of the size of the proxy's log. */
+const logPollMs = 60_000;
 
 export class Network {
   readonly #options: NetworkOptions;
@@ -67,15 +68,15 @@ export class Network {
   readonly #isolation: Isolation | undefined;
   readonly #unsubscribe: () => void;
   readonly #logTimer: NodeJS.Timeout;
-  /** To whose proxy the link leads. N3 */
+  /** N3: the cluster whose proxy the link connects to. */
   #clusterId: string | undefined;
   #proxy: NodeProxy = {};
-  /** Of the proxy. Undefined: there is none; null: it does not report its build. */
+  /** The proxy's build. Undefined without a proxy; null if it reports none. */
   #build: string | null | undefined;
   /** The last report of the proxy, which each new leader needs. */
   #demand: Demand | undefined;
   #told = '';
-  #isTelling = false;
+  #isSending = false;
   #idle: NodeJS.Timeout | undefined;
 
   constructor(options: NetworkOptions) {
@@ -84,7 +85,7 @@ export class Network {
     this.#isolation = users.proxy && new Isolation(directory, credentials);
     this.#rows = new KnownRows(directory, log);
     this.#secrets = new KnownSecrets(directory, log);
-    this.#logTimer = setInterval(() => this.#boundLog(), logLookMs);
+    this.#logTimer = setInterval(() => this.#boundLog(), logPollMs);
     this.#link = new ProxyLink({
       path: () => this.#socket(),
       program,
@@ -98,12 +99,12 @@ export class Network {
     this.#unsubscribe = credentials.onChange(() => this.#link.refresh());
   }
 
-  /** With what an earlier agent has heard. */
+  /** Starts from the rows that an earlier agent saved. */
   start(): void {
     this.#decide();
   }
 
-  /** For the leader, which then tells only what this agent does not know. */
+  /** Lets the leader send only the rows that this agent lacks. */
   get digest(): string | undefined {
     return this.#rows.digest;
   }
@@ -138,12 +139,12 @@ export class Network {
     }
   }
 
-  /** N2. Several changes of one turn are told together. */
+  /** N2. Changes within one turn are sent together. */
   onReplicas(): void {
-    if (this.#isTelling || !this.#link.isOpen) return;
-    this.#isTelling = true;
+    if (this.#isSending || !this.#link.isOpen) return;
+    this.#isSending = true;
     setImmediate(() => {
-      this.#isTelling = false;
+      this.#isSending = false;
       const message: ToProxy = { type: 'replicas', replicas: [...this.#options.replicas()] };
       const text = JSON.stringify(message);
       if (text === this.#told) return;
@@ -152,17 +153,17 @@ export class Network {
     });
   }
 
-  /** The agent ends together with its services. */
+  /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
     if (this.#clusterId === undefined) return;
     try {
       await this.#link.leave();
     } catch (error) {
-      this.#options.log({ error: messageOf(error) }, 'the proxy does not know that this node leaves');
+      this.#options.log({ error: messageOf(error) }, 'cannot notify the proxy that this node is leaving');
     }
   }
 
-  /** The agent ends; its services and the proxy go on. */
+  /** Call when the agent stops. Its services and the proxy keep running. */
   close(): void {
     clearTimeout(this.#idle);
     clearInterval(this.#logTimer);
@@ -270,7 +271,7 @@ export class Network {
       const released = releasedSocketOf(socket);
       if (isOwnDirectory(dirname(released))) boundLog(proxyLogOf(released), agentLimits.logFileBytesMax);
     } catch (error) {
-      this.#options.log({ error: messageOf(error) }, 'the log of the proxy cannot be kept small');
+      this.#options.log({ error: messageOf(error) }, 'cannot shorten the log of the proxy');
     }
   }
 }

@@ -1,5 +1,5 @@
-// Proxies of the agent's cluster that do not answer at the agent's socket: they are of release 0.2.0, run as another user, or have lost their
-// socket file. They hold the ports, so the agent must use, replace or end them.
+// Finds proxies of this cluster that do not listen on the agent's socket: they are from release 0.2.0, run as another user, or
+// have lost their socket file. They hold the ports, so the agent must use, replace or kill them.
 
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

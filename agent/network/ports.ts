@@ -1,4 +1,4 @@
-// Where the proxy of a machine serves routes and names, if nobody says otherwise.
+// The proxy's default HTTP, HTTPS and DNS ports.
 
 import * as fs from 'node:fs';
 import type { Log } from '../../src/lib/log.ts';
@@ -7,15 +7,18 @@ import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 export type ProxyPorts = Extract<ToProxy, { type: 'attach' }>['ports'];
 
 const usual: ProxyPorts = { http: 80, https: 443, dns: 53 };
-/** Of a user who may not open those. The name server finds another port by itself. */
+/** For a user who may not bind those. The DNS server picks another port itself. */
 const unprivileged: ProxyPorts = { ...usual, http: 8_080, https: 8_443 };
 
-/** `asked`: by flags of the agent. */
+/** `asked` comes from the agent's flags. */
 export function chooseProxyPorts(asked: Partial<ProxyPorts>, log: Log): ProxyPorts {
   if (mayOpen(usual.http)) return { ...usual, ...asked };
   const ports = { ...unprivileged, ...asked };
   if (asked.http === undefined || asked.https === undefined) {
-    log({ http: ports.http, https: ports.https }, 'ports 80 and 443 need root: routes are served at others');
+    log(
+      { http: ports.http, https: ports.https },
+      'ports 80 and 443 need root: routes are served on other ports',
+    );
   }
   return ports;
 }

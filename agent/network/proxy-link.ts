@@ -1,10 +1,11 @@
-// The connection of an agent with the proxy of its machine (src/protocol/agent/proxy-link.ts). Where there is no proxy, the agent starts one.
+// The agent's connection to the machine's proxy (src/protocol/agent/proxy-link.ts). The agent starts a proxy if none is running.
 //
-// Y1. While the link is open, it finds the proxy again whenever their connection ends, and says everything anew.
-// Y2. A proxy that ends again and again is started with a growing pause, and the agent tells why.
-// Y3. The end of an agent ends no proxy (`close`), unless the agent says that its node leaves (`leave`).
-// Y4. A proxy at another socket is used, and then listens at this agent's, too. One of another user hands over its ports (takeover.ts).
-// Y5. A proxy restores a socket file that was deleted. One that does not, such as one of release 0.2.0, is killed: it would hold the ports
+// Y1. While the link is open, it reconnects after every disconnect and resends its whole state.
+// Y2. A proxy that keeps exiting is restarted with back-off, and the agent reports the cause.
+// Y3. The proxy keeps running when the agent stops (`close`), unless the node is leaving (`leave`).
+// Y4. A proxy on another socket is reused, and then also listens on this agent's. One of another user hands over its ports
+//     (takeover.ts).
+// Y5. A proxy restores a deleted socket file. One that does not, such as one of release 0.2.0, is killed: it would hold the ports
 //     with outdated routes.
 
 import * as fs from 'node:fs';
@@ -31,32 +32,32 @@ import { takeOver } from './takeover.ts';
 export const proxyProgram = helperPath('proxy');
 
 export interface ProxyLinkOptions {
-  /** Of the socket. Throws when there can be none. */
+  /** The socket's path. Throws if there is no usable location. */
   readonly path: () => string;
-  /** What starts a proxy. */
+  /** The proxy's program. */
   readonly program: string;
   /** Default: everything runs as the agent's user. */
   readonly users?: Users | undefined;
-  /** What a proxy is told first; `attach` comes first. */
+  /** The first messages of each connection, starting with `attach`. */
   readonly greeting: () => readonly ToProxy[];
   readonly onMessage: (message: FromProxy) => void;
-  /** Why there is no proxy. */
+  /** Called with the reason why no proxy runs. */
   readonly onProblem: (problem: string) => void;
   readonly fraction: () => number;
   readonly log: Log;
 }
 
-/** Between two looks whether a proxy that was started answers, in milliseconds. */
-const lookMs = 20;
-/** For its start, in milliseconds. */
+/** Interval for polling a proxy that was just started. */
+const pollMs = 20;
+/** Timeout for its start. */
 const startMs = 20_000;
 /** For a proxy to restore its socket, and between two checks, in milliseconds. */
 const restoreMs = 4 * proxyLimits.directoryLookMs;
 const restorePollMs = 250;
-/** A connection that lasted this long was no failure, in milliseconds. */
+/** A connection that lasted this long does not count as a failure. */
 const stableMs = 10_000;
 const pauseMs = { baseMs: 200, maxMs: 60_000 };
-/** For a proxy to take the last words of a node, in milliseconds. */
+/** Timeout for a proxy to receive a leaving node's last message. */
 const leaveMs = 1_000;
 
 export class ProxyLink {
@@ -78,7 +79,7 @@ export class ProxyLink {
     void this.#keep(this.#closing.signal);
   }
 
-  /** Nothing happens without a connection: the next greeting says it. */
+  /** Dropped without a connection, since the next greeting includes the state. */
   send(message: ToProxy): void {
     if (this.#socket !== undefined) write(this.#socket, message);
   }
@@ -93,7 +94,7 @@ export class ProxyLink {
     }
   }
 
-  /** The proxy goes on. */
+  /** The proxy keeps running. */
   close(): void {
     this.#closing?.abort();
     this.#closing = undefined;
@@ -101,11 +102,14 @@ export class ProxyLink {
     this.#socket = undefined;
   }
 
-  /** The node has no part in the proxy any more; without other nodes, that ends. Also tells one of which this agent has not heard yet. */
+  /**
+   * Detaches this node from the proxy, which exits if it has no other nodes. Also reaches a proxy that this agent has not
+   * connected to yet.
+   */
   async leave(): Promise<void> {
     const path = this.#options.path();
     const known = this.#socket;
-    this.#socket = undefined; // It stays open for these words.
+    this.#socket = undefined; // Keep it open for this message.
     this.close();
     const socket = known ?? (await this.#connect());
     if (socket === undefined) return;
@@ -120,7 +124,7 @@ export class ProxyLink {
     socket.destroy();
     if (soleSocketOf(path) !== undefined) return;
     const log = proxyLogOf(path);
-    for (const file of [log, `${log}.1`]) fs.rmSync(file, { force: true }); // It has ended.
+    for (const file of [log, `${log}.1`]) fs.rmSync(file, { force: true }); // The proxy has exited.
   }
 
   // Y1
@@ -131,10 +135,11 @@ export class ProxyLink {
         const socket = (await this.#connect()) ?? (await this.#recover(closing));
         if (closing.aborted) socket?.destroy();
         else if (socket !== undefined) await this.#talk(socket);
-        if (!closing.aborted) this.#options.log({}, 'the proxy has ended, or another build replaces it');
+        if (!closing.aborted)
+          this.#options.log({}, 'the proxy has exited, or is being replaced by another build');
       } catch (error) {
         const problem = `The proxy of this machine does not run: ${messageOf(error)}`;
-        this.#options.log({ error: messageOf(error) }, 'there is no proxy');
+        this.#options.log({ error: messageOf(error) }, 'the proxy is not running');
         if (!closing.aborted) this.#options.onProblem(problem); // Y2
       }
       if (performance.now() - sinceMs > stableMs) failures = 0;
@@ -151,7 +156,7 @@ export class ProxyLink {
     return this.#options.users?.proxy?.uid ?? ownUid;
   }
 
-  /** Undefined: no proxy of the right user answers, at this agent's socket or another one (Y4). */
+  /** Undefined if no proxy of the right user responds, on this agent's socket or another (Y4). */
   async #connect(): Promise<net.Socket | undefined> {
     const path = this.#options.path();
     const connect = (to: string): Promise<net.Socket | undefined> => connectTo(soleSocketOf(to), this.#uid);
@@ -168,7 +173,7 @@ export class ProxyLink {
     return proxiesFor(this.#options.path(), this.#options.users);
   }
 
-  /** Y4, Y5. Throws why there is no proxy. */
+  /** Y4, Y5. Throws if no proxy can be started. */
   async #recover(closing: AbortSignal): Promise<net.Socket | undefined> {
     const { path, greeting, log } = this.#options;
     const others = this.#proxies();
@@ -207,7 +212,7 @@ export class ProxyLink {
     void killProxies(rivals, this.#options.log);
   }
 
-  /** Several agents may do this at once: one of their proxies stays. Throws why there is none. */
+  /** Several agents may do this at once, and one of their proxies survives. Throws if none does. */
   async #start(closing: AbortSignal, adoption?: Adoption): Promise<net.Socket | undefined> {
     const path = this.#options.path();
     const proxy = spawnProxy(this.#command, path, adoption);
@@ -215,13 +220,13 @@ export class ProxyLink {
       const socket = await connectTo(soleSocketOf(path), this.#uid);
       if (socket !== undefined) return socket;
       if (proxy.failure() !== undefined) throw new Error(proxy.failure());
-      await sleep(lookMs, undefined, { ref: false });
+      await sleep(pollMs, undefined, { ref: false });
     }
     if (closing.aborted) return undefined;
     throw new Error(`it did not answer within ${startMs / 1_000} s; ${proxy.lastLine()}`);
   }
 
-  /** Until the connection ends. */
+  /** Resolves when the connection closes. */
   #talk(socket: net.Socket): Promise<void> {
     const path = this.#options.path();
     this.#socket = socket;
@@ -237,7 +242,7 @@ export class ProxyLink {
     let pid: number | undefined;
     readLines(socket, proxyLimits.linkMessageBytesMax, (line) => {
       const message = parse(line);
-      if (message === undefined) socket.destroy(new Error('the proxy sent a message of an unknown form'));
+      if (message === undefined) socket.destroy(new Error('the proxy sent an invalid message'));
       if (message === undefined || message === 'unknown') return;
       this.#options.onMessage(message);
       if (message.type !== 'listening' || message.pid === undefined || pid !== undefined) return;
@@ -252,7 +257,7 @@ export class ProxyLink {
 
 function write(socket: net.Socket, message: ToProxy): void {
   if (socket.writable) socket.write(`${JSON.stringify(message)}\n`);
-  // It reads nothing: the next connection begins anew.
+  // The proxy is not reading. The next connection resends everything.
   if (socket.writableLength > 2 * proxyLimits.linkMessageBytesMax) socket.destroy();
 }
 

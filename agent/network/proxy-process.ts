@@ -23,11 +23,11 @@ export interface Adoption {
 interface StartedProxy {
   /** Why it has failed; undefined if it has not. */
   readonly failure: () => string | undefined;
-  /** The last line of its log, for people. */
+  /** The last line of its log, for messages. */
   readonly lastLine: () => string;
 }
 
-/** `path`: of its socket. */
+/** `path` is the proxy's socket. */
 export function spawnProxy(command: ProxyCommand, path: string, adoption?: Adoption): StartedProxy {
   const logFile = proxyLogOf(path);
   const log = fs.openSync(logFile, 'a', 0o600);
@@ -55,7 +55,7 @@ export function spawnProxy(command: ProxyCommand, path: string, adoption?: Adopt
   return { failure: () => failure, lastLine };
 }
 
-/** Runs the program without a socket, so that it only loads. Rejects with why it cannot. */
+/** Runs the program without a socket, to test that it loads. Rejects if it does not. */
 export function tryProxy(command: ProxyCommand, timeout: number): Promise<void> {
   const { file, args, env } = invocationOf(command, []);
   return new Promise((resolve, reject) => {
@@ -73,7 +73,7 @@ function invocationOf(
   return { file, args, env: { PATH, HOME: user?.home ?? HOME, TZ, [watchdogVariable]: watchdog } };
 }
 
-/** Of what was written from `begin` on, for people. */
+/** The last line written from offset `begin` on, for messages. */
 function lastLineOf(file: string, begin: number): string {
   let text = '';
   try {

@@ -1,9 +1,9 @@
-// Where the agents of one machine find their proxy: one socket for each user, cluster and network namespace.
+// Locates the proxy's socket. A machine has one for each user, cluster and network namespace.
 //
-// X1. Only the proxy's user may enter its directory, and no cleaner of temporary files visits it. Dead sockets there are harmless
+// X1. Only the proxy's user may enter its directory, which no temporary-file cleaner visits. Stale sockets there are harmless
 //     (src/platform/net/sole-socket.ts).
-// X2. Processes in other network namespaces may share the file system, and need a proxy of their own.
-// X3. Root opens no file in a directory of another user, except a socket of that user.
+// X2. Processes in other network namespaces may share the file system, but need their own proxy.
+// X3. Root opens no file in another user's directory, except a socket of that user.
 
 import * as fs from 'node:fs';
 import * as net from 'node:net';
@@ -15,7 +15,7 @@ import { makePrivate } from '../private-directory.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import type { SystemUser } from '../users/users.ts';
 
-/** Of root's agents. It has the logs, and a directory of sockets for each user. */
+/** For root agents. It holds the logs, and a directory of sockets for each user. */
 const runDirectory = '/run/orion-proxy';
 /** The path of a socket has at most 103 bytes on some systems, and src/platform/net/sole-socket.ts adds 9. */
 const pathBytesMax = 94;
@@ -26,7 +26,7 @@ export const ownUid = process.getuid?.() ?? 0;
 
 interface Agent {
   readonly directory?: string;
-  /** Of the proxy, if that is not the agent's. */
+  /** The proxy's user, if it differs from the agent's. */
   readonly user?: SystemUser | undefined;
 }
 
@@ -36,7 +36,7 @@ export function proxySocket(clusterId: string, { directory, user }: Agent = {}):
   if (user !== undefined) return join(makeRunDirectory(user), name);
   const places = [
     () => makeRunDirectory({ uid: ownUid, gid: process.getgid?.() ?? 0 }),
-    // Not $HOME, which differs between agents, and not /run/user, which goes at logout. Machines may share a home.
+    // Not $HOME, which differs between agents, and not /run/user, which is removed at logout. Machines may share a home.
     () => makeBelow(userInfo().homedir, `.local/state/orion/proxy-${hash128(hostname()).slice(0, 6)}`, name),
     ...(directory === undefined ? [] : [() => makeBelow(directory, 'proxy', name)]),
   ];
@@ -63,11 +63,11 @@ export function isOwnDirectory(path: string): boolean {
   return found?.isDirectory() === true && found.uid === ownUid;
 }
 
-/** What the proxy writes. It is no file of an agent, since the proxy belongs to all agents of the machine. */
+/** The proxy's log. It is in no agent's directory, since all agents of the machine share the proxy. */
 export const proxyLogOf = (socket: string): string =>
   `${isInRunDirectory(socket) ? join(runDirectory, basename(socket)) : socket}.log`; // X3
 
-/** Connects to the socket `file`, which must belong to `uid` and not be a link (X3). Undefined: no process answers there. */
+/** Connects to the socket `file`, which must belong to `uid` and not be a link (X3). Undefined if nothing listens there. */
 export async function connectTo(file: string | undefined, uid: number): Promise<net.Socket | undefined> {
   if (file === undefined) return undefined;
   let descriptor: number | undefined;

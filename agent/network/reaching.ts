@@ -1,14 +1,16 @@
-// A replica starts when the services on which it depends are reached at the URLs that it gets: on a new node, the proxy may start at the same moment.
+// Waits until a replica's dependencies are reachable at their URLs. On a new node, the proxy may be starting at the same time.
 
 import * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-/** After which it starts all the same, in milliseconds: the proxy tells what it cannot serve. */
+/** After this long the replica starts anyway. The proxy reports what it cannot serve. */
 const patienceMs = 15_000;
-/** Between two tries, in milliseconds. */
 const pauseMs = 20;
 
-/** Resolves when the proxy listens at all `urls`, or `isWanted` says no, or after a while. `urls` tells the newest ones each time. */
+/**
+ * Resolves when the proxy listens at all `urls`, `isWanted` returns false, or on timeout. `urls` is called again for each
+ * attempt.
+ */
 export async function untilReached(urls: () => readonly string[], isWanted: () => boolean): Promise<void> {
   const endMs = performance.now() + patienceMs;
   while (isWanted() && !(await areReached(urls())) && performance.now() < endMs) await sleep(pauseMs);

@@ -16,14 +16,14 @@ const courierMs = 30_000;
 const releaseMs = 10_000;
 const pollMs = 20;
 
-/** `start` starts the new proxy with the courier's connection as its channel, and resolves when it listens. Throws why it failed. */
+/** `start` starts the new proxy with the courier's connection as its channel, and resolves when it listens. Throws on failure. */
 export async function takeOver(
   { path, uid }: ProxyProcess,
   [attachment]: readonly ToProxy[],
   start: (channel: Socket) => Promise<unknown>,
 ): Promise<void> {
   const link = await connectTo(soleSocketOf(path), uid);
-  if (link === undefined || attachment?.type !== 'attach') throw new Error('it does not answer');
+  if (link === undefined || attachment?.type !== 'attach') throw new Error('it does not respond');
   try {
     const released = new Promise((resolve) => link.resume().once('close', resolve));
     const { type, node, clusterId, isExposed, ports } = attachment;
@@ -33,7 +33,7 @@ export async function takeOver(
       clusterId,
       isExposed,
       ports,
-      directory: '/', // It would end at once if it could not see the agent's.
+      directory: '/', // The proxy would exit at once if it could not see the agent's directory.
       version: `takeover-${randomHex(4)}`,
       program: helperPath('proxyCourier'),
     };

@@ -25,7 +25,7 @@ export class Lease {
   /** Contains the time at which guards kill, in hundredths of a second since boot. */
   readonly file: string;
   readonly #timing: AgentTiming['lease'];
-  #heardSeconds: number;
+  #acknowledgedSeconds: number;
   readonly #log: Log;
   #isPublished = false;
   #hasFailed = false;
@@ -34,30 +34,30 @@ export class Lease {
     this.#timing = timing;
     this.#log = log;
     this.file = join(directory, `orion-lease-${agentId}`);
-    this.#heardSeconds = readKillTime(this.file) - timing.killMs / 1_000;
+    this.#acknowledgedSeconds = readKillTime(this.file) - timing.killMs / 1_000;
   }
 
   get isOver(): boolean {
-    const silentMs = (bootSeconds() - this.#heardSeconds) * 1_000;
+    const silentMs = (bootSeconds() - this.#acknowledgedSeconds) * 1_000;
     return !(silentMs >= 0 && silentMs < this.#timing.overMs);
   }
 
   /** The leader has acknowledged the message sent at `sentSeconds`. */
   renew(sentSeconds: number): void {
-    if (!this.isOver && sentSeconds <= this.#heardSeconds) return;
-    this.#heardSeconds = sentSeconds;
+    if (!this.isOver && sentSeconds <= this.#acknowledgedSeconds) return;
+    this.#acknowledgedSeconds = sentSeconds;
     if (this.#isPublished) this.publish();
   }
 
   /** Writes the file for guards, now and at every renewal. */
   publish(): void {
     this.#isPublished = true;
-    const killTime = Math.round(this.#heardSeconds * 100 + this.#timing.killMs / 10);
+    const killTime = Math.round(this.#acknowledgedSeconds * 100 + this.#timing.killMs / 10);
     try {
       replaceFile(this.file, `${killTime}\n`);
       this.#hasFailed = false;
     } catch (error) {
-      this.#heardSeconds = -this.#timing.killMs / 1_000; // I4
+      this.#acknowledgedSeconds = -this.#timing.killMs / 1_000; // I4
       if (!this.#hasFailed) {
         const message =
           'services with onIsolation: stop cannot run: cannot write the lease file; free some space';

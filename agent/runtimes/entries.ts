@@ -7,13 +7,13 @@ import type { Interpreter, InterpreterName, Interpreters } from './interpreters.
 import { isTypeScript, typeScriptOptions } from './typescript/options.ts';
 
 export interface Entries {
-  /** Bytes that the runtime needs beside the memory of the program, which alone `resources.limits` counts. Absent: none. */
+  /** The runtime's own memory overhead in bytes, which `resources.limits` does not count. */
   readonly ownMemory?: number;
   /** Whether this node has the runtime. */
   isInstalled(): boolean;
-  /** Why `workload` cannot run here, with the remedy; undefined: it can. */
+  /** Why `workload` cannot run here, with a hint. Undefined if it can. */
   obstacle(workload: Workload): string | undefined;
-  /** Program and arguments up to the entry, which is named absolutely, so that no name can be taken for an option. `options`: of Node. */
+  /** The command up to the entry, whose path is absolute so that it cannot be mistaken for an option. `options` are for Node. */
   command(workload: Workload, options: readonly string[]): readonly string[];
 }
 

@@ -1,10 +1,10 @@
-// Which versions of Node, Bun and Deno this machine has, and which of them runs a workload.
+// Finds the installed versions of Node, Bun and Deno, and selects one for a workload.
 //
 // I1. Without a version, `node` is the one that runs the agent, and `bun` and `deno` are the first on the PATH.
-// I2. Programs are looked for on the PATH, also under names as node22, and where version managers keep them. The next search
-//     finds later installations.
-// I3. A program is asked for its version only when its file is new. Below the folder of a version manager, the path tells it.
-// I4. The shims of version managers run another version in each folder: they serve only workloads that ask for none.
+// I2. The search covers the PATH, including names such as node22, and the directories of version managers. The next search finds
+//     later installations.
+// I3. A program is asked for its version only when its file is new. In a version manager's directory, the path gives the version.
+// I4. Shims of version managers pick a version by directory, so they serve only workloads that request none.
 
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -28,13 +28,13 @@ interface Found extends Interpreter {
   readonly isShim: boolean;
 }
 
-/** How long a program may take to tell its version, in milliseconds. */
+/** Timeout for a program to print its version. */
 const probeMs = 5_000;
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
 export interface InterpretersOptions {
-  /** Where links to programs are made whose files have other names. */
+  /** Holds links to programs whose files have other names. */
   readonly linksDirectory: string;
   readonly environment?: Environment;
   readonly home?: string;
@@ -70,7 +70,7 @@ export class Interpreters {
     this.#user = user;
   }
 
-  /** What each runtime takes by itself comes first, then the newest. */
+  /** Each runtime's default first, then the newest first. */
   get versions(): readonly RuntimeVersion[] {
     return names.flatMap((name) => {
       const all = this.#found.filter((one) => one.name === name);
@@ -84,7 +84,7 @@ export class Interpreters {
     });
   }
 
-  /** The newest of the `wanted` version, as 22 or 22.11; undefined: there is none. */
+  /** The newest that matches `wanted`, such as 22 or 22.11. */
   choose(name: InterpreterName, wanted?: string): Interpreter | undefined {
     const all = this.#found.filter((one) => one.name === name);
     if (wanted === undefined) return all[0]; // I1
@@ -96,7 +96,7 @@ export class Interpreters {
       );
   }
 
-  /** The folder that makes programs of `workload` find its version of the runtime by name; undefined if it asks for none. */
+  /** A directory for the PATH, in which `workload` finds its runtime version by name. Undefined if it requests none. */
   directoryFor({ runtime, runtimeVersion }: Workload): string | undefined {
     const name = names.find((one) => one === runtime);
     if (name === undefined || runtimeVersion === undefined) return undefined;
@@ -119,11 +119,11 @@ export class Interpreters {
 
   /** I2. */
   async search(): Promise<void> {
-    this.#search ??= this.#lookEverywhere().finally(() => (this.#search = undefined));
+    this.#search ??= this.#searchEverywhere().finally(() => (this.#search = undefined));
     return this.#search;
   }
 
-  async #lookEverywhere(): Promise<void> {
+  async #searchEverywhere(): Promise<void> {
     const versions = new Map<string, string>();
     const found: Found[] = [this.#own];
     const files = new Set([

@@ -1,19 +1,19 @@
-// What runs a workload: the one interface through which launcher and supervisor start, find and stop replicas.
+// The one interface through which replica steps and the supervisor start, find and stop replicas.
 //
-// A new runtime (containers, wasm, static sites) is a file that implements `Runtime`, its line in the table of runtimes.ts,
-// and a call of `runtimeSuite` (test/agent/runtime-suite.ts). It has to provide:
+// A new runtime needs a file that implements `Runtime`, a line in runtimes.ts, and a call of `runtimeSuite`
+// (test/agent/runtime-suite.ts). It must guarantee:
 //
-// U1. A start outlives the agent. The next agent finds it by its handle, or by the assignment alone if the last agent
-//     ended before it could save the handle.
-// U2. At most one start of a replica runs at a time: `find` never says `neverStarted` of one that may have run.
-// U3. The exit code is recorded while no agent runs, too.
-// U4. The logs of a replica are the file `logFileOf`: all its output, in order, also while no agent runs. The runtime only
-//     appends to this file, and opens it for appending, because the agent shortens it in place.
-// U5. `signal` reaches everything that belongs to a start, and `isGone` waits for all of it.
-// U6. If a workload or its node lacks something, the runtime returns a message for the owner, and throws nothing.
+// U1. A start outlives the agent. The next agent finds it by its handle, or by the assignment alone if the handle was not saved
+//     in time.
+// U2. At most one start of a replica runs at a time: `find` never returns `neverStarted` for one that may have run.
+// U3. The exit code is recorded even while no agent runs.
+// U4. All output of a replica goes to the file `logFileOf`, in order, even while no agent runs. The runtime opens it in append
+//     mode and only appends, because the agent shortens it in place.
+// U5. `signal` reaches every process of a start, and `isGone` waits for all of them.
+// U6. If a workload or its node lacks something, the runtime returns a message for the user instead of throwing.
 // U7. The program gets its arguments, its input (attempt.ts) and the variables of docs/reference/agents.md, "Processes".
-// U8. A start stays within `resources.limits`, and its end tells if it was killed for memory.
-// U9. The program gets its secrets as secrets/opening.ts says.
+// U8. A start stays within `resources.limits`, and its end reports an OOM kill.
+// U9. The program gets its secrets as described in secrets/opening.ts.
 
 import type { Readable, Writable } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
@@ -29,9 +29,8 @@ import type { Cgroups } from './process/cgroups.ts';
 import type { EventLoops } from './process/event-loops.ts';
 
 /**
- * Names one start of a replica. The agent saves it in the replica's record, compares it, and shows its `pid`; the rest is
- * for the runtime that made it. Released agents read these records, so its form is fixed: a runtime keeps further
- * knowledge in `runFileOf`.
+ * Identifies one start of a replica. The agent saves it in the replica's record, compares it, and shows its `pid`; the rest is
+ * for the runtime. Released agents read these records, so its form is fixed. A runtime keeps further state in `runFileOf`.
  */
 export type Handle = ProcessIdentity;
 
@@ -40,9 +39,9 @@ export const isSameHandle = (a: Handle, b: Handle): boolean => isDeepStrictEqual
 export interface RuntimeOptions {
   readonly agentId: string;
   readonly nodeId: string;
-  /** Undefined before the agent has joined one. */
+  /** Undefined until the agent has joined a cluster. */
   readonly clusterId: () => string | undefined;
-  /** The agent's. */
+  /** The agent's directory. */
   readonly directory: string;
   /** `imageOf` or `imageVolumesOf` has changed for a replica that runs. */
   readonly onReport: (assignmentId: string) => void;
@@ -53,12 +52,12 @@ export interface RuntimeOptions {
   /** The runtime's own file for an assignment, in a form of its choice. */
   readonly runFileOf: (assignmentId: string) => string;
   readonly eventLoops: EventLoops;
-  readonly controlGroups: Cgroups;
+  readonly cgroups: Cgroups;
   readonly secrets: SecretOpening;
   readonly machine: Machine;
 }
 
-/** What a start uses, with everything that belongs to it. */
+/** The resource usage of all processes of a start. */
 export interface Measured {
   /** Since it began. */
   readonly cpuSeconds: number;
@@ -72,7 +71,7 @@ export interface StartOptions {
   readonly assigned: Assigned;
   /** The chosen ports by name. */
   readonly ports: Readonly<Record<string, number>>;
-  /** Called once, after `start` has resolved: the start has probably ended, and `isAlive` tells. */
+  /** Called once, after `start` has resolved, when the start has probably ended. `isAlive` confirms it. */
   readonly onExit: (handle: Handle) => void;
 }
 
@@ -83,25 +82,25 @@ export type Started =
 
 export type Found =
   | { readonly kind: 'alive'; readonly handle: Handle }
-  /** What it started in turn may still live. */
+  /** Its descendants may still be alive. */
   | { readonly kind: 'ended'; readonly handle: Handle }
   | { readonly kind: 'neverStarted' }
-  /** The machine lost its power, and with it perhaps the record of a start. */
+  /** A power cut may have lost the record of a start. */
   | { readonly kind: 'unknown' };
 
 export type RunEnd =
   /** The program could not be run: `message` names what is missing. */
   | { readonly kind: 'notExecuted'; readonly message: string }
-  /** `code` is 128 + number for a signal, as shells have it. */
+  /** For a signal, `code` is 128 + its number, as in shells. */
   | {
       readonly kind: 'exited';
       readonly code: number;
       readonly signal: string | undefined;
-      /** In words: processes of it were killed for memory. */
+      /** A message, if any of its processes were OOM-killed. */
       readonly outOfMemory?: string;
     };
 
-/** A program that runs beside a workload, as a health check does. */
+/** A program that runs next to a workload, such as a health check. */
 export interface BesideOptions {
   readonly assigned: Assigned;
   readonly ports: Readonly<Record<string, number>>;
@@ -113,7 +112,7 @@ export interface BesideEnd {
   /** `exited with code 1`, or why it could not be started. */
   readonly words: string;
   readonly hasSucceeded: boolean;
-  /** The end of what it wrote. */
+  /** The tail of its output. */
   readonly output: string;
   /** The runtime could not be reached, which says nothing about the workload. */
   readonly isInconclusive?: true;
@@ -137,9 +136,9 @@ export interface AttachOptions extends BesideOptions {
   readonly terminal?: TerminalSize & { readonly term: string };
 }
 
-/** A program that runs beside a workload, connected to streams. */
+/** A program that runs next to a workload, connected to streams. */
 export interface Attached {
-  /** Its end is the end of the program's standard input; a terminal has none. */
+  /** Ending it closes the program's standard input, except with a terminal. */
   readonly input: Writable;
   readonly output: Readable;
   /** Absent with a terminal. */
@@ -147,15 +146,18 @@ export interface Attached {
   /** Without effect where there is no terminal. */
   resize(size: TerminalSize): void;
   signal(name: NodeJS.Signals): void;
-  /** Nobody is connected any more: kills what still runs of it. */
+  /** The client has disconnected: kills the remaining processes. */
   close(): void;
-  /** How it ended: `code` as in {@link RunEnd}, or why there is none. Never rejects. What it wrote may still be in its streams. */
+  /**
+   * Resolves with `code` as in {@link RunEnd}, or the reason why there is none. Never rejects. Output may still be buffered in
+   * the streams.
+   */
   readonly ended: Promise<{ readonly code: number } | { readonly failure: string }>;
 }
 
 /** A command of a hook. */
 export interface HookCommand extends BesideOptions {
-  /** Beside those of the workload. */
+  /** In addition to the workload's variables. */
   readonly variables: Readonly<Record<string, string>>;
   /** Gets its output. */
   readonly logFile: string;
@@ -164,13 +166,16 @@ export interface HookCommand extends BesideOptions {
 export interface Runtime {
   /** Whether this node has what the runtime needs. */
   isInstalled(): Promise<boolean>;
-  /** Why `isInstalled` last said no although the node has the runtime, with a hint. */
+  /** Why `isInstalled` last returned false although the node has the runtime, with a hint. */
   readonly problem?: string | undefined;
-  /** Brings what a start needs to this node, unless `isWanted` says no meanwhile. Answers why it cannot. Absent: it needs nothing. */
+  /** Fetches what a start needs, unless `isWanted` turns false. Returns the reason of a failure. Absent if nothing is needed. */
   obtain?(assigned: Assigned, isWanted: () => boolean, onProgress?: () => void): Promise<string | undefined>;
   /** Writes `workload.files`, and returns the reason of a failure. Absent: `start` provides them. */
   writeFiles?(assigned: Assigned): Promise<string | undefined>;
-  /** Called before the record says that a start is under way, so that `find` can tell whether there was one. Makes `runFileOf`. May throw. */
+  /**
+   * Creates `runFileOf` before the record marks a start as in flight, so that `find` can determine whether there was one. May
+   * throw.
+   */
   prepare(assigned: Assigned): void;
   start(options: StartOptions): Promise<Started>;
   /** Paths of the image's volumes that it keeps for a replica which was started or found. Absent: it keeps none. */
@@ -181,53 +186,56 @@ export interface Runtime {
   healthcheckOf?(assigned: Assigned): ImageCheck | undefined;
   /** Creates the source of a mount, so that the program can write to it. Called after `obtain`. May throw. */
   createMountSource(assigned: Assigned, path: string): Promise<void>;
-  /** What became of a start of an earlier agent. `handle`: from its record, if that has one. */
+  /** Finds an earlier agent's start. `handle` comes from its record, if that has one. */
   find(assigned: Assigned, handle: Handle | undefined): Promise<Found>;
   /** True while the workload's main process lives. */
   isAlive(handle: Handle): boolean;
-  /** True if something of the start was there to receive it. */
+  /** True if any process of the start received the signal. */
   signal(assigned: Assigned, handle: Handle, signal: NodeJS.Signals): boolean;
-  /** Undefined: it has ended, or the system does not tell. Called for all replicas in one turn, every few seconds. */
+  /** Undefined if it has exited or the system reports nothing. Called for all replicas in one turn, every few seconds. */
   measure(assigned: Assigned, handle: Handle): Measured | undefined;
-  /** Why a start that uses `memory` bytes may not go on: it is past its limit. Undefined: it may. */
+  /** A message if `memory` bytes exceed the start's limit. */
   outOfMemory(assigned: Assigned, memory: number): string | undefined;
   /**
-   * Ends the start when the lease of the node is over (lease.ts), also while no agent runs. Called before the start without a handle, after
-   * it with one, and again by each agent.
+   * Kills the start when the node's lease expires (lease.ts), even while no agent runs. Called before the start without a
+   * handle, after it with one, and again by each agent.
    */
   guard(assigned: Assigned, handle: Handle | undefined): void;
   /** Ends the guards of the start, which then needs no lease. `handle`: undefined if it has no process. */
   endGuard(assigned: Assigned, handle: Handle | undefined): void;
-  /** True when nothing of the start is left, and `endOf` knows all that it will know. */
+  /** True when no process of the start is left, and `endOf` is final. */
   isGone(assigned: Assigned, handle: Handle): boolean;
   /** How the last start ended; undefined if nothing recorded it. */
   endOf(assigned: Assigned): RunEnd | undefined;
   /**
-   * Runs a program in the folder and environment of a workload that runs. `onEnd` is called once, in a later turn, unless the returned
-   * function ended the program before.
+   * Runs a program in the directory and environment of a running workload. `onEnd` is called once, in a later turn, unless the
+   * returned function cancels the program first.
    */
   runBeside(options: BesideOptions, onEnd: (end: BesideEnd) => void): () => void;
-  /** The same for many runs, one after the other, whose output is not read. It costs the agent much less. */
+  /** Like `runBeside`, for many consecutive runs whose output is discarded. Much cheaper for the agent. */
   repeatBeside(options: BesideOptions): Repeated;
-  /** Runs a command of a hook in a place like that of the workload, which may not run. Absent: it runs in the folder of that one. */
+  /**
+   * Runs a hook's command in an environment like the workload's, which need not be running. If absent, the command runs in the
+   * workload's directory.
+   */
   runHook?(hook: HookCommand, signal: AbortSignal): Promise<Answer>;
-  /** Runs a program in the place of a workload that runs, connected to streams: `orion exec`. Rejects with what is missing. */
+  /**
+   * Runs a program in a running workload's environment, connected to streams, for `orion exec`. Rejects if something is
+   * missing.
+   */
   attach(options: AttachOptions): Promise<Attached>;
-  /** Whether a folder is at `path` there. Relative paths begin at the folder of the workload. */
+  /** Whether `path` is a directory, as the workload sees it. Relative paths start at the workload's directory. */
   isFolder(assigned: Assigned, path: string): Promise<boolean>;
-  /** A tar file of what is at `path` there: all its names begin with the last part of that path. Rejects if nothing is there. */
+  /** Packs `path` as a tar stream whose names all begin with its last component. Rejects if it does not exist. */
   readPath(assigned: Assigned, path: string): Promise<Readable>;
-  /** Unpacks a tar file in the folder `path` there. */
+  /** Unpacks a tar stream into the directory `path`. */
   writePath(assigned: Assigned, path: string, tar: Readable): Promise<void>;
   /** What the last start passed to `process.send`; undefined if it cannot, or was not asked to. */
   sentBy(assigned: Assigned): readonly string[] | undefined;
-  /**
-   * Resolves when a start that ended is over: the logs have all output (U4), and what was killed of it is out of the process
-   * table. At the latest after `timeoutMs`.
-   */
+  /** Resolves when the logs have all output of an ended start (U4) and its killed processes are reaped, or after `timeoutMs`. */
   flushLogs(assigned: Assigned, timeoutMs: number): Promise<void>;
-  /** The replica has ended, and is not started again soon: gives back what its last start held beside its files. */
+  /** The replica has ended and no restart is scheduled: frees what its last start held, except its files. */
   release(assigned: Assigned): void;
-  /** Removes what the runtime keeps for a replica that is no more, except its logs. May throw. */
+  /** Removes everything that the runtime keeps for a removed replica, except its logs. May throw. */
   remove(assigned: Assigned): void;
 }

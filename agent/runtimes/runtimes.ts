@@ -1,4 +1,4 @@
-// The runtimes by the names that a manifest gives them.
+// The runtimes, by their names in a manifest.
 
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { ContainerRuntime } from './containers/container-runtime.ts';
@@ -24,7 +24,7 @@ export function createRuntimes(options: RuntimeOptions): Runtimes {
   };
 }
 
-/** The names of those that work on this node. */
+/** The runtimes that work on this node. */
 export async function findInstalled(runtimes: Runtimes): Promise<RuntimeName[]> {
   const names = Object.keys(runtimes) as RuntimeName[];
   const installed = await Promise.all(names.map((name) => runtimes[name].isInstalled()));

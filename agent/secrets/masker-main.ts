@@ -1,4 +1,5 @@
-// A process that masks the secrets of one replica in some texts, and ends (masking.ts). Request and response are JSON on its standard streams.
+// A short-lived process that masks one replica's secrets in some texts (masking.ts). Request and response are JSON on its
+// standard streams.
 
 import { readFileSync } from 'node:fs';
 import { json } from 'node:stream/consumers';

@@ -1,4 +1,4 @@
-// Opens the secrets of one replica. Only for the short processes that hand them on (opening.ts).
+// Opens the secrets of one replica. Only for the short-lived processes that pass them on (opening.ts).
 
 import { readFileSync } from 'node:fs';
 import { limits } from '../../src/lib/limits.ts';
@@ -42,7 +42,7 @@ export function openVariables(
   });
 }
 
-/** A secret of one line stands in a variable without the end of that line, as a setting does. */
+/** A single-line secret loses its trailing newline in a variable, like a setting. */
 export function lineOf(secret: Buffer): Buffer {
   const end = secret.length - 1;
   if (secret.indexOf('\n') !== end || end < 0) return secret;

@@ -1,5 +1,5 @@
-// A process that opens the secrets of one replica, and ends (opening.ts): it writes its files, and answers with commands for the shell that
-// sets its variables. Arguments: the request, the mode, and a word before the reason of a failure.
+// A short-lived process that opens one replica's secrets (opening.ts). It writes the secret files, and prints shell commands that
+// set the variables. Arguments: the request, the mode, and a prefix for the reason of a failure.
 
 import { writeSync } from 'node:fs';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -48,7 +48,7 @@ function assignment(name: string, value: Buffer): Buffer {
   return Buffer.from(`export ${name}='${quoted}'\n`, 'latin1');
 }
 
-/** To a pipe, which takes a part at a time. */
+/** A pipe may accept only part of a write. */
 function writeAll(bytes: Buffer): void {
   for (let written = 0; written < bytes.length;) written += writeSync(1, bytes, written);
 }

@@ -1,9 +1,10 @@
-// How replicas get their secrets. The agent only ever has them sealed: a process of its own (opener-main.ts) opens them for each start, hands
-// them to the shell that becomes the program, and ends.
+// Delivers secrets to replicas. The agent only ever holds them sealed. For each start, a separate process (opener-main.ts) opens
+// them, passes them to the shell that becomes the program, and exits.
 //
-// S1. Plain text passes through a pipe from that process to that shell. It stands in no argument, no other process and on no disk.
-// S2. A file beside the replica's record holds the request for the opener. Secrets are sealed in it, texts of settings are not.
-// S3. Commands of hooks and health checks belong to the service, and get its variables in the same way.
+// S1. Plain text travels through a pipe from that process to that shell. It never appears in an argument, in another process or
+//     on disk.
+// S2. The opener's request is a file next to the replica's record. Secrets in it are sealed; settings are not.
+// S3. Hook and health check commands belong to the service, and get its variables in the same way.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -38,7 +39,7 @@ export interface OpeningRequest {
   readonly secrets: NonNullable<Assigned['secrets']>;
   /** Replaced versions, which a running process may still have and print (masking.ts). */
   readonly earlier?: readonly NamedSecret[];
-  /** That of `--run-as`. */
+  /** The `--run-as` user. */
   readonly user?: SystemUser | undefined;
 }
 
@@ -75,7 +76,7 @@ export class SecretOpening {
     return request === undefined ? [] : [process.execPath, opener, request, 'start', unopenedWord];
   }
 
-  /** Stands before the program and arguments of a command beside a replica (S3). Throws only for `start`. */
+  /** The prefix for a hook or check command (S3). Throws only for `start`. */
   prefix(assigned: Assigned, mode: OpeningMode): readonly string[] {
     if (assigned.workload.usedSecrets === undefined) return [];
     try {
@@ -88,7 +89,7 @@ export class SecretOpening {
     return ['/bin/sh', '-c', besideScript, process.execPath, opener, request, mode];
   }
 
-  /** The replica has ended: its files go. */
+  /** Removes the secret files of an ended replica. */
   release({ assignmentId, workload }: Assigned): void {
     if (workload.usedSecrets === undefined) return;
     const directory = this.filesOf(assignmentId);
@@ -108,7 +109,7 @@ export class SecretOpening {
     }
   }
 
-  /** Removes what is left of replicas that are no more, and of agents that did not return. */
+  /** Removes the files of removed replicas, and of agents that no longer exist. */
   prune(isAssigned: (assignmentId: string) => boolean): void {
     pruneSecretFiles(this.#files, isAssigned);
   }
@@ -118,7 +119,7 @@ export class SecretOpening {
     fs.rmSync(this.#requestOf(assigned.assignmentId), { force: true });
   }
 
-  /** S2. Answers the path of the request; undefined without secrets. May throw. */
+  /** S2. Returns the path of the request, or undefined without secrets. May throw. */
   writeRequest({ assignmentId, workload, secrets = {} }: Assigned): string | undefined {
     const { usedSecrets, path } = workload;
     if (usedSecrets === undefined) return undefined;

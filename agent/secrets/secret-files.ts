@@ -1,10 +1,10 @@
-// Secrets as files: each is kept in memory, and a symbolic link leads to it from where the service wants it.
+// Secret files. Each is kept in memory, with a symbolic link to it at the path that the service asks for.
 //
-// F1. They are readable by the user of services alone, and go with the replica. Where the system has no
-//     /dev/shm, they stand in the agent's directory.
-// F2. Replicas of one service on a node have links of the same path. A link leads to the replica that started last, and when that one
-//     goes, to another one that is left.
-// F3. Files of agents that did not return go when another agent starts.
+// F1. Only the service user can read them, and they are removed with the replica. Without /dev/shm, they are in the agent's
+//     directory.
+// F2. Replicas of one service on a node share the link's path. It points to the replica that started last, and moves to a
+//     remaining one when that ends.
+// F3. A starting agent removes the files of agents that no longer exist.
 
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
@@ -16,7 +16,7 @@ import type { SystemUser } from '../users/users.ts';
 
 const memory = '/dev/shm';
 const prefix = 'orion-secrets-';
-/** Beside the directories of replicas: a link to that of the agent (F3). */
+/** A link to the agent's directory, next to those of the replicas (F3). */
 const ownerName = '.agent';
 
 export interface SecretFiles {
@@ -29,10 +29,10 @@ export interface SecretFiles {
 export const secretDirectory = (agentId: string, agentDirectory: string): string =>
   fs.existsSync(memory) ? join(memory, `${prefix}${agentId}`) : join(agentDirectory, 'secrets');
 
-/** By which replicas find each other's files (F2). */
+/** Lets replicas find each other's files (F2). */
 const nameOf = (place: string): string => createHash('sha256').update(place).digest('hex').slice(0, 32);
 
-/** Makes the directory of an agent's files. Throws if somebody else has made it. */
+/** Creates the directory for an agent's files. Throws if another user has created it. */
 export function makeSecretDirectory(
   directory: string,
   agentDirectory: string,
@@ -44,7 +44,7 @@ export function makeSecretDirectory(
   if (fs.lstatSync(owner, { throwIfNoEntry: false }) === undefined) fs.symlinkSync(agentDirectory, owner);
 }
 
-/** F3. Also removes what is left of replicas that are no more. */
+/** F3. Also removes the files of removed replicas. */
 export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string) => boolean): void {
   for (const name of namesIn(own)) {
     if (name !== ownerName && !isAssigned(decodeURIComponent(name))) removeTree(join(own, name));
@@ -57,7 +57,7 @@ export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string)
   }
 }
 
-/** None of a directory that is not there, or not this user's. */
+/** Empty if the directory is missing or belongs to another user. */
 function namesIn(directory: string): readonly string[] {
   try {
     return fs.readdirSync(directory);
@@ -95,11 +95,11 @@ export function unlinkSecretFiles(directory: string, { path, files }: SecretFile
         continue;
       }
       fs.unlinkSync(place);
-      // A replica that starts now puts its file first, and then the link: that may have been the one that went.
+      // A starting replica writes its file first and then its link, which may be the one just removed.
       const late = findOther(own);
       if (late !== undefined) link(late, place);
     } catch {
-      // Something else stands there, or nothing.
+      // The path is missing, or is not a link.
     }
   }
 }

@@ -59,7 +59,7 @@ export interface SessionOptions {
   readonly onWelcome: (welcome: Welcome) => string | undefined;
   readonly handlers: MessageHandlers;
   /** The leader has received the message sent at this time, in seconds since boot. */
-  readonly onHeard: (sentSeconds: number) => void;
+  readonly onAcknowledged: (sentSeconds: number) => void;
   readonly onClosed: () => void;
   readonly log: Log;
 }
@@ -86,7 +86,7 @@ export class Session {
   #state: State = { kind: 'stopped' };
   readonly #build = buildOf(version);
   #capabilities: ReadonlySet<Capability> = new Set();
-  #heardMs = 0;
+  #receivedMs = 0;
   #beatMs = 0;
   #greetedSeconds = 0;
   /** The last logged end of a session, by URL. */
@@ -125,7 +125,7 @@ export class Session {
   }
 
   /** False while the send buffer is full. */
-  get hasRoom(): boolean {
+  get canSend(): boolean {
     return this.#state.kind === 'live' && this.#state.socket.bufferedAmount < limits.agentMessageBytesMax;
   }
 
@@ -183,8 +183,8 @@ export class Session {
     });
     socket.on('open', () => isCurrent() && this.#greet(socket, { url, localAddress }));
     socket.on('pong', (data) => {
-      this.#heardMs = performance.now();
-      if (isCurrent() && this.#state.kind === 'live') this.#options.onHeard(Number(data));
+      this.#receivedMs = performance.now();
+      if (isCurrent() && this.#state.kind === 'live') this.#options.onAcknowledged(Number(data));
     });
     socket.on('message', (data) => isCurrent() && this.#onData(data));
     socket.on('close', () => {
@@ -206,7 +206,7 @@ export class Session {
   }
 
   #onData(data: RawData): void {
-    this.#heardMs = performance.now();
+    this.#receivedMs = performance.now();
     const message = parse(data);
     if (message === 'unknown') return; // From a newer version.
     const reason = message === undefined ? 'received an invalid message' : this.#onMessage(message); // E2
@@ -233,7 +233,7 @@ export class Session {
       return undefined;
     }
     this.#options.peers.welcomed(welcome.peers);
-    this.#options.onHeard(this.#greetedSeconds);
+    this.#options.onAcknowledged(this.#greetedSeconds);
     this.#options.log({ url }, 'session opened');
     return undefined;
   }
@@ -241,9 +241,9 @@ export class Session {
   // E3
   #beat(socket: WebSocket): void {
     const nowMs = performance.now();
-    if (nowMs - this.#beatMs > limits.agentHeartbeatMs * 2) this.#heardMs = nowMs;
+    if (nowMs - this.#beatMs > limits.agentHeartbeatMs * 2) this.#receivedMs = nowMs;
     this.#beatMs = nowMs;
-    if (nowMs - this.#heardMs > agentLimits.agentSilenceMs) {
+    if (nowMs - this.#receivedMs > agentLimits.agentSilenceMs) {
       return this.#leave('the leader stopped responding', this.#options.peers.failed());
     }
     this.#options.peers.served();

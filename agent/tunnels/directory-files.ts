@@ -1,4 +1,5 @@
-// Files of a replica that runs as processes, as tar files: `orion cp`. Links that lead out of what is copied are refused, as in src/platform/tar/tar.ts.
+// `orion cp` for process replicas, as tar streams. Links that lead out of the copied tree are refused, as in
+// src/platform/tar/tar.ts.
 
 import { stat } from 'node:fs/promises';
 import { basename, dirname, resolve } from 'node:path';
@@ -12,11 +13,12 @@ export async function isFolder(directory: string, path: string): Promise<boolean
   return stats?.isDirectory() === true;
 }
 
-/** `path` is relative to `folder`, or absolute. Throws `NOT_FOUND`, and what `packDirectory` throws. */
+/** `path` is relative to `directory`, or absolute. Throws `NOT_FOUND`, and what `packDirectory` throws. */
 export async function readFiles(directory: string, path: string): Promise<Readable> {
   const from = resolve(directory, path);
   const name = basename(from);
-  if (name === '') throw new OrionError('INVALID', 'The whole disk of a node is not copied: name a folder.');
+  if (name === '')
+    throw new OrionError('INVALID', 'Cannot copy the root directory of a node: name a subdirectory.');
   const exists = await stat(from).catch(() => undefined);
   if (exists === undefined) throw new OrionError('NOT_FOUND', `${from} does not exist on this node.`);
   const packed = await packDirectory(dirname(from), {
@@ -31,7 +33,7 @@ export async function readFiles(directory: string, path: string): Promise<Readab
 export async function writeFiles(directory: string, path: string, tar: Readable): Promise<void> {
   const into = resolve(directory, path);
   if (!(await isFolder(directory, path))) {
-    throw new OrionError('NOT_FOUND', `The folder ${into} does not exist on this node.`);
+    throw new OrionError('NOT_FOUND', `The directory ${into} does not exist on this node.`);
   }
   await unpackArchive(tar, into, { bytesMax: limits.copyBytesMax, entriesMax: limits.copyEntriesMax });
 }

@@ -1,4 +1,4 @@
-// Connections to ports of replicas, which listen in either version of IP.
+// Connects to a replica's port, which may listen on IPv4 or IPv6.
 
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
@@ -14,7 +14,7 @@ export async function openOnLoopback(port: number): Promise<Socket> {
       const socket = await open('::1', port).catch(() => undefined);
       if (socket !== undefined) return socket;
     }
-    throw new OrionError('CONFLICT', `Nothing takes connections at port ${port}: ${messageOf(error)}`, {
+    throw new OrionError('CONFLICT', `Nothing is listening on port ${port}: ${messageOf(error)}`, {
       cause: error,
     });
   }

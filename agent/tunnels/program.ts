@@ -1,10 +1,11 @@
-// A program that a person runs in the place of a replica that runs as processes: `orion exec`.
+// `orion exec` for process replicas.
 //
-// A1. A shell becomes the program, so that one that is missing ends as shells have it: with code 127, or 126 for one that may not be run,
+// A1. A shell execs the program, so failures follow shell conventions: status 127 if it is missing, 126 if it is not executable,
 //     and a line that names it.
-// A2. It has the variables of the replica, and ends with that one at the latest (process-table.ts, T4). Its processes in the
-//     background stay until then, as in a container.
-// A3. Its own pid is in its environment: the next agent ends what was connected to one that was killed (tunnels.ts, N2).
+// A2. It has the replica's variables, and is killed with the replica at the latest (process-table.ts, T4). Its background
+//     processes live until then, as in a container.
+// A3. Its own pid is in its environment, so the next agent can kill programs that were connected to a killed agent (tunnels.ts,
+//     N2).
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { constants } from 'node:os';
@@ -23,11 +24,11 @@ export interface ProgramOptions {
 /** The shell that becomes the program (A1). */
 export const shellOf = (argv: readonly string[]): readonly string[] => ['-c', script, 'orion', ...argv];
 
-/** As shells have it. */
+/** The exit status, by shell conventions. */
 const codeOf = (code: number | null, signal: NodeJS.Signals | null): number =>
   code ?? 128 + (signal === null ? 0 : constants.signals[signal]);
 
-/** Connects a program to pipes. Throws for arguments that no program can have. */
+/** Connects a program to pipes. Throws for invalid arguments. */
 export function attachProgram({ argv, cwd, environment }: ProgramOptions): Attached {
   const child = spawn('/bin/sh', shellOf(argv), { cwd, env: environment, stdio: 'pipe', detached: true });
   const { stdin, stdout, stderr } = child;
@@ -46,9 +47,9 @@ export function attachProgram({ argv, cwd, environment }: ProgramOptions): Attac
   };
 }
 
-/** To the program and what it runs in its own process group. */
+/** Signals the program and its process group. */
 function signalGroup({ pid, exitCode, signalCode }: ChildProcess, name: NodeJS.Signals): void {
-  // Until its exit was noticed, its pid is nobody else's.
+  // Its pid cannot be reused until its exit has been noticed.
   if (pid === undefined || exitCode !== null || signalCode !== null) return;
   try {
     process.kill(-pid, name);

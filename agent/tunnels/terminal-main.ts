@@ -1,7 +1,7 @@
-// The program of the process that holds one terminal of `orion exec -t` (terminal.ts): keys come by standard input, and the output of the
-// terminal goes to standard output. It ends with the agent, and the terminal with it, so that the system hangs up the program.
+// The process that holds one terminal of `orion exec -t` (terminal.ts). It reads keys from standard input, and writes the
+// terminal's output to standard output. It exits with the agent, which closes the terminal and hangs up the program.
 //
-// Why a process: the package leaves the terminal open for whatever its process starts next. Replicas would keep it from ending.
+// It is a separate process because the package leaks the terminal into later child processes, and replicas would keep it open.
 
 import { createRequire } from 'node:module';
 import { ReadStream } from 'node:tty';
@@ -20,7 +20,7 @@ export type FromTerminal =
   | { readonly kind: 'failed'; readonly reason: string }
   | { readonly kind: 'ended'; readonly code: number };
 
-/** Of the package: its own way to start a program drops what a slow reader has not taken 200 ms after the end. */
+/** The package's native API. Its public one drops output that a slow reader has not consumed 200 ms after the exit. */
 interface Native {
   fork(
     file: string,
@@ -92,7 +92,7 @@ function start({
     try {
       process.kill(-pid, name);
     } catch {
-      // It has just ended, or runs as another user.
+      // It has just exited, or runs as another user.
     }
   };
   const end = async (code: number): Promise<void> => {
@@ -107,7 +107,7 @@ function start({
 
 for (const name of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(name, () => undefined);
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
-process.stdout.on('error', () => {}); // Nobody reads it any more.
+process.stdout.on('error', () => {}); // The reader has disconnected.
 process.on('message', (message: ToTerminal) => {
   if (message.kind === 'resize') return resize(message);
   if (message.kind === 'signal') return signal(message.name);

@@ -1,5 +1,5 @@
-// The same as program.ts with a terminal. A process of its own holds it (terminal-main.ts), by means of a package with a native part.
-// Where that package has no binary, as on Alpine, there are no terminals.
+// Like program.ts, with a terminal. A separate process (terminal-main.ts) holds it through a native package. Terminals are
+// unavailable where that package has no binary, such as on Alpine.
 
 import { fork, type ChildProcess } from 'node:child_process';
 import { OrionError } from '../../src/lib/errors.ts';
@@ -21,7 +21,7 @@ export async function attachTerminal(
   });
   const { stdin: input, stdout: output } = child;
   if (input === null || output === null) throw new Error('a terminal has pipes');
-  input.on('error', () => {}); // It has ended.
+  input.on('error', () => {}); // The process has exited.
   const send = (message: ToTerminal): void => void (child.connected && child.send(message, () => {}));
   const ended = endOf(child);
   const started = new Promise<FromTerminal>((resolve) => child.once('message', resolve));
@@ -31,7 +31,7 @@ export async function attachTerminal(
   if ('failure' in first || ('kind' in first && first.kind === 'failed')) {
     child.kill('SIGKILL');
     const reason = 'failure' in first ? first.failure : first.reason;
-    const why = `This node cannot make terminals: leave -t out, or install @lydell/node-pty there.\n${reason}`;
+    const why = `This node cannot allocate a terminal: omit -t, or install @lydell/node-pty there.\n${reason}`;
     throw new OrionError('INVALID', why);
   }
   return {

@@ -1,9 +1,10 @@
-// Tunnels to the replicas of this node: the leader asks for each one, and the agent connects with the peer of its session for it.
-// Owns: the tunnels that are open. Does not own: the programs and files at their ends (runtime.ts).
+// Tunnels to this node's replicas. The leader requests each one, and the agent opens a connection for it to the peer of its
+// session.
+// Owns: the open tunnels. Does not own: the programs and files at their ends (runtime.ts).
 //
-// N1. They end with the session, since the leader that joined them is gone then.
-// N2. An agent that was killed may leave programs behind: the next one ends them.
-// N3. A program ends with the start of the replica beside which it runs, and with the connection of its user.
+// N1. Tunnels close with the session, since the leader that connected them is gone.
+// N2. The next agent kills programs that a killed agent left behind.
+// N3. A program is killed when its replica's process exits or its user disconnects.
 
 import type { LookupFunction } from 'node:net';
 import { constants } from 'node:os';
@@ -33,7 +34,7 @@ type RequestOf<Kind extends TunnelRequest['kind']> = Extract<TunnelRequest, { ki
 
 export interface TunnelsOptions {
   readonly agentId: string;
-  /** The peer of the session; `relay`: it passes on to the leader. */
+  /** The peer of the session. With `relay`, it forwards to the leader. */
   readonly peer: () => { readonly url: string; readonly relay: boolean };
   readonly security: () => Security | undefined;
   readonly lookup: LookupFunction;
@@ -44,18 +45,18 @@ export interface TunnelsOptions {
 /** What is at the end of a tunnel. */
 interface End {
   readonly onFrame: (frame: TunnelFrame) => void | Promise<void>;
-  /** The tunnel is gone, in whatever way. */
+  /** Called when the tunnel closes for any reason. */
   readonly close: () => void;
 }
 
 interface Tunnel {
   readonly socket: WebSocket;
   readonly replica: LiveReplica;
-  /** Of a program: ends it (N3). */
+  /** Kills the program, if there is one (N3). */
   onReplicaGone: () => void;
 }
 
-/** What a terminal takes for the end of its input: Ctrl-D. */
+/** Ctrl-D, which ends a terminal's input. */
 const endOfTransmission = '\x04';
 
 export class Tunnels {
@@ -79,7 +80,7 @@ export class Tunnels {
     });
     socket.on('error', (error) => this.#options.log({ error: messageOf(error) }, 'a tunnel failed'));
     socket.once('open', () => {
-      if (replica === undefined) return refuse(socket, 'The replica does not run any more.');
+      if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
       if (this.#open.size >= limits.tunnelsMax) return refuse(socket, 'Too many connections to this node.');
       const tunnel = { socket, replica, onReplicaGone: () => {} };
       this.#open.add(tunnel);
@@ -107,7 +108,7 @@ function refuse(socket: WebSocket, reason: string): void {
 }
 
 function serve(tunnel: Tunnel, request: TunnelRequest): void {
-  // Frames that come before the end is there wait for it.
+  // Frames that arrive before this end is open are queued.
   let end: End | undefined;
   let isClosed = false;
   const frames = new FrameSocket(tunnel.socket, {
@@ -169,7 +170,7 @@ async function run(
     if (isGone) {
       return frames.end(
         'error',
-        `Replica ${assigned.index} of ${assigned.service} ended, and with it the program.`,
+        `Replica ${assigned.index} of ${assigned.service} ended, so the program was stopped.`,
       );
     }
     return 'code' in end ? frames.end('exit', String(end.code)) : frames.end('error', end.failure);
@@ -188,7 +189,7 @@ async function run(
   };
 }
 
-/** Throws for what is none. */
+/** Throws for an unknown signal. */
 function signalOf(name: string): NodeJS.Signals {
   if (Object.hasOwn(constants.signals, name)) return name as NodeJS.Signals;
   throw new Error('no signal');

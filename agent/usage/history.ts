@@ -1,8 +1,8 @@
-// The last minutes of replicas and of the node, for graphs: a bounded number of values, each the average of a few measurements.
+// Recent usage of replicas and the node, for graphs: a bounded series in which each value averages a few samples.
 
 import { limits } from '../../src/lib/limits.ts';
 
-/** Figures of one moment; those that are not known are absent. */
+/** One sample. Unknown values are absent. */
 export type Stats<Name extends string> = Readonly<Partial<Record<Name, number | undefined>>>;
 
 export type Series<Name extends string> = Readonly<Record<Name, readonly (number | null)[]>>;
@@ -20,14 +20,14 @@ export class History<Name extends string> {
     >;
   }
 
-  add(figures: Stats<Name>): void {
-    this.#open.push(figures);
+  add(stats: Stats<Name>): void {
+    this.#open.push(stats);
     if (this.#open.length < limits.usageStepSamples) return;
     for (const name of this.#names) this.#push(name, averageOf(this.#open.map((one) => one[name])));
     this.#open = [];
   }
 
-  /** Nothing was measured for so many values. */
+  /** Records a gap of `steps` values. */
   skip(steps: number): void {
     for (let i = 0; i < Math.min(steps, limits.usageStepsMax); i += 1) {
       for (const name of this.#names) this.#push(name, null);

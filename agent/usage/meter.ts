@@ -1,6 +1,7 @@
-// Measures every few seconds what replicas and the node use, tells the leader, and keeps the last minutes for graphs.
+// Samples the resource usage of replicas and the node every few seconds, reports it to the leader, and keeps a short history for
+// graphs.
 //
-// G1. The history is kept in memory, and over an orderly restart of the agent in a file. A figure is never worth a disk write of its own.
+// G1. The history is kept in memory, and saved to a file only for an orderly restart. A sample never causes a disk write.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -24,16 +25,16 @@ const stepMs = limits.usageSampleMs * limits.usageStepSamples;
 
 export interface UsageMeterOptions {
   readonly running: () => readonly RunningReplica[];
-  /** Called with what a replica uses, after it was measured. */
+  /** Called with each measurement of a replica's memory. */
   readonly onMemory: (replica: RunningReplica, memory: number) => void;
-  /** Whether the assignment is still one of this node, if only between two starts. */
+  /** Whether the assignment is still on this node, even between two starts. */
   readonly isAssigned: (assignmentId: string) => boolean;
-  /** The agent's: its disk is measured. */
+  /** The agent's directory, whose disk is measured. */
   readonly directory: string;
-  /** What the graphics processors do; undefined: there are none, or the leader does not take it. */
+  /** Undefined without GPUs, or if the leader does not support them. */
   readonly gpus: () => Promise<readonly GpuUsage[] | undefined>;
   readonly sampleMs: number;
-  /** To the leader, if it takes this. */
+  /** Sends to the leader, if it supports the message. */
   readonly send: (message: AgentUp) => void;
   readonly log: Log;
 }
@@ -72,12 +73,12 @@ export class UsageMeter {
   start(): void {
     this.#restore();
     this.#measureNode();
-    this.#lookAtDisk();
+    this.#readDisk();
     this.#sample();
     this.#timer = setInterval(() => this.#sample(), this.#options.sampleMs);
   }
 
-  /** Answers the leader. */
+  /** Responds to the leader's request. */
   onRead({ requestId, service }: Extract<AgentDown, { type: 'usage.read' }>): undefined {
     const answer = { type: 'usage.history', requestId } as const;
     if (service === undefined) {
@@ -112,8 +113,8 @@ export class UsageMeter {
       else this.#histories.delete(id);
     }
     this.#node.add({ ...this.#measureNode(), disk: this.#disk?.used });
-    this.#lookAtDisk();
-    // For the next one, too: a driver takes its time.
+    this.#readDisk();
+    // Also for the next sample, since a driver may be slow.
     void this.#options.gpus().then(
       (gpus) => (this.#gpus = gpus),
       () => {},
@@ -153,8 +154,8 @@ export class UsageMeter {
     ];
   }
 
-  /** For the next measurement: a disk that hangs holds up nothing. */
-  #lookAtDisk(): void {
+  /** Reads in the background for the next sample, so a hanging disk blocks nothing. */
+  #readDisk(): void {
     fs.statfs(this.#options.directory, (error, found) => {
       if (error !== null) return;
       const { bsize, blocks, bfree } = found;
@@ -173,7 +174,7 @@ export class UsageMeter {
     try {
       fs.writeFileSync(this.#file, JSON.stringify(saved), { mode: 0o600 });
     } catch (error) {
-      this.#options.log({ error: messageOf(error) }, 'the history of usage cannot be kept');
+      this.#options.log({ error: messageOf(error) }, 'cannot save the usage history');
     }
   }
 
@@ -183,7 +184,7 @@ export class UsageMeter {
       saved = JSON.parse(fs.readFileSync(this.#file, 'utf8')) as Saved;
       fs.rmSync(this.#file);
     } catch {
-      return; // The agent did not end in order, or never ran.
+      return; // The previous agent did not stop cleanly, or there was none.
     }
     const steps = Math.round((Date.now() - saved.at) / stepMs);
     if (saved.format !== 1 || !(steps >= 0 && steps < limits.usageStepsMax)) return;
@@ -197,6 +198,6 @@ export class UsageMeter {
   }
 }
 
-/** A process that ended without its parent takes its time along: the sum never counts backwards. */
+/** An orphaned process takes its CPU time with it when it exits, so the difference is clamped at zero. */
 const coresOf = (cpuSeconds: number, elapsedMs: number): number =>
   Math.max(0, Math.round((cpuSeconds / elapsedMs) * 1_000_000) / 1_000);

@@ -128,7 +128,7 @@ function giveVersion(path: string, user: SystemUser): void {
   if (entry.isDirectory() || entry.nlink === 1) fs.lchownSync(path, user.uid, user.gid);
 }
 
-/** Keepers that an unprivileged agent started still write their run file and their log. */
+/** Shims that an unprivileged agent started still write their run file and their log. */
 function isRunningShim(path: string): boolean {
   const shim = path.endsWith('.run') && fs.lstatSync(path).isFile() ? readRun(path)?.shim : undefined;
   return shim !== undefined && isAlive(shim);

@@ -199,7 +199,7 @@ test('a reader that is slower than its log hears how many lines it missed', asyn
   const lines = chunks(leader, 1).flatMap((chunk) => chunk.lines);
   const notice = lines[10];
   const next = Number(/\d+$/.exec(lines[11]?.line ?? '')?.[0]);
-  expect(notice?.line).toContain(`${next - 10} line(s) of replica 3 were skipped`);
+  expect(notice?.line).toContain(`${next - 10} lines of replica 3 skipped`);
   expect(lines.length).toBe(11 + written - next);
 });
 

@@ -105,8 +105,8 @@ describe.skipIf(!canLimit)('the kernel keeps limits', () => {
 /** A replica on a machine without control groups. */
 const ungrouped = (workload: Workload): RuntimeRig =>
   new RuntimeRig((options) => {
-    const controlGroups = new Cgroups('nothing', { groups: '', mounts: '' });
-    return createRuntimes({ ...options, controlGroups }).command;
+    const cgroups = new Cgroups('nothing', { groups: '', mounts: '' });
+    return createRuntimes({ ...options, cgroups }).command;
   }, workload);
 
 test('without control groups, the agent judges what the processes use', async () => {

@@ -22,7 +22,7 @@ export function runtimeOptions(directory: string): RuntimeOptions {
     logFileOf: (assignmentId) => logs.pathOf(assignmentId),
     runFileOf: (assignmentId) => records.runFileOf(assignmentId),
     eventLoops: new EventLoops('an-agent', directory),
-    controlGroups: new Cgroups('an-agent'),
+    cgroups: new Cgroups('an-agent'),
     secrets: new SecretOpening('an-agent', directory),
     machine: new Machine(join(directory, 'programs')),
   };

@@ -86,7 +86,7 @@ test('nothing is left of a command whose client has gone, or whose replica has e
   await until('it is gone', () => !isPidAlive(left.pid));
   const ended = await begin();
   await client.restart('web');
-  await expect(ended.tunnel.ended).rejects.toThrow('Replica 0 of web ended, and with it the program.');
+  await expect(ended.tunnel.ended).rejects.toThrow('Replica 0 of web ended');
   await until('it is gone', () => !isPidAlive(ended.pid));
   await cluster.untilRuns('web', 1);
 });

@@ -1,4 +1,4 @@
-// Commands of hooks: each has a container of its own, made as one of the service, which ends with it.
+// Runs a hook's command in a temporary container that is configured like the service's.
 
 import * as fs from 'node:fs';
 import type { Readable } from 'node:stream';
@@ -9,16 +9,16 @@ import type { Engine } from './engine.ts';
 import { Frames } from './frames.ts';
 import type { ContainerState } from './live-container.ts';
 
-/** Between the request to end and the kill, in seconds. */
+/** From the stop request to the kill. */
 const graceSeconds = 3;
-/** Between two looks whether it has ended, once its output has, in milliseconds. */
-const lookMs = 50;
-/** The same while it may run for long: each look costs the engine processor time. */
-const rareLookMs = 1_000;
+/** Interval for polling the container once its output has closed. */
+const pollMs = 50;
+/** The interval while it may still run for long. Each poll costs the engine CPU time. */
+const slowPollMs = 1_000;
 /** For the last output once a container has ended, in milliseconds. */
 const lateMs = 1_000;
 
-/** Runs a container that was made. `signal` ends it: then it has not passed. Its output goes to `logFile`. */
+/** Runs a created container, with its output in `logFile`. One that `signal` aborts has failed. */
 export async function runCommandContainer(
   engine: Engine,
   container: string,
@@ -27,16 +27,16 @@ export async function runCommandContainer(
 ): Promise<Answer> {
   const end = (): void => {
     const path = `/containers/${container}/stop?t=${graceSeconds}`;
-    void engine.ask({ method: 'POST', path }).catch(() => {}); // It has ended.
+    void engine.ask({ method: 'POST', path }).catch(() => {}); // It has already exited.
   };
   signal.addEventListener('abort', end);
   try {
     if (signal.aborted) return failed('was ended');
     await engine.ask({ method: 'POST', path: `/containers/${container}/start` });
     if (signal.aborted) end(); // An engine does not stop a container that it still starts.
-    const ended = exitCodeOf(engine, container, rareLookMs);
+    const ended = exitCodeOf(engine, container, slowPollMs);
     const output = await copyOutput(engine, { container, logFile, ended });
-    const code = await exitCodeOf(engine, container, lookMs);
+    const code = await exitCodeOf(engine, container, pollMs);
     if (signal.aborted) return { ...failed('was ended'), output };
     return { hasPassed: code === 0, words: `exited with code ${code}`, output };
   } finally {
@@ -44,7 +44,7 @@ export async function runCommandContainer(
   }
 }
 
-/** Answers the end of it. */
+/** Returns the tail of the output. */
 async function copyOutput(
   engine: Engine,
   {

@@ -1,10 +1,10 @@
-// From an assignment to what the engine is asked to make.
+// Builds the engine's create request from an assignment.
 //
-// B1. Without a port that has a `target`, a container uses the network of its machine, as processes do: it reaches other services at their
-//     addresses on loopback, and listens on PORT itself. With one, it has a network of its own, and its ports are published on loopback.
-// B2. Its processes bear the mark of the replica (process-table.ts), so that the agent, its guards and its measurements know them without
-//     the engine. Podman forgets its own defaults for limits that stand beside it: those of the agent take their place, as for processes.
-// B3. What the engine keeps of its output is bounded, also while no agent reads it.
+// B1. If no port has a `target`, the container uses the host network, like a process: it reaches other services on loopback and
+//     listens on PORT itself. Otherwise it has its own network, and its ports are published on loopback.
+// B2. Its processes carry the replica's mark (process-table.ts), so the agent, guards and metrics find them without the engine.
+//     Setting the mark makes Podman drop its default ulimits, so the agent's own are passed, as for processes.
+// B3. The engine's copy of the output is bounded, even while no agent reads it.
 
 import { existsSync } from 'node:fs';
 import { posix } from 'node:path';
@@ -19,15 +19,15 @@ export interface ContainerBody {
   readonly [field: string]: unknown;
 }
 
-/** Labels by which an agent knows its containers. */
+/** Labels that identify an agent's containers. */
 export const labelNames = {
   agent: 'orion.agent',
   assignment: 'orion.assignment',
   service: 'orion.service',
   replica: 'orion.replica',
-  /** Of one for a command of a hook, which ends with its agent: the id of that process. */
+  /** On a hook's container, which ends with its agent: the id of that agent process. */
   command: 'orion.command',
-  /** `removable` if its anonymous volumes go with it, otherwise `adopted`. Containers of released agents lack it. */
+  /** `removable` if its anonymous volumes are removed with it, otherwise `adopted`. Containers of released agents lack it. */
   volumes: 'orion.volumes',
 } as const;
 
@@ -37,7 +37,7 @@ export interface Ulimit {
   readonly Hard: number;
 }
 
-/** A file or folder of the node. */
+/** A file or directory on the node. */
 export interface Mounted {
   readonly source: string;
   readonly target: string;
@@ -61,7 +61,7 @@ export interface BodyOptions {
   readonly agentId: string;
   /** B2. */
   readonly ulimits: readonly Ulimit[];
-  /** Those of the workload, verified (mount-guard.ts). */
+  /** The workload's mounts, verified by mounts/guard.ts. */
   readonly mounts: readonly Mounted[];
   /** Settings and secrets. */
   readonly files: readonly Mounted[];
@@ -73,7 +73,7 @@ export interface BodyOptions {
 export const hasOwnNetwork = ({ ports }: Pick<Workload, 'ports'>): boolean =>
   ports.some(({ target }) => target !== undefined);
 
-/** Ports as the program in the container finds them. */
+/** The ports as seen inside the container. */
 export const innerPorts = (
   { ports: declared }: Pick<Workload, 'ports'>,
   ports: Readonly<Record<string, number>>,
@@ -103,7 +103,7 @@ export function bodyOf(options: BodyOptions): ContainerBody {
   return {
     Image: image,
     ...(disablesCheck && { Healthcheck: { Test: ['NONE'] } }),
-    // Without a command, that of the image runs.
+    // Without a command, the image's runs.
     ...(command !== undefined && { Entrypoint: command }),
     ...((command !== undefined || args.length > 0) && { Cmd: args }),
     ...(path !== '/' && { WorkingDir: path }),
@@ -135,7 +135,7 @@ export function bodyOf(options: BodyOptions): ContainerBody {
       Ulimits: ulimits,
       ...gpusOf(assigned),
       ...(cpu !== undefined && { NanoCpus: Math.round(cpu * 1e9) }),
-      // Without swap: a replica at its limit would slow down the whole machine instead of ending.
+      // No swap: a replica at its limit would slow down the whole machine instead of being killed.
       ...(memory !== undefined && { Memory: memory, MemorySwap: memory }),
       LogConfig: {
         Type: 'json-file',
@@ -145,7 +145,7 @@ export function bodyOf(options: BodyOptions): ContainerBody {
   };
 }
 
-/** `8080/tcp` and the like. A port does not say which one it speaks, so each has both. */
+/** A port does not declare its protocol, so both are published, such as `8080/tcp` and `8080/udp`. */
 const protocols = ['tcp', 'udp'];
 
 function publishedOf({ assigned, ports }: BodyOptions): readonly (readonly [inner: string, port: number])[] {
@@ -172,7 +172,7 @@ function hostNetworkOf(options: BodyOptions): object {
   return { PortBindings: bindings };
 }
 
-/** Those of NVIDIA by their ids. Others share their devices, and variables choose among them (agent/fingerprint/gpus.ts). */
+/** NVIDIA GPUs are selected by id. Others share their devices, and variables select among them (agent/fingerprint/gpus.ts). */
 function gpusOf({ gpus = [] }: Assigned): object {
   const nvidia = gpus.filter((id) => id.startsWith('GPU-'));
   const devices =
@@ -187,6 +187,6 @@ function gpusOf({ gpus = [] }: Assigned): object {
   };
 }
 
-/** Where a file of a service stands in its container. `folder`: in which the program starts. */
+/** The path of a service's file in its container. `directory` is the program's working directory. */
 export const placeInContainer = (directory: string, file: string): string =>
   posix.resolve('/', directory, file);

@@ -1,4 +1,5 @@
-// Files of a service for its container: settings and secrets stand in folders of the agent, and are mounted where the service wants them.
+// A container's settings and secret files. They are stored in the agent's directories, and mounted at the paths that the service
+// asks for.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -15,8 +16,8 @@ export interface ContainerFiles {
 }
 
 /**
- * Writes the settings. `folder`: of the agent, for this replica alone; `secretDirectory`: the same in memory; `workingDirectory`: in which
- * the program starts.
+ * Writes the settings to the agent's directory for this replica. `secretDirectory` is its counterpart in memory, and
+ * `workingDirectory` is where the program starts.
  */
 export function writeContainerFiles(
   { workload }: Assigned,
@@ -36,7 +37,7 @@ export function writeContainerFiles(
   for (const { path, data } of files) {
     const file = mount(folder, path);
     fs.writeFileSync(file, data);
-    fs.chmodSync(file, 0o444); // The program may run as any user; on the node, the folder keeps others out.
+    fs.chmodSync(file, 0o444); // The program may run as any user. On the node, the directory keeps others out.
   }
   const secretFiles = usedSecrets?.files ?? [];
   const secrets = secretFiles.map(({ secret, path }) => ({ secret, file: mount(secretDirectory, path) }));

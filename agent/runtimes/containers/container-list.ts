@@ -1,4 +1,4 @@
-// The containers of one agent at an engine.
+// Lists one agent's containers in an engine.
 
 import { labelNames } from './container-body.ts';
 import type { Engine } from './engine.ts';

@@ -1,4 +1,4 @@
-// The files of a container: what this agent and the next ones know of the last start of a replica.
+// A container's run file, which records the replica's last start for this agent and later ones.
 
 import * as fs from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
@@ -9,14 +9,14 @@ import type { VolumeNames } from './container-body.ts';
 
 export interface ContainerRun {
   readonly format: 1;
-  /** Of the kernel that ran it. */
+  /** The boot id of the kernel that ran it. */
   readonly boot: string;
-  /** Id of its container, from before its start on. */
+  /** The container's id, recorded before it starts. */
   readonly container?: string;
   /** See log-copy.ts. */
   readonly logPath?: string;
   readonly process?: Handle;
-  /** Processes that the kernel has killed for memory on this machine, before the container was started. */
+  /** The machine's count of OOM kills before the container started. */
   readonly memoryKills?: number;
   readonly end?: ContainerEnd;
 }
@@ -26,7 +26,7 @@ export interface ContainerEnd {
   readonly wasOutOfMemory: boolean;
 }
 
-/** What an assignment took from its image. Unlike its run file, this lasts over its starts and over a power cut. */
+/** What an assignment took from its image. Unlike the run file, this survives restarts and power cuts. */
 export interface ImageUse {
   readonly image: ImageId;
   readonly volumes: VolumeNames;
@@ -51,6 +51,6 @@ function readJson(path: string): unknown {
   try {
     return JSON.parse(fs.readFileSync(path, 'utf8'));
   } catch {
-    return undefined; // There is none, or the machine lost its power while it was written.
+    return undefined; // The file is missing, or was torn by a power cut.
   }
 }

@@ -1,12 +1,14 @@
-// The runtime of containers. An engine runs them, and outlives the agent as they do. Their processes are processes of this machine, so that
-// their life, their use of it and most signals need no engine.
+// The container runtime. The engine and its containers outlive the agent. Their processes are local, so liveness, resource usage
+// and most signals need no engine.
 //
-// C1. Each start makes a container of its own, whose name belongs to the replica: the engine has at most one of that name, and the last one
-//     is removed first.
-// C2. The run file names a container before it starts. One that it does not name has never run.
-// C3. A container has ended when its process has, and the engine has told its exit code and all of its output (live-container.ts).
-// C4. The handle is the container's first process. Of one that ended before the agent could look, it is a process that cannot exist.
-// C5. Containers with the label of this agent whose replica is no more are removed when the agent starts. No other one is ever touched.
+// C1. Each start creates a new container, named after the replica. Names are unique in the engine, so the previous one is removed
+//     first.
+// C2. The run file names a container before it starts. A container that it does not name has never run.
+// C3. A container has ended once its process has exited and the engine has delivered its exit code and all output
+//     (live-container.ts).
+// C4. The handle is the container's first process. If that exited before the agent could inspect it, the handle is an impossible
+//     process.
+// C5. At startup, the agent removes containers that have its label but no replica. It never touches any other.
 
 import * as fs from 'node:fs';
 import { constants } from 'node:os';
@@ -92,7 +94,7 @@ export class ContainerRuntime implements Runtime {
     return this.#problem;
   }
 
-  /** Brings the image to this node. Answers why that failed. */
+  /** Pulls the image. Returns the reason of a failure. */
   async obtain(
     assigned: Assigned,
     isWanted: () => boolean,

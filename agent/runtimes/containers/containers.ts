@@ -1,4 +1,4 @@
-// Containers of this agent at the engine: how they are made, started and removed (C1, C2, C4 and C5 of container-runtime.ts).
+// Creates, starts and removes this agent's containers (C1, C2, C4 and C5 of container-runtime.ts).
 
 import * as fs from 'node:fs';
 import { text } from 'node:stream/consumers';
@@ -34,12 +34,12 @@ import { LogPositionFile } from './log-position.ts';
 import { memoryKills } from './memory-kills.ts';
 import { callWithSecrets } from './secret-call.ts';
 
-/** C4: above all that Linux gives. */
+/** C4: higher than any Linux pid. */
 const endedPid = 2 ** 22;
 const retryMs = 1_000;
-/** How late an engine may learn of the end of a container, and how often it is asked meanwhile, in milliseconds. */
+/** How late an engine may notice a container's exit, and how often it is polled meanwhile. */
 const lateMs = 5_000;
-const lookMs = 50;
+const pollMs = 50;
 
 interface Made {
   readonly Id: string;
@@ -63,7 +63,7 @@ export class Containers {
   readonly #volumes: ImageVolumes;
   readonly #options: RuntimeOptions;
   readonly #mountGuard: MountGuard;
-  /** Of this agent's process: commands end with it. */
+  /** Identifies this agent process, with which hook containers end. */
   readonly #id = randomHex(8);
   #adoption: Promise<void> | undefined;
   #isPruned = false;
@@ -79,10 +79,10 @@ export class Containers {
   /** Takes over what earlier agents left at the engine. Throws EngineError or EngineGone. */
   async takeOver(): Promise<void> {
     await this.#adopt();
-    if (!this.#isPruned) void this.#prune().catch(() => {}); // It is asked again.
+    if (!this.#isPruned) void this.#prune().catch(() => {}); // The next call retries.
   }
 
-  /** Makes a container and starts it. `begin` notes what the next agent has to know, before it starts. Throws why it cannot run. */
+  /** Creates and starts a container. `begin` records what the next agent needs, before the start. Throws if it cannot run. */
   async run(
     assigned: Assigned,
     ports: Readonly<Record<string, number>>,
@@ -174,12 +174,12 @@ export class Containers {
     }
   }
 
-  /** The process of a container that was made; undefined if it has never run, and it cannot any more. */
+  /** The process of a created container. Undefined if it has never run and no longer can. */
   async handleOf(assigned: Assigned, container: string): Promise<Handle | undefined> {
     try {
       const state = await this.#stateOf(container);
       if (state.State.Status !== 'created') return await this.#identify(assigned, container);
-      // Not by force: if its start is still under way, the engine refuses.
+      // Without force, so the engine refuses if a start is still in flight.
       await this.#engine.ask({
         method: 'DELETE',
         path: `/containers/${container}?v=${removesVolumes(state)}`,
@@ -190,20 +190,20 @@ export class Containers {
     }
   }
 
-  /** Asks the engine again while it does not answer and `isAlive` says so. */
+  /** Retries while the engine is unreachable and `isAlive` is true. */
   async signal(container: string, signal: NodeJS.Signals | number, isAlive: () => boolean): Promise<void> {
     while (isAlive()) {
       try {
         await this.#engine.ask({ method: 'POST', path: `/containers/${container}/kill?signal=${signal}` });
         return;
       } catch (error) {
-        if (!(error instanceof EngineGone)) return; // It has ended.
+        if (!(error instanceof EngineGone)) return; // It has already exited.
         await sleep(retryMs, undefined, { ref: false });
       }
     }
   }
 
-  /** By id or name; one that is not there is fine. */
+  /** By id or name. A missing container is no error. */
   async remove(container: string): Promise<void> {
     await this.#adopt();
     try {
@@ -220,7 +220,7 @@ export class Containers {
 
   removeFiles(assignmentId: string): void {
     this.#mountGuard.release(assignmentId);
-    fs.rmSync(this.#folderOf(assignmentId), { recursive: true, force: true });
+    fs.rmSync(this.#directoryOf(assignmentId), { recursive: true, force: true });
     fs.rmSync(this.positionFileOf(assignmentId), { force: true });
     fs.rmSync(this.#useFileOf(assignmentId), { force: true });
   }
@@ -229,7 +229,7 @@ export class Containers {
     return `${this.#options.runFileOf(assignmentId)}.image`;
   }
 
-  #folderOf(assignmentId: string): string {
+  #directoryOf(assignmentId: string): string {
     return `${this.#options.runFileOf(assignmentId)}.files`;
   }
 
@@ -241,7 +241,7 @@ export class Containers {
     const { agentId, nodeId, machine } = this.#options;
     const { workload } = assigned;
     const { urls: _urls, ...apart } = assigned;
-    // Addresses on loopback lead nowhere from a network of its own.
+    // Loopback addresses are unreachable from a separate network.
     const told = hasOwnNetwork(workload) ? apart : assigned;
     const inner = innerPorts(workload, ports);
     const variables = variablesOf({ assigned: told, ports: inner, agentId, nodeId, machine }, {});
@@ -249,8 +249,8 @@ export class Containers {
   }
 
   /**
-   * Makes a container for a command of a hook, on the network of the machine. `extra`: variables beside those of the service. Answers its
-   * id, and how to remove all of it.
+   * Creates a container for a hook's command, on the host network, with `extra` variables added to the service's. Returns its
+   * id and a cleanup function.
    */
   async makeCommand(
     { assigned, ports, argv }: BesideOptions,
@@ -285,7 +285,7 @@ export class Containers {
     }
   }
 
-  /** `place`: names the container, and the folders of its files. Answers its id. */
+  /** `place` names the container and the directories of its files. Returns its id. */
   async #create(options: {
     readonly assigned: Assigned;
     readonly ports: Readonly<Record<string, number>>;
@@ -300,7 +300,7 @@ export class Containers {
     const { agentId, secrets } = this.#options;
     const { workload } = assigned;
     const files = writeContainerFiles(assigned, {
-      directory: this.#folderOf(place),
+      directory: this.#directoryOf(place),
       secretDirectory: secrets.filesOf(place),
       workingDirectory: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
     });
@@ -368,7 +368,7 @@ export class Containers {
           'the container engine runs its containers elsewhere: orion needs one on the machine of the agent',
         );
       }
-      await sleep(lookMs); // It may have ended, and the engine does not know yet.
+      await sleep(pollMs); // It may have exited before the engine noticed.
     }
   }
 
@@ -446,7 +446,7 @@ const removesVolumes = ({ Config }: ContainerState): boolean =>
 function explain(error: unknown, { workload }: Assigned): unknown {
   if (!(error instanceof EngineError)) return error;
   const { message } = error;
-  // As runc and crun say it.
+  // The messages of runc and crun.
   const [, ofRunc, ofCrun] =
     /exec: "([^"]+)": (?:executable file not found|stat .*: no such file)|executable file `([^`]+)` not found/.exec(
       message,

@@ -20,7 +20,7 @@ import { Engine } from './engine.ts';
 const probeMs = 10_000;
 
 export interface EngineChoiceOptions {
-  /** The agent's. */
+  /** The agent's directory. */
   readonly directory: string;
   readonly agentId: string;
   /** Paths at which an engine may listen, in order of preference. */

@@ -1,5 +1,5 @@
-// A command that kills a container by its engine, for guards of agents that may use the engine and are not root. Its arguments are the
-// socket of the engine and the id of the container.
+// A command that kills a container through its engine, for the guards of agents that are not root but may use the engine. Its
+// arguments are the engine's socket and the container id.
 
 const source = `
 const [socketPath, container] = process.argv.slice(1);

@@ -1,7 +1,7 @@
-// The container engine of this machine: Docker or podman, by the Docker API on its socket.
+// A client for the machine's container engine, Docker or Podman, using the Docker API on its socket.
 //
-// E1. Paths without a version mean the newest one that the engine has; only what Docker 20.10 and podman 4.3 both do is used.
-// E2. Each request has a connection of its own: an engine may be started anew at any time.
+// E1. Unversioned paths select the engine's newest API. Only features of both Docker 20.10 and Podman 4.3 are used.
+// E2. Each request has its own connection, because the engine may restart at any time.
 
 import { request, type IncomingMessage } from 'node:http';
 import { type Duplex, pipeline, type Readable } from 'node:stream';
@@ -10,7 +10,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 
 /** The engine refused a request. */
 export class EngineError extends Error {
-  /** Of HTTP: 404 for what is not there, 409 for what is in another state. */
+  /** The HTTP status: 404 for a missing object, 409 for a conflicting state. */
   readonly status: number;
 
   constructor(status: number, message: string) {
@@ -19,7 +19,7 @@ export class EngineError extends Error {
   }
 }
 
-/** No engine answers at the socket. */
+/** No engine responds on the socket. */
 export class EngineGone extends Error {}
 
 export interface EngineRequest {
@@ -27,11 +27,11 @@ export interface EngineRequest {
   readonly path: string;
   /** Sent as JSON. */
   readonly body?: unknown;
-  /** Sent as it is, instead. */
+  /** Sent unchanged, instead of `body`. */
   readonly data?: Readable;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal | undefined;
-  /** Until the answer begins, in milliseconds. */
+  /** Timeout until the response begins. */
   readonly timeoutMs?: number;
   /** Its connection does not keep this process alive. */
   readonly isBackground?: boolean;
@@ -43,7 +43,7 @@ export class Engine {
   readonly #find: () => string | undefined;
   #kind: { readonly socket: string; readonly isPodman: boolean } | undefined;
 
-  /** `find`: path of its socket. An engine may be installed while the agent runs. */
+  /** `find` returns the socket's path. An engine may be installed while the agent runs. */
   constructor(find: () => string | undefined) {
     this.#find = find;
   }
@@ -65,20 +65,20 @@ export class Engine {
     return this.#kind.isPodman;
   }
 
-  /** The answer, as JSON. Throws EngineError or EngineGone. */
+  /** Returns the response as JSON. Throws EngineError or EngineGone. */
   async ask<T>(asked: EngineRequest): Promise<T> {
     const answer = await text(await this.open(asked));
     return (answer === '' ? undefined : JSON.parse(answer)) as T;
   }
 
-  /** The answer as it comes. Throws EngineError or EngineGone. */
+  /** Returns the response as a stream. Throws EngineError or EngineGone. */
   async open(asked: EngineRequest): Promise<IncomingMessage> {
     const { response } = await this.#send(asked);
     if (response === undefined) throw new EngineError(101, 'the engine changed the protocol');
     return response;
   }
 
-  /** A connection in both directions, as to the streams of a program. Throws EngineError or EngineGone. */
+  /** Opens a bidirectional connection, such as to a program's streams. Throws EngineError or EngineGone. */
   async upgrade(asked: EngineRequest): Promise<Duplex> {
     const headers = { ...asked.headers, connection: 'Upgrade', upgrade: 'tcp' };
     const { socket, response } = await this.#send({ method: 'POST', ...asked, headers });
@@ -139,7 +139,7 @@ export class Engine {
       sent.once('response', (response) => {
         clearTimeout(timer);
         const { statusCode = 500 } = response;
-        response.on('error', () => {}); // Its reader is told by the stream.
+        response.on('error', () => {}); // The reader gets the error from the stream.
         if (statusCode < 400) {
           resolve({ response });
           return;
@@ -155,7 +155,7 @@ export class Engine {
   }
 }
 
-/** In an answer that refuses a request. */
+/** Extracts the message from an error response. */
 export function messageIn(answer: string): string {
   try {
     const { message } = JSON.parse(answer) as { readonly message?: unknown };

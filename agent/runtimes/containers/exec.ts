@@ -1,4 +1,4 @@
-// Programs that run in a container beside its own: health checks, and commands of people.
+// Runs extra programs in a container: health checks and `orion exec`.
 
 import { type Duplex, PassThrough } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,9 +10,9 @@ import type { Attached, AttachOptions, BesideEnd } from '../runtime.ts';
 import { type Engine, EngineGone } from './engine.ts';
 import { Frames } from './frames.ts';
 
-/** Between two questions to the engine, in milliseconds. */
+/** Interval for polling the engine. */
 const pollMs = 20;
-/** The same, for a program that runs on without its streams. */
+/** The interval for a program that keeps running after its streams have closed. */
 const pollMsMax = 1_000;
 const resizesMax = 50;
 
@@ -29,14 +29,14 @@ export interface ExecOptions {
   readonly argv: readonly string[];
 }
 
-/** Runs a program; `onEnd` is called once, unless the returned function ended it before. */
+/** Runs a program. `onEnd` is called once, unless the returned function cancels it first. */
 export function runInContainer(options: ExecOptions, onEnd: (end: BesideEnd) => void): () => void {
   let isOver = false;
   let id: string | undefined;
   let stream: Duplex | undefined;
   const kill = (): void => {
     if (id !== undefined) void signalExec(options.engine, id, 'SIGKILL');
-    stream?.destroy(); // A program of another user may run on: only this ends its connection.
+    stream?.destroy(); // A program of another user may survive the signal, so close its connection too.
   };
   const settle = (end: BesideEnd): void => {
     if (!isOver) onEnd(end);
@@ -72,7 +72,7 @@ export function runInContainer(options: ExecOptions, onEnd: (end: BesideEnd) => 
 
 const failed = (words: string): BesideEnd => ({ words, hasSucceeded: false, output: '' });
 
-/** The end of what it writes. */
+/** The tail of its output. */
 async function outputOf(stream: Duplex): Promise<string> {
   const frames = new Frames();
   let written: Buffer = Buffer.alloc(0);
@@ -86,7 +86,7 @@ async function outputOf(stream: Duplex): Promise<string> {
 const stateOf = (engine: Engine, id: string): Promise<ExecState> =>
   engine.ask<ExecState>({ path: `/exec/${id}/json` });
 
-/** Its streams have ended, and the engine may learn of its end a moment later. */
+/** Call after its streams have closed. The engine may notice the exit slightly later. */
 async function exitCodeOf(engine: Engine, id: string): Promise<number> {
   for (let waitMs = pollMs; ; waitMs = Math.min(2 * waitMs, pollMsMax)) {
     const { Running, ExitCode } = await stateOf(engine, id);
@@ -95,13 +95,13 @@ async function exitCodeOf(engine: Engine, id: string): Promise<number> {
   }
 }
 
-/** To the program and what it runs in its own process group. */
+/** Signals the program and its process group. */
 async function signalExec(engine: Engine, id: string, name: NodeJS.Signals): Promise<void> {
   try {
     const { Running, Pid } = await stateOf(engine, id);
     if (Running && Pid > 0) process.kill(-Pid, name);
   } catch {
-    // It has ended, or it runs as another user, and ends with its container.
+    // It has exited, or runs as another user and ends with its container.
   }
 }
 
@@ -127,10 +127,10 @@ export async function attachInContainer(
     path: `/exec/${id}/start`,
     body: { Detach: false, Tty: isTerminal },
   });
-  connection.on('error', () => {}); // Its end is told.
+  connection.on('error', () => {}); // The exit is reported separately.
   const resize = async ({ columns, rows }: TerminalSize): Promise<void> => {
     const path = `/exec/${id}/resize?w=${columns}&h=${rows}`;
-    // Its terminal may be there a moment later than its streams.
+    // Its terminal may appear slightly later than its streams.
     for (let tries = 0; tries < resizesMax && !connection.destroyed; tries += 1) {
       try {
         return await engine.ask({ method: 'POST', path });
@@ -162,7 +162,7 @@ export async function attachInContainer(
   };
 }
 
-/** As fast as it is read. Ends `to` with the connection. */
+/** Copies with backpressure, and ends `to` when the connection closes. */
 async function passOn(
   connection: Duplex,
   to: PassThrough | { readonly output: PassThrough; readonly errorOutput: PassThrough },
@@ -178,7 +178,7 @@ async function passOn(
       }
     }
   } catch {
-    // The engine has gone, or nobody is connected any more. The exit code is asked for next.
+    // The engine or the client has disconnected. The exit code is fetched next.
   }
   for (const stream of to instanceof PassThrough ? [to] : [to.output, to.errorOutput]) stream.end();
 }

@@ -1,4 +1,4 @@
-// What a program writes, as engines send it: frames with a header of 8 bytes, which names the stream and the length of the rest.
+// Parses the engine's multiplexed output. Each frame has an 8-byte header with the stream and the payload length.
 
 const headerBytes = 8;
 
@@ -7,7 +7,7 @@ export interface Frame {
   readonly data: Buffer;
 }
 
-/** Takes the pieces of a connection, and answers the frames that are whole. */
+/** Buffers chunks of a connection, and returns the complete frames. */
 export class Frames {
   #rest: Buffer = Buffer.alloc(0);
 

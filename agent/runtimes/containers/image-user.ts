@@ -1,4 +1,4 @@
-// Resolves the user of a container to numeric ids, by the files of its image.
+// Resolves a container's user to numeric ids, using the files in its image.
 
 import { blockBytes, decodeBlock, paddedBytes } from '../../../src/platform/tar/tar-header.ts';
 import type { Owner } from '../../mounts/directories.ts';

@@ -1,4 +1,4 @@
-// Images on this node: each is fetched once for all replicas that wait for it, with its progress in their logs.
+// Pulls images. Replicas that need the same image share one pull, whose progress appears in their logs.
 
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -12,7 +12,7 @@ import { parseImageName } from './image-name.ts';
 import { idOf, isNative, pinOf } from './image-pins.ts';
 import { callWithSecrets } from './secret-call.ts';
 
-/** What the engine says of an image. */
+/** The engine's description of an image. */
 export interface ImageFacts {
   readonly Id: string;
   readonly RepoDigests?: readonly string[] | null;
@@ -40,7 +40,7 @@ interface Healthcheck {
 export interface Waiting {
   readonly assigned: Assigned;
   readonly isWanted: () => boolean;
-  /** Tells the readers of its log. */
+  /** Writes a note to its log. */
   readonly note: (text: string) => void;
   /** The engine has reported something about the pull. */
   readonly onProgress: () => void;
@@ -53,14 +53,14 @@ interface Pull {
   readonly cancel: AbortController;
 }
 
-/** One line of the engine's answer. */
+/** One line of the engine's response. */
 interface Progress {
   readonly id?: string;
   readonly error?: string;
   readonly progressDetail?: { readonly current?: number; readonly total?: number };
 }
 
-/** Between two looks whether somebody still waits, in milliseconds. */
+/** Interval for checking whether any replica still waits. */
 const wantedMs = 200;
 
 /** How `explain` begins if a registry has responded that it does not serve an image. */
@@ -166,16 +166,16 @@ export class Images {
     const pull = this.#pulls.get(key) ?? this.#begin(key, replica.assigned, image);
     replica.note(`${pull.waiting.size === 0 ? 'fetches' : 'waits for'} the image ${image}`);
     pull.waiting.add(replica);
-    let look: NodeJS.Timeout | undefined;
+    let poll: NodeJS.Timeout | undefined;
     const unwanted = new Promise<string>((resolve) => {
-      look = setInterval(() => {
+      poll = setInterval(() => {
         if (!replica.isWanted()) resolve(`the image ${image} is not needed any more`);
       }, wantedMs);
     });
     try {
       return await Promise.race([pull.done, unwanted]);
     } finally {
-      clearInterval(look);
+      clearInterval(poll);
       pull.waiting.delete(replica);
       if (pull.waiting.size === 0) pull.cancel.abort();
     }
@@ -209,8 +209,8 @@ export class Images {
     const { assigned, image, note, onProgress, signal } = pull;
     const since = performance.now();
     try {
-      const answer = await this.#ask(assigned, image, signal);
-      const failure = await followPull(answer, onProgress, (text) =>
+      const response = await this.#ask(assigned, image, signal);
+      const failure = await followPull(response, onProgress, (text) =>
         note(`fetches the image ${image}: ${text}`),
       );
       if (failure !== undefined) return explain(failure, assigned, image);
@@ -233,14 +233,14 @@ export class Images {
   }
 }
 
-/** Reads the engine's answer to its end. Resolves with the error in it. */
+/** Reads the engine's response to its end. Resolves with the error in it, if any. */
 async function followPull(
-  answer: Readable,
+  response: Readable,
   onProgress: () => void,
   note: (text: string) => void,
 ): Promise<string | undefined> {
   const layers = new Map<string, { readonly current: number; readonly total: number }>();
-  let toldMs = performance.now();
+  let reportedMs = performance.now();
   let rest = '';
   let failure: string | undefined;
   const take = (line: string): void => {
@@ -249,13 +249,13 @@ async function followPull(
     failure ??= error;
     const { current = 0, total = 0 } = progressDetail ?? {};
     if (total > 0) layers.set(id, { current, total });
-    if (layers.size === 0 || performance.now() - toldMs < agentLimits.imageNoteMs) return;
-    toldMs = performance.now();
+    if (layers.size === 0 || performance.now() - reportedMs < agentLimits.imageNoteMs) return;
+    reportedMs = performance.now();
     const sum = (of: 'current' | 'total'): number =>
       [...layers.values()].reduce((bytes, layer) => bytes + layer[of], 0);
     note(`${mebibytes(sum('current'))} of ${mebibytes(sum('total'))}`);
   };
-  for await (const piece of answer) {
+  for await (const piece of response) {
     onProgress();
     const lines = (rest + String(piece)).split('\n');
     rest = lines.pop() ?? '';
@@ -271,7 +271,7 @@ function pinnedIsGone({ service, workload }: Assigned, pin: ImageId, failure?: s
   return `${problem}: ${hint}${failure === undefined ? '' : ` (${failure})`}`;
 }
 
-/** From the words of engines and registries to the remedy. */
+/** Turns an engine's or registry's error into a message with a hint. */
 function explain(message: string, { workload }: Assigned, image: string): string {
   const credentials = workload.container?.credentials;
   const is = (pattern: RegExp): boolean => pattern.test(message);

@@ -6,7 +6,7 @@ import { agentLimits } from '../../limits.ts';
 import { placeInContainer } from './container-body.ts';
 import { type Engine, isStatus } from './engine.ts';
 
-/** Go's mark of a folder among the bits of a mode. */
+/** Go's mode bit for a directory. */
 const directoryBit = 2 ** 31;
 
 export class InnerFiles {
@@ -20,9 +20,12 @@ export class InnerFiles {
 
   async isFolder(path: string): Promise<boolean> {
     try {
-      const answer = await this.#engine.open({ method: 'HEAD', path: await this.#archiveOf(path) });
-      answer.resume();
-      const facts = Buffer.from(String(answer.headers['x-docker-container-path-stat']), 'base64').toString();
+      const response = await this.#engine.open({ method: 'HEAD', path: await this.#archiveOf(path) });
+      response.resume();
+      const facts = Buffer.from(
+        String(response.headers['x-docker-container-path-stat']),
+        'base64',
+      ).toString();
       const { mode } = JSON.parse(facts) as { readonly mode: number };
       return Math.floor(mode / directoryBit) % 2 === 1;
     } catch (error) {

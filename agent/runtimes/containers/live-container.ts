@@ -1,6 +1,6 @@
-// A container from its start to its end, which this agent watches: its output goes to the log of the replica, and its end to the run file.
+// Watches a container from start to exit: copies its output to the replica's log, and records its exit in the run file.
 //
-// Why the engine is not asked to wait for the end: podman 4.3 spends a thirtieth of a core on each container whose end somebody waits for.
+// The engine's wait endpoint is not used, because Podman 4.3 spends a thirtieth of a core on each container that is waited for.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isErrno } from '../../files.ts';
@@ -12,12 +12,12 @@ import { type Engine, isStatus } from './engine.ts';
 import type { LogCopy } from './log-copy.ts';
 import { memoryKills } from './memory-kills.ts';
 
-/** Between two looks whether the process lives, in milliseconds. */
-const lookMs = 50;
-/** A process that is killed for memory may still be there for this long, in milliseconds. */
+/** Interval for polling the process. */
+const pollMs = 50;
+/** How long an OOM-killed process may linger. */
 const dyingMs = 2_000;
 
-/** What the engine says of a container. */
+/** The engine's description of a container. */
 export interface ContainerState {
   readonly LogPath?: string;
   /** Its id. */
@@ -50,12 +50,12 @@ export interface LiveOptions {
 
 export class LiveContainer {
   readonly #options: LiveOptions;
-  /** Resolves when its end and all of its output are known, or nobody can tell. */
+  /** Resolves when its exit status and all its output are known, or cannot be found out. */
   readonly over: Promise<void>;
   #isOver = false;
   #end: ContainerEnd | undefined;
   #isDropped = false;
-  /** On this machine, some seconds ago. */
+  /** The machine's count, as of a few seconds ago. */
   #memoryKills: number;
 
   constructor(options: LiveOptions) {
@@ -82,7 +82,7 @@ export class LiveContainer {
     return this.#end;
   }
 
-  /** Its replica is no more: no file is written for it from now on. */
+  /** Its replica was removed, so no more files are written for it. */
   drop(): void {
     this.#isDropped = true;
     this.#options.logs.stop();
@@ -96,7 +96,7 @@ export class LiveContainer {
         this.#memoryKills = latest.kills;
         latest = { atMs: performance.now(), kills: memoryKills() };
       }
-      await sleep(lookMs, undefined, { ref: false });
+      await sleep(pollMs, undefined, { ref: false });
     }
     const end = await this.#retry(() => this.#askEnd());
     await this.#retry(async () => {
@@ -107,7 +107,7 @@ export class LiveContainer {
     try {
       if (end !== undefined && !this.#isDropped) writeRun(runFile, { ...run, process: handle, end });
     } catch {
-      // The disk is full: this agent knows the end all the same.
+      // The disk is full. This agent still knows the exit status.
     }
     this.#isOver = true;
   }
@@ -122,7 +122,7 @@ export class LiveContainer {
     return { code: ExitCode, wasOutOfMemory: OOMKilled || wasKilled };
   }
 
-  /** Until there is an answer, the container is gone, or the engine has been silent for too long. */
+  /** Retries until the engine responds, the container is gone, or the timeout passes. */
   async #retry<T>(ask: () => Promise<T | undefined>): Promise<T | undefined> {
     const endMs = performance.now() + agentLimits.containerEndMs;
     while (performance.now() < endMs && !this.#isDropped) {
@@ -130,9 +130,9 @@ export class LiveContainer {
         const answer = await ask();
         if (answer !== undefined) return answer;
       } catch (error) {
-        if (isStatus(error, 404) || isErrno(error, 'ENOENT')) return undefined; // Somebody removed it.
+        if (isStatus(error, 404) || isErrno(error, 'ENOENT')) return undefined; // The container was removed externally.
       }
-      await sleep(lookMs, undefined, { ref: false });
+      await sleep(pollMs, undefined, { ref: false });
     }
     return undefined;
   }

@@ -1,21 +1,22 @@
-// Copies what a container writes from the engine to the log of its replica, all of it once and in order.
+// Copies a container's output from the engine to the replica's log, exactly once and in order.
 //
-// L1. While it runs, the engine sends its output as it comes. After its end, the agent asks once more: then the log is complete.
-// L2. The engine keeps only so much (container-body.ts): of a container that writes more while no agent runs, the oldest output is lost.
+// L1. The engine streams output while the container runs. After it exits, one more request completes the log.
+// L2. The engine's buffer is bounded (container-body.ts). If a container exceeds it while no agent runs, the oldest output is
+//     lost.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isStatus, type Engine } from './engine.ts';
 import { type Batch, entriesOfFile, entriesOfStream, type Entry } from './log-entries.ts';
 import { type LogPosition, LogPositionFile } from './log-position.ts';
 
-/** Between two tries to reach the engine, in milliseconds. */
+/** Interval between attempts to reach the engine. */
 const retryMs = 500;
 
 export interface LogCopyOptions {
   readonly engine: Engine;
   /** Its id. */
   readonly container: string;
-  /** Of podman's own file with its output, if the agent may read that (log-entries.ts). */
+  /** Podman's own log file, if the agent may read it (log-entries.ts). */
   readonly logPath: string | undefined;
   readonly logFile: string;
   /** See log-position.ts. */
@@ -38,12 +39,14 @@ export class LogCopy {
     this.#followed = this.#follow();
   }
 
-  /** Nobody needs the log any more. */
   stop(): void {
     this.#following.abort();
   }
 
-  /** The container has ended: resolves when its log is complete. Throws if the engine cannot tell, or the log cannot be written. */
+  /**
+   * Call after the container has exited. Resolves when its log is complete. Throws if the engine fails or the log cannot be
+   * written.
+   */
   async complete(): Promise<void> {
     this.#following.abort();
     await this.#followed;
@@ -56,9 +59,9 @@ export class LogCopy {
       try {
         await this.#read(true);
       } catch (error) {
-        if (isStatus(error, 404)) return; // Somebody removed it.
+        if (isStatus(error, 404)) return; // The container was removed externally.
       }
-      // It has ended, or the engine has, or the disk is full.
+      // The container or the engine has exited, or the disk is full.
       if (!signal.aborted) await sleep(retryMs, undefined, { signal, ref: false }).catch(() => {});
     }
   }
@@ -98,7 +101,7 @@ export class LogCopy {
   }
 }
 
-/** Entries of two streams may come late by a moment: older ones do not change the second of the position. */
+/** Entries of the two streams may be slightly out of order. Older ones do not change the position's second. */
 function positionAfter({ second, entries, total }: LogPosition, entry: Entry): LogPosition {
   if (entry.second > second) return { second: entry.second, entries: 1, total: total + 1 };
   return { second, entries: entries + (entry.second === second ? 1 : 0), total: total + 1 };

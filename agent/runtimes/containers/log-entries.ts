@@ -1,8 +1,7 @@
-// Entries of what a container writes: lines, or parts of long ones, each with its time. They come from the engine, or from the file that podman
-// keeps them in.
+// Reads a container's log entries (timestamped lines, or parts of long lines) from the engine or from Podman's log file.
 //
-// Why not always from the engine: podman loses what it has not sent yet when it begins a new file, so a program that writes much would have
-// gaps in its log.
+// The engine alone is not enough: Podman loses unsent entries when it rotates the file, which leaves gaps in the log of a busy
+// program.
 
 import { statSync } from 'node:fs';
 import { open } from 'node:fs/promises';
@@ -24,7 +23,7 @@ export interface FilePlace {
 
 export interface Batch {
   readonly entries: readonly Entry[];
-  /** Of those from a file. */
+  /** Only for entries from a file. */
   readonly place?: FilePlace;
 }
 
@@ -42,14 +41,14 @@ export async function* entriesOfStream(stream: Readable): AsyncGenerator<Batch> 
   }
 }
 
-/** Between two looks at a file, in milliseconds. */
-const lookMs = 200;
-/** What is read at once: more while much is there, since podman soon begins a new file. */
+/** Interval for polling a file. */
+const pollMs = 200;
+/** Read sizes. The larger is for a backlog, since Podman will soon rotate the file. */
 const pieceBytes = { few: 16 * 1_024, many: 4 * 1_024 ** 2 };
 
 /**
- * Those behind `start`, or all if that was in an older file. Without `signal`, as many as there are now; with it, until it is aborted, also from
- * files that replace this one.
+ * The entries after `start`, or all if `start` is in an older file. Without `signal` it ends with the current content. With it,
+ * it follows the file across rotations until aborted.
  */
 export async function* entriesOfFile(
   path: string,
@@ -75,9 +74,9 @@ export async function* entriesOfFile(
         piece = isFull ? Buffer.allocUnsafe(pieceBytes.many) : few;
         if (end > 0 || isFull) continue;
         if (signal === undefined || signal.aborted) return;
-        if (isReplaced) break; // All of the old file was read after the new one had come.
+        if (isReplaced) break; // The old file was read to its end after the new one appeared.
         isReplaced = statSync(path).ino !== inode;
-        if (!isReplaced) await sleep(lookMs, undefined, { signal, ref: false });
+        if (!isReplaced) await sleep(pollMs, undefined, { signal, ref: false });
       }
     } finally {
       await file.close();
@@ -85,7 +84,7 @@ export async function* entriesOfFile(
   }
 }
 
-/** Of a time, as `2026-12-22T12:20:47`. */
+/** The length of a timestamp such as `2026-12-22T12:20:47`. */
 const secondChars = 19;
 
 /** `TIME STREAM F TEXT`: a whole line, or the end of one; with P instead of F, more of the line follows. */

@@ -1,9 +1,9 @@
-// How much of a container's output stands in the log of its replica, on disk, so that the next agent goes on without a gap or a repetition.
+// Saves how much of a container's output is in the replica's log, so that the next agent resumes without gaps or duplicates.
 //
-// P1. Engines find entries again by whole seconds at best: a position is a second, and how many entries of it were taken. `total` counts all
-//     entries: one that stands in the log already is not appended again.
-// P2. The position is noted before entries are appended (`size`: of the log at this moment), and again afterwards. An agent that finds the
-//     first note knows by the size how many of their bytes arrived before the last one died.
+// P1. Engines seek by whole seconds at best, so a position is a second and the number of its entries already taken. `total`
+//     counts all entries, so none is appended twice.
+// P2. The position is saved before entries are appended (with the log's `size` at that time) and again afterwards. An agent that
+//     finds the first version derives from the size how many bytes were written before the crash.
 
 import * as fs from 'node:fs';
 import type { FilePlace } from './log-entries.ts';
@@ -13,7 +13,7 @@ export interface LogPosition {
   readonly second: number;
   readonly entries: number;
   readonly total: number;
-  /** Where they come from a file, it tells more exactly which ones were taken. */
+  /** A more exact position, for entries that come from a file. */
   readonly place?: FilePlace | undefined;
 }
 
@@ -37,7 +37,7 @@ export class LogPositionFile {
     fs.writeFileSync(this.#path, textOf(logStart), { mode: 0o600 });
   }
 
-  /** `arrived`: bytes of what follows the position that are in `logFile` already. */
+  /** `arrived` is the number of bytes after the position that are already in `logFile`. */
   read(logFile: string): { readonly position: LogPosition; readonly arrived: number } {
     try {
       const { size, ...position } = JSON.parse(fs.readFileSync(this.#path, 'utf8')) as Note;
@@ -48,7 +48,7 @@ export class LogPositionFile {
     }
   }
 
-  /** Appends `data` to `logFile`: what stands between two positions. */
+  /** Appends `data`, the output between two positions, to `logFile`. */
   append(logFile: string, data: Buffer, from: LogPosition, to: LogPosition): void {
     this.#write({ ...from, size: sizeOf(logFile) });
     fs.appendFileSync(logFile, data, { mode: 0o600 });

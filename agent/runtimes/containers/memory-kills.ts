@@ -1,9 +1,8 @@
-// Whether a container was killed for memory. Not every engine tells (podman with control groups of version 1 does not), but the kernel counts
-// the processes that it kills for memory.
+// Detects OOM kills of containers from the kernel's counter, since not every engine reports them (Podman on cgroup v1 does not).
 
 import * as fs from 'node:fs';
 
-/** On this machine, since it started; 0 where the kernel does not tell. */
+/** The machine's OOM kills since boot, or 0 if the kernel does not report them. */
 export function memoryKills(): number {
   try {
     return Number(/^oom_kill (\d+)$/m.exec(fs.readFileSync('/proc/vmstat', 'latin1'))?.[1] ?? 0);

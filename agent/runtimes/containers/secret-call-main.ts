@@ -1,5 +1,5 @@
-// A process that sends one request with secrets in it to the container engine, passes the answer on, and ends (secret-call.ts). The
-// request comes as JSON on standard input; the answer begins with a line that holds its status.
+// A short-lived process that sends one request containing secrets to the container engine (secret-call.ts). It reads the request
+// as JSON from standard input, and writes a line with the status followed by the response.
 
 import { chmodSync, writeFileSync } from 'node:fs';
 import { request } from 'node:http';
@@ -49,7 +49,7 @@ function withSecrets(
   for (const { secret, file } of call.files) {
     makePrivate(dirname(dirname(file)), dirname(file));
     writeFileSync(file, secretOf(secret)); // Again at each start.
-    chmodSync(file, 0o644); // The program may run as any user; on the node, its folder keeps others out.
+    chmodSync(file, 0o644); // The program may run as any user. On the node, its directory keeps others out.
   }
   const body = JSON.stringify({ ...call.body, Env: [...call.body.Env, ...variables()] });
   return {

@@ -1,4 +1,4 @@
-// Requests to the engine with secrets in them. A process of its own opens these and sends the request, so that the agent only ever has them
+// Engine requests that contain secrets. A separate process opens them and sends the request, so the agent only ever holds them
 // sealed (secrets/opening.ts).
 
 import { spawn } from 'node:child_process';
@@ -12,7 +12,7 @@ interface CallBase {
   readonly socket: string;
   /** Path of the request to open the secrets (secrets/opening.ts). */
   readonly opening: string;
-  /** Of the engine's API. */
+  /** A path of the engine's API. */
   readonly path: string;
 }
 
@@ -31,7 +31,7 @@ export type SecretCall = CallBase &
 
 const program = helperPath('containerSecrets');
 
-/** The answer as it comes. Throws EngineError, or why the secrets cannot be used. */
+/** Returns the response as a stream. Throws EngineError, or an error if the secrets cannot be used. */
 export async function callWithSecrets(call: SecretCall, signal?: AbortSignal): Promise<Readable> {
   const { NODE_OPTIONS: _options, ...env } = process.env;
   const child = spawn(process.execPath, [program], {
@@ -44,7 +44,7 @@ export async function callWithSecrets(call: SecretCall, signal?: AbortSignal): P
     child.once('error', reject);
     child.once('close', () => void failure.then((why) => reject(new Error(why))));
   });
-  failed.catch(() => {}); // It also ends after its answer.
+  failed.catch(() => {}); // The process also exits after a successful response.
   child.stdin.on('error', () => {});
   child.stdin.end(JSON.stringify(call));
   const status = await Promise.race([statusIn(child.stdout), failed]);
@@ -52,13 +52,13 @@ export async function callWithSecrets(call: SecretCall, signal?: AbortSignal): P
   throw new EngineError(status, messageIn(await text(child.stdout)));
 }
 
-/** The first line of the answer; what follows it stays in the stream. */
+/** Reads the first line of the response, and leaves the rest in the stream. */
 async function statusIn(stream: Readable): Promise<number> {
   let line = '';
   while (!line.endsWith('\n')) {
     const byte = stream.read(1) as Buffer | null;
     if (byte !== null) line += byte.toString('latin1');
-    else if (stream.readableEnded) return new Promise<never>(() => {}); // It failed, and says so.
+    else if (stream.readableEnded) return new Promise<never>(() => {}); // The process failed, and reports why.
     else await new Promise((resolve) => stream.once('readable', resolve).once('end', resolve));
   }
   return Number(line);

@@ -1,14 +1,15 @@
-// Control groups: with them the kernel keeps everything that belongs to a replica within its limits (cgroups(7)).
+// Enforces a replica's resource limits with cgroups(7).
 //
-// C1. Each start of a replica with limits has a group of its own for each hierarchy, and so counters that begin at zero. Its process
-//     joins before the program is loaded (keeper.ts), so that everything that it starts is within, too.
-// C2. Version 1 has a group below that of the agent. In version 2 a group with processes cannot have limited groups below it: they stand
-//     beside that of the agent. A limit that somebody gave to the agent's own group is meant for its replicas, too: then they stay in it.
-// C3. Where the agent may not make groups, a start has none. The memory of its replicas is observed instead (process-runtime.ts).
-// C4. A group goes when its processes have gone. Those that an agent left behind are removed by the next one on this machine.
+// C1. Each start of a replica with limits gets a new cgroup in each hierarchy, so its counters begin at zero. The process joins
+//     before the program is loaded (shim.ts), so all its descendants are included.
+// C2. In v1, the cgroup is a child of the agent's. In v2, a cgroup with processes cannot have limited children, so it is a
+//     sibling. A limit on the agent's own cgroup is meant for its replicas too, so in that case they stay in it.
+// C3. If the agent may not create cgroups, a start has none, and its memory is polled instead (process-runtime.ts).
+// C4. A cgroup is removed once it is empty. The next agent on the machine removes those that were left behind.
 //
-// Under systemd, version 2 cgroups belong in a delegated unit of their own, which ORION_CGROUP names. Why not in the agent's unit: systemd starts
-// a service in the unit's own cgroup, and the kernel refuses that (EBUSY) while controllers are enabled there for replicas that still run.
+// Under systemd, v2 cgroups belong in a separate delegated unit, which ORION_CGROUP names. The agent's unit would not work:
+// systemd starts a service in the unit's own cgroup, and the kernel refuses that (EBUSY) while controllers are enabled there for
+// replicas that still run.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
@@ -20,7 +21,7 @@ import { agentLimits } from '../../limits.ts';
 type Controller = 'cpu' | 'memory';
 const controllers: readonly Controller[] = ['memory', 'cpu'];
 
-/** What the kernel says of this process: `/proc/self/cgroup` and `/proc/self/mountinfo`. */
+/** The content of `/proc/self/cgroup` and `/proc/self/mountinfo`. */
 export interface KernelView {
   readonly groups: string;
   readonly mounts: string;
@@ -30,7 +31,7 @@ export interface KernelView {
 
 interface Hierarchy {
   readonly version: 1 | 2;
-  /** Where the groups of agents stand. */
+  /** The parent of the agents' cgroups. */
   readonly base: string;
   /** Controllers are enabled from here down to `base`. */
   readonly root: string;
@@ -50,7 +51,7 @@ export interface MemoryKills {
   readonly wasAtLimit: boolean;
 }
 
-/** Of the folder of an agent. Units of systemd have groups whose names begin with `orion-`, too. */
+/** The prefix of an agent's cgroup. Those of systemd units also begin with `orion-`. */
 const prefix = 'orion-replicas-';
 
 export class Cgroups {
@@ -79,7 +80,7 @@ export class Cgroups {
       );
   }
 
-  /** C1. Never throws: what cannot be limited is missing in the answer (C3). */
+  /** C1. Never throws: limits that cannot be set are omitted from the result (C3). */
   make(assignmentId: string, most: ResourceLimits): readonly Cgroup[] {
     this.remove(assignmentId);
     const name = `${nameOf(assignmentId)}.${Date.now().toString(36)}`;
@@ -105,7 +106,7 @@ export class Cgroups {
     });
   }
 
-  /** C4: as far as its processes have gone. */
+  /** C4: removes those that are empty. */
   remove(assignmentId: string): void {
     for (const { base } of this.#hierarchies) {
       const directory = join(base, this.#directory);
@@ -116,7 +117,7 @@ export class Cgroups {
     }
   }
 
-  /** C4. Called before anything is started. Another agent that lives may be about to use a group that is new. */
+  /** C4. Call before starting anything. New cgroups are spared, since another agent may be about to use them. */
   prune(nowMs = Date.now()): void {
     for (const { base } of this.#hierarchies) {
       for (const directory of namesIn(base).filter((name) => name.startsWith(prefix))) {
@@ -179,7 +180,7 @@ export function memoryKillsIn(path: string): MemoryKills | undefined {
   const events = read(join(path, 'memory.events')); // Version 2.
   if (counterIn(events ?? read(join(path, 'memory.oom_control')) ?? '', 'oom_kill') === 0) return undefined;
   if (events !== undefined) return { wasAtLimit: counterIn(events, 'oom') > 0 };
-  // Version 1 tells the highest use instead. The last charge, which failed, is not in it.
+  // Version 1 reports the peak usage instead, which excludes the last, failed charge.
   const [most, limit] = ['memory.max_usage_in_bytes', 'memory.limit_in_bytes'].map((file) =>
     Number(read(join(path, file))),
   );
@@ -191,7 +192,7 @@ const counterIn = (text: string, name: string): number =>
 
 const nameOf = (assignmentId: string): string => encodeURIComponent(assignmentId);
 
-/** In microseconds, in which the kernel counts the time of a group. */
+/** The kernel's CPU accounting period, in microseconds. */
 const periodUs = 100_000;
 
 type Setting = readonly [file: string, value: string | number, isOptional?: 'optional'];
@@ -207,7 +208,7 @@ function settingsOf(version: 1 | 2, controller: Controller, most: ResourceLimits
           ['cpu.cfs_quota_us', quotaUs],
         ];
   }
-  // Without swap: a replica at its limit would slow down the whole machine instead of ending.
+  // No swap: a replica at its limit would slow down the whole machine instead of being killed.
   return version === 2
     ? [
         ['memory.max', memory],
@@ -226,7 +227,7 @@ function set(path: string, settings: readonly Setting[]): boolean {
   });
 }
 
-/** Lets groups below `folder` have limits (version 2). */
+/** Enables limits for the children of `directory` (version 2). */
 function enable(directory: string, wanted: readonly string[]): void {
   const enabled = enabledIn(directory);
   for (const one of wanted)

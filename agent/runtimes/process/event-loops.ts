@@ -1,9 +1,10 @@
-// The event-loop lag of Node services: lag-recorder.cts measures it within each program, and writes it where each agent can read it.
+// The event-loop lag of Node services. lag-recorder.cts measures it inside each program, and writes it to a file that any agent
+// can read.
 //
-// L1. The figures are in files in memory, never on a disk. Where the system has none, nothing is measured.
-// L2. Node loads the recorder again for each thread of a program, also after an upgrade has replaced the files of orion, and after the
-//     program gave up its rights. So it is a copy that stays, and that every user can read.
-// L3. Whatever fails here, the program starts all the same, without being measured.
+// L1. The files are in memory, never on disk. Without a memory file system, nothing is measured.
+// L2. Node reloads the recorder for each thread, possibly after an upgrade has replaced orion's files or the program has dropped
+//     its privileges. So the recorder is a permanent, world-readable copy.
+// L3. If anything fails here, the program still starts, unmeasured.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +17,7 @@ import type { SystemUser } from '../../users/users.ts';
 
 const recorder = helperPath('lagRecorder');
 
-/** The variable with which a service does without it. */
+/** The variable with which a service opts out. */
 const optOut = 'ORION_EVENT_LOOP';
 
 export interface NodeOptions {
@@ -43,12 +44,12 @@ export class EventLoops {
     this.#memory = memory;
     this.#user = user;
     this.#prefix = `orion-lag-${agentId}-`;
-    // L2: a user's files in /dev/shm may go when that user logs out; only root's programs can change their user.
+    // L2: a user's files in /dev/shm may be removed at logout, and only root's programs can change their user.
     this.#copy =
       process.getuid?.() === 0 ? join(memory, 'orion-lag-recorder.cjs') : join(directory, 'lag-recorder.cjs');
   }
 
-  /** How Node is started so that its event loop is measured; undefined if it shall not or cannot be. */
+  /** Node's options for measuring the event loop. Undefined if that is disabled or impossible. */
   begin(assigned: Assigned): NodeOptions | undefined {
     if (!isMeasured(assigned)) return undefined;
     const file = this.#fileOf(assigned.assignmentId);
@@ -68,7 +69,7 @@ export class EventLoops {
     return Number.isNaN(lag) ? undefined : lag;
   }
 
-  /** Removes what is left of assignments that are no more, and of agents that did not return. */
+  /** Removes the files of removed assignments, and of agents that no longer exist. */
   prune(isAssigned: (assignmentId: string) => boolean): void {
     const memory = this.#memory;
     try {

@@ -1,8 +1,8 @@
-// Node loads this file before the program of a service. Once a second it looks how late a timer is, which is how long a request would
-// have waited, and writes the longest delay of the last seconds to a file in memory (event-loops.ts).
+// Preloaded into Node services. Once a second it measures how late a timer fires, which is how long a request would have waited,
+// and writes the maximum of the last seconds to a file in memory (event-loops.ts).
 //
-// The program does not notice it: the timer keeps no process alive, nothing that fails here is told, and threads and processes that
-// the program starts have none of it.
+// It is invisible to the program: the timer keeps no process alive, errors are swallowed, and threads and child processes do not
+// inherit it.
 //
 // It is plain JavaScript, so that Node can load its source, too.
 
@@ -15,11 +15,11 @@
   if (at > 0) process.execArgv.splice(at - 1, 2); // Otherwise processes that the program forks inherit it.
   const periodMs = 1_000;
   const lagsMax = 10;
-  const tellAgain = 600; // Periods: files that nobody writes any more are removed.
+  const tellAgain = 600; // Rewrite after this many periods, because stale files are removed.
 
   if (path !== undefined && isMainThread) {
     try {
-      const file = openSync(path, 'r+'); // Now: the program may give up its rights.
+      const file = openSync(path, 'r+'); // Opened now, since the program may drop its privileges.
       const lags = [0];
       let last = performance.now();
       let told = -1;
@@ -37,12 +37,12 @@
         try {
           writeSync(file, `${longest}\n`.padStart(12), 0);
         } catch {
-          // Nobody misses it.
+          // The measurement is optional.
         }
       };
       setInterval(look, periodMs).unref();
     } catch {
-      // The same.
+      // The measurement is optional.
     }
   }
 }

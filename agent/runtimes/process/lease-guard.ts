@@ -1,13 +1,13 @@
-// The guard of a replica that must not run twice: a small shell that kills it when the lease of its node is over (lease.ts). It needs
-// no agent. Linux only: elsewhere the agent alone stops such replicas.
+// The guard of a replica that must not run twice: a small shell that kills it when the node's lease expires (lease.ts), even
+// without an agent. Linux only; elsewhere only the agent stops such replicas.
 //
-// G1. One guard for each process: a new one takes the file of that process, and the one before ends. Without that file the guard ends.
-//     No file serves two processes: the guard of a crashed one may still run when the next one starts.
-// G2. That guard ends with the replica's first process, after it has killed everything that bears the replica's mark
+// G1. Each process has one guard. A new guard takes over the process's file, and the old one exits, as it does when the file is
+//     removed. Processes never share a file, since the guard of a crashed one may still run when the next one starts.
+// G2. The guard exits with the replica's main process, after killing everything that carries the replica's mark
 //     (process-table.ts).
-// G3. The agent may die before it knows the process. So a guard that goes by the mark alone runs from before the start, until the guard
-//     of the process does.
-// G4. A guard looks at the lease before each kill: with a new lease, the next process may bear the mark already.
+// G3. The agent may die before it knows the process. So a guard that uses only the mark runs from before the start until the
+//     process has its own.
+// G4. A guard checks the lease before each kill: after a renewal, the next process may already carry the mark.
 
 import { spawn } from 'node:child_process';
 import { rmSync, writeFileSync } from 'node:fs';
@@ -21,9 +21,9 @@ export interface Guarded {
 }
 
 export interface GuardOptions extends Guarded {
-  /** Of everything that runs for the replica. */
+  /** The mark of all the replica's processes. */
   readonly mark: number;
-  /** Program and arguments that kill it where its user is another one. */
+  /** A command that kills the replica if it runs as another user. */
   readonly killer?: readonly string[];
 }
 
@@ -70,7 +70,7 @@ while [ -e "$own" ] && [ "$searches" -gt 0 ]; do
 done
 `;
 
-/** The guard runs for as long as this file is there. */
+/** The guard runs as long as this file exists. */
 export function guardFileOf({ leaseFile, assignmentId, process }: Guarded): string {
   return `${leaseFile}-${assignmentId}${process === undefined ? '' : `@${process.pid}-${process.startTime}`}`;
 }

@@ -1,6 +1,5 @@
-// The runtime of programs that run as processes of this machine. A keeper starts each one and records its end
-// (keeper.ts); a mark tells which processes belong to a replica (process-table.ts).
-// Its handle is the identity of the program's first process; its run file is the keeper's.
+// The runtime for local processes. A shim starts each one and records its exit (shim.ts), and a mark identifies the processes of
+// a replica (process-table.ts). The handle is the identity of the program's main process, and the run file is the shim's.
 
 import * as fs from 'node:fs';
 import type { Readable } from 'node:stream';
@@ -50,7 +49,7 @@ import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program
 import { beginRecording, isRecorded, readSent, recording } from './sent-messages.ts';
 import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
 
-/** Between two looks at a relay that writes the last output of a process, in milliseconds. */
+/** Interval for polling a relay that is writing a process's last output. */
 const flushPollMs = 2;
 
 export class ProcessRuntime implements Runtime {
@@ -59,7 +58,7 @@ export class ProcessRuntime implements Runtime {
   readonly #user: SystemUser | undefined;
   /** Ids of the assignments whose process this agent saw alive (T4 of process-table.ts). */
   readonly #seen = new Set<string>();
-  /** Of each assignment, what was killed last, until it is over. */
+  /** The last killed processes of each assignment, until they are gone. */
   readonly #killed = new Map<string, readonly Handle[]>();
 
   constructor(options: RuntimeOptions, entries: Entries = programs) {
@@ -109,7 +108,7 @@ export class ProcessRuntime implements Runtime {
       machine,
       logFile: logFileOf(assignmentId),
       runFile,
-      groups: limits === undefined ? [] : this.#options.controlGroups.make(assignmentId, limits),
+      groups: limits === undefined ? [] : this.#options.cgroups.make(assignmentId, limits),
       opening: this.#options.secrets.command(options.assigned),
     });
     if (started.kind === 'started') this.#seen.add(assignmentId);
@@ -126,7 +125,7 @@ export class ProcessRuntime implements Runtime {
       return { kind: 'alive', handle: alive };
     }
     if (started !== undefined) return { kind: 'ended', handle: started };
-    // After a loss of power the keeper's record is missing or old.
+    // After a power cut, the shim's record is missing or outdated.
     return { kind: run?.boot === bootId ? 'neverStarted' : 'unknown' };
   }
 
@@ -146,11 +145,11 @@ export class ProcessRuntime implements Runtime {
     return used && { ...used, eventLoopLagMs: eventLoops.lagOf(assignmentId) };
   }
 
-  /** A start without a control group is judged by what its processes use: first by a sum that counts shared memory several times. */
+  /** Without a cgroup, the usage of its processes decides. The first estimate counts shared memory several times. */
   outOfMemory({ assignmentId, workload }: Assigned, memory: number): string | undefined {
     const limit = this.#limitsOf(workload)?.memory;
     if (limit === undefined) return undefined;
-    const group = this.#options.controlGroups.locate(this.#runOf(assignmentId)?.memoryGroup);
+    const group = this.#options.cgroups.locate(this.#runOf(assignmentId)?.memoryGroup);
     if (group !== undefined) return killedIn(group, limit);
     if (memory <= limit) return undefined;
     const exact = exactMemoryOf(markOf(this.#options.agentId, assignmentId)) ?? memory;
@@ -176,7 +175,7 @@ export class ProcessRuntime implements Runtime {
     const run = this.#runOf(assignmentId);
     const end = endOfRun(run, workload, this.#argvOf(workload));
     const outOfMemory = killedIn(
-      this.#options.controlGroups.locate(run?.memoryGroup),
+      this.#options.cgroups.locate(run?.memoryGroup),
       this.#limitsOf(workload)?.memory,
     );
     return end?.kind !== 'exited' || outOfMemory === undefined ? end : { ...end, outOfMemory };
@@ -241,7 +240,7 @@ export class ProcessRuntime implements Runtime {
   release(assigned: Assigned): void {
     const { assignmentId } = assigned;
     this.#options.eventLoops.end(assignmentId);
-    this.#options.controlGroups.remove(assignmentId);
+    this.#options.cgroups.remove(assignmentId);
     this.#options.secrets.release(assigned);
   }
 
@@ -271,7 +270,7 @@ export class ProcessRuntime implements Runtime {
 
   #familyOf(assignmentId: string, leader: Handle): Family {
     const run = this.#runOf(assignmentId);
-    // A service can write the run file of an unprivileged keeper: it must not name a session for root to kill.
+    // A service can write the run file of an unprivileged shim, so it must not be able to name a session for root to kill.
     const isMarked = run?.isMarked === true || this.#user !== undefined;
     return {
       agentId: this.#options.agentId,
@@ -285,7 +284,7 @@ export class ProcessRuntime implements Runtime {
   }
 }
 
-/** In words, whether the kernel killed processes of a start for memory. */
+/** A message if the kernel OOM-killed processes of a start. */
 function killedIn(group: string | undefined, limit: number | undefined): string | undefined {
   const kills = group === undefined ? undefined : memoryKillsIn(group);
   if (kills === undefined || limit === undefined) return undefined;

@@ -1,37 +1,36 @@
-// The machine's processes, as far as an agent must know them: which one is which, and which ones belong to a replica.
+// Identifies the machine's processes, and finds those that belong to a replica.
 //
-// T1. A pid alone names nothing: start time and boot id tell a process from the next one with its pid. Both are checked
-//     immediately before each signal.
-// T2. A zombie is dead, even where nothing reaps it (a container whose pid 1 does not).
-// T3. What a replica started belongs to it, wherever it went. Session, process group, environment, open files and title
-//     can all change: a daemon leaves its session, nginx overwrites its environment with a title. The mark is a soft
-//     limit on file locks (RLIMIT_LOCKS), which Linux has not enforced since 2.4 and each child inherits. It needs no
-//     privileges, unlike a control group, and is readable for every process.
-// T4. A process without a mark belongs to a replica if its environment says so, or if it is in a session that this agent
-//     saw its replica lead: replicas that an earlier version started, and systems whose shell cannot set the limit.
-// T5. A process that writes to the replica's output belongs to it, too, even if it lost its mark (`su` may reset limits).
-// T6. Without /proc only the process group is known.
+// T1. Pids are reused, so a process is identified by pid, start time and boot id. These are checked immediately before each
+//     signal.
+// T2. A zombie counts as dead, even if it is never reaped (in a container whose pid 1 does not reap).
+// T3. All descendants of a replica belong to it. Session, process group, environment, open files and title can all change: a
+//     daemon leaves its session, and nginx overwrites its environment with a title. So the mark is a soft limit on file locks
+//     (RLIMIT_LOCKS), which children inherit and Linux has not enforced since 2.4. Unlike a cgroup it needs no privileges, and it
+//     is readable for every process.
+// T4. An unmarked process belongs to a replica if its environment names it, or if it is in a session that this agent saw the
+//     replica lead. This covers replicas started by earlier versions, and shells that cannot set the limit.
+// T5. A process that writes to the replica's output also belongs to it, even if it lost its mark (`su` may reset limits).
+// T6. Without /proc, only the process group is known.
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { digest128 } from '../../../src/lib/hash.ts';
 import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
 
-/** In the environment of each process that an agent starts, and of what that one starts in turn. */
+/** Set for every process that an agent starts, and inherited by its descendants. */
 export const agentVariable = 'ORION_AGENT_ID';
 export const assignmentVariable = 'ORION_ASSIGNMENT_ID';
-/** Of a program that a person runs beside a replica (tunnels/program.ts): its pid. */
+/** Holds the pid of an `orion exec` program (tunnels/program.ts). */
 export const attachedVariable = 'ORION_ATTACHED';
 
-/** Where `readOr` reads to: a look at all processes reads hundreds of small files, and `readFileSync` takes twice as long. */
+/** The buffer of `readOr`. A scan reads hundreds of small files, and `readFileSync` takes twice as long. */
 const block = Buffer.allocUnsafeSlow(64 * 1024);
 
-/** True where the kernel tells of its processes in files. */
 export const hasProc = fs.existsSync('/proc/self/stat');
 
 export const bootId = readOr('/proc/sys/kernel/random/boot_id').trim();
 
-/** How the processes of one replica are known. */
+/** Identifies the processes of one replica. */
 export interface Family {
   readonly agentId: string;
   readonly assignmentId: string;
@@ -39,7 +38,7 @@ export interface Family {
   readonly leader: ProcessIdentity;
   /** T4: its session; undefined if its processes have marks, or if this agent never saw the leader alive. */
   readonly session: number | undefined;
-  /** The agent's own processes that serve the replica (keeper.ts). */
+  /** The agent's own processes that serve the replica (shim.ts). */
   readonly shim: ProcessIdentity | undefined;
   readonly relay: ProcessIdentity | undefined;
   /** Path of the pipe that takes its output. */
@@ -82,7 +81,7 @@ export function isFamilyAlive(family: Family): boolean {
 /** Passes over the process table that one SIGKILL makes, while processes still start others. */
 const killPassesMax = 50;
 
-/** Signals each process of the family, and those that they start meanwhile. Answers which they were. */
+/** Signals each process of the family, including those forked meanwhile, and returns them. */
 export function signalFamily(family: Family, signal: NodeJS.Signals): readonly ProcessIdentity[] {
   if (!hasProc) return signalGroup(family.leader, signal) ? [family.leader] : [];
   const signalled = new Map<string, ProcessIdentity>();
@@ -101,15 +100,15 @@ export function signalFamily(family: Family, signal: NodeJS.Signals): readonly P
   return [...signalled.values()];
 }
 
-/** False also for a process that has ended, and whose parent does not know it yet. */
+/** False for a zombie too. */
 export const isReaped = ({ pid, startTime }: ProcessIdentity): boolean =>
   readStat(pid)?.startTime !== startTime;
 
 const startedBy = new Map<string, ReadonlyMap<string, ProcessIdentity>>();
 
 /**
- * By assignment, the oldest process that this agent started for it. It finds the replicas whose records are lost, as long
- * as their environment is readable. Read once for all that is asked in one turn.
+ * The oldest process that this agent started for each assignment. Finds replicas whose records are lost, if their environment
+ * is readable. Cached for one turn.
  */
 export function findStarted(agentId: string): ReadonlyMap<string, ProcessIdentity> {
   const known = startedBy.get(agentId);
@@ -144,7 +143,7 @@ function membersOf(family: Family, all: readonly Listed[]): Listed[] {
   const mark = String(markOf(family.agentId, family.assignmentId));
   const isOurs = ({ pid, startTime }: Listed): boolean =>
     [shim, relay].some((one) => one?.pid === pid && one.startTime === startTime);
-  // Nobody starts a process before itself.
+  // A descendant cannot be older than its ancestor.
   const later = all.filter((one) => !(Number(one.startTime) < Number(leader.startTime)));
   const candidates = later.filter((one) => !one.isZombie && !isOurs(one) && one.parent !== relay?.pid);
   const members = candidates.filter((one) => {
@@ -183,7 +182,7 @@ function signalOne({ pid, startTime }: Listed, signal: NodeJS.Signals): void {
   try {
     if (readStat(pid)?.startTime === startTime) process.kill(pid, signal);
   } catch {
-    // Gone in the meantime, or another user's: `isFamilyAlive` tells.
+    // It has exited, or belongs to another user. `isFamilyAlive` finds out.
   }
 }
 
@@ -216,7 +215,7 @@ interface Listed extends Stat {
 
 let listed: readonly Listed[] | undefined;
 
-/** The process table, read once for all that is asked in one turn: many replicas may be stopped at once. */
+/** The process table, cached for one turn, since many replicas may stop at once. */
 function processes(): readonly Listed[] {
   if (listed === undefined) {
     listed = readProcesses();

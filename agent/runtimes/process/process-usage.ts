@@ -1,8 +1,8 @@
-// What the processes of each replica use, summed by their marks (process-table.ts).
+// Sums the resource usage of each replica's processes by their marks (process-table.ts).
 //
-// W1. It reads as little as it can, since it is asked every few seconds: a process without a mark, as most of a machine are, is read
-//     again only once in `foreignLooks` looks. By then its pid may be that of another process.
-// W2. The processor time of a process that ended counts for its parent, once that has heard of the end. So the sum of a replica goes on.
+// W1. This runs every few seconds, so it reads as little as possible. Unmarked processes, the majority, are reread only once in
+//     `foreignScans` scans, in case their pid was reused.
+// W2. The CPU time of an exited process is added to its parent when it is reaped, so a replica's total keeps growing.
 
 import * as fs from 'node:fs';
 import { uptime } from 'node:os';
@@ -15,10 +15,10 @@ export interface Used {
   readonly memory: number;
 }
 
-const foreignLooks = 12;
-/** A process has its mark by then, in seconds: the shell that starts it sets it first. */
+const foreignScans = 12;
+/** A process of this age has its mark, because the shell that starts it sets the mark first. */
 const markedSeconds = 2;
-/** proc(5): the kernel tells times in hundredths of a second on every platform. */
+/** proc(5): times are in hundredths of a second on every platform. */
 const ticksPerSecond = 100;
 
 interface Known {
@@ -31,7 +31,7 @@ let foreign = new Set<string>();
 let looks = 0;
 let current: ReadonlyMap<string, Used> | undefined;
 
-/** Of all processes with `mark`; where the system sets no marks, of the process `leader` alone. Read once for all that is asked in one turn. */
+/** The usage of all processes with `mark`, or of `leader` alone on a system without marks. Cached for one turn. */
 export function usageOf(mark: number, leader: ProcessIdentity): Used | undefined {
   if (!hasProc) return undefined;
   if (current === undefined) {
@@ -45,8 +45,8 @@ export function usageOf(mark: number, leader: ProcessIdentity): Used | undefined
 }
 
 /**
- * Of all processes with `mark`, in bytes: shared pages are divided among those that share them. It costs much more than `usageOf`.
- * Undefined: the system does not tell.
+ * The bytes used by all processes with `mark`, with shared pages divided among their users. Much more expensive than `usageOf`.
+ * Undefined if the system does not report it.
  */
 export function exactMemoryOf(mark: number): number | undefined {
   let sum = 0;
@@ -62,7 +62,7 @@ export function exactMemoryOf(mark: number): number | undefined {
 function readAll(): ReadonlyMap<string, Used> {
   const sums = new Map<string, Used>();
   const seen = new Set<number>();
-  if (looks % foreignLooks === 0) foreign = new Set();
+  if (looks % foreignScans === 0) foreign = new Set();
   looks += 1;
   for (const name of fs.readdirSync('/proc')) {
     const pid = Number(name);
@@ -103,7 +103,7 @@ function readText(path: string): string {
       fs.closeSync(file);
     }
   } catch {
-    return ''; // It has ended.
+    return ''; // It has exited.
   }
 }
 

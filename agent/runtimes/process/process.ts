@@ -1,8 +1,8 @@
-// Starting a workload's process so that it outlives the agent.
+// Starts a workload's process so that it outlives the agent.
 //
-// P1. A session of its own, and no pipe to the agent: a keeper (keeper.ts) starts it, and its output goes to the log.
-// P2. Arguments reach the program byte for byte: no splitting, and no shell interprets them.
-// P3. The environment is what is listed here, what the workload asks for, and what orion says, which wins.
+// P1. It has its own session and no pipe to the agent. A shim (shim.ts) starts it, and its output goes to the log.
+// P2. Arguments reach the program byte for byte, without splitting or shell expansion.
+// P3. The environment consists of the variables listed here, the workload's, and orion's, which take precedence.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -28,22 +28,22 @@ const inherited = ['PATH', 'HOME', 'USER', 'LOGNAME', 'SHELL', 'LANG', 'LC_ALL',
 export interface LaunchOptions extends StartOptions {
   /** Program and arguments. */
   readonly argv: readonly string[];
-  /** Of the agent alone, beside those of every replica. */
+  /** Added by the agent to the variables of every replica. */
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
   readonly nodeId: string;
   readonly machine: Pick<Machine, 'user' | 'pathFor' | 'gpuVariables'>;
   readonly logFile: string;
-  /** Where the keeper records what becomes of the process; `beginRun` made it. */
+  /** Where the shim records the process's state. `beginRun` created it. */
   readonly runFile: string;
   readonly groups: readonly Cgroup[];
-  /** See `ArchiveControllerOptions`. */
+  /** See `ShimOptions`. */
   readonly opening: readonly string[];
 }
 
 export const inputFileOf = (runFile: string): string => `${runFile}.in`;
 
-/** Starts the process. It never throws for what a workload can get wrong. */
+/** Starts the process. A mistake in the workload is returned, never thrown. */
 export async function launch(options: LaunchOptions): Promise<Started> {
   const { workload, assignmentId } = options.assigned;
   const { argv, agentId, logFile, runFile } = options;
@@ -111,7 +111,7 @@ function missingScript({ path, entry, command = [] }: Workload): string | undefi
   return scriptSuffixes.some((suffix) => fs.existsSync(`${file}${suffix}`)) ? undefined : file;
 }
 
-/** The script is a file without a name: it holds the environment, and a shell shows its arguments to everyone. */
+/** The script is an unlinked file, because it holds the environment and arguments are visible to all users. */
 function spawnShim(script: string, path: string, cwd: string): ChildProcess {
   fs.writeFileSync(path, script, { mode: 0o600 });
   const input = fs.openSync(path, 'r');
@@ -128,7 +128,7 @@ function spawnShim(script: string, path: string, cwd: string): ChildProcess {
   }
 }
 
-/** Resolves when the process is in the run file, or when the keeper ended without it. */
+/** Resolves when the process is in the run file, or the shim has exited without it. */
 async function isReady(shim: ChildProcess): Promise<void> {
   const pipe = shim.stdio[shimReadyDescriptor] as Readable;
   await new Promise<void>((settle) => {
@@ -139,7 +139,7 @@ async function isReady(shim: ChildProcess): Promise<void> {
   pipe.destroy();
 }
 
-/** How the process of a run ended, in words and numbers; undefined without a record. */
+/** How the process of a run ended. Undefined if that was not recorded. */
 export function endOfRun(
   run: Run | undefined,
   workload: Workload,
@@ -217,7 +217,7 @@ function inheritedEnvironment(): Record<string, string> {
   return environment;
 }
 
-/** The kernel says ENOENT for a program, for what a script names behind `#!`, and for a working directory that is not there. */
+/** ENOENT may refer to the program, the interpreter after `#!`, or the working directory. */
 function explain(error: unknown, { path }: Workload, [program = '']: readonly string[]): string {
   if (!fs.existsSync(path)) return `the working directory ${path} does not exist on this node`;
   if (!canEnter(path)) return `the working directory ${path} may not be entered on this node`;

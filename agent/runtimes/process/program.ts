@@ -1,5 +1,5 @@
-// A program that the agent runs for a moment beside a replica, as a health check does. What it leaves behind has the variables of the
-// replica, and ends with it.
+// Runs a short program next to a replica, such as a health check. Its leftover processes have the replica's variables, and are
+// killed with the replica.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -7,7 +7,7 @@ import { isErrno } from '../../files.ts';
 import type { BesideEnd } from '../runtime.ts';
 
 export const outputBytesMax = 2_048;
-/** For what the program wrote last: a process that it left behind may keep its output open for ever. */
+/** Timeout for the program's last output, since a leftover process may keep the pipe open for ever. */
 const outputMs = 100;
 
 export function runProgram(
@@ -62,7 +62,7 @@ export function runProgram(
   });
   return () => {
     isOver = true;
-    // Until its exit was noticed, its pid is nobody else's.
+    // Its pid cannot be reused until its exit has been noticed.
     const { pid, exitCode, signalCode } = child;
     if (pid === undefined || exitCode !== null || signalCode !== null) return;
     try {

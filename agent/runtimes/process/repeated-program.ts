@@ -1,17 +1,17 @@
-// A program that runs again and again beside a replica, without output: a health check that passes.
+// Runs a program repeatedly next to a replica and discards its output, as for a passing health check.
 //
-// Q1. To start a process, the kernel copies the page tables of its parent. That takes milliseconds of the agent's time, and more the more
-//     memory it uses. So a small shell, kept for each such program, starts it.
-// Q2. A run that is ended early is killed with its shell, and the next run gets a new one.
-// Q3. A shell ends when its input does, so none outlives the agent.
+// Q1. A fork copies the parent's page tables, which costs the agent milliseconds, and more as its memory grows. So a small shell,
+//     kept for each such program, starts it.
+// Q2. An aborted run is killed with its shell, and the next run gets a new shell.
+// Q3. A shell exits when its input closes, so none outlives the agent.
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import type { BesideEnd } from '../runtime.ts';
 
 /**
- * Each line of its input is one run, and each line of its output an exit code. Its arguments are the folder, the program and its own.
- * Where the shell starts the program directly, it need not copy itself (`vfork`), which takes less than half the time. Only a name that
- * is one of the shell's own commands needs a copy, to mean the program of that name.
+ * Each input line starts one run, and each output line is an exit code. The arguments are the directory, the program and its
+ * arguments. Starting the program directly lets the shell use `vfork`, which takes less than half the time. Only a name that is
+ * also a shell builtin needs a subshell, to run the program of that name.
  */
 const script = `exec 3>&1 >/dev/null 2>&1
 case $(cd "$0" && command -v "$1") in
@@ -21,7 +21,7 @@ esac`;
 
 export interface RepeatedProgramOptions {
   readonly argv: readonly string[];
-  /** What stands before the shell that is kept (secrets/opening.ts); empty: nothing. */
+  /** The prefix of the shell's command (secrets/opening.ts). May be empty. */
   readonly opening: readonly string[];
   readonly cwd: string;
   readonly environment: Readonly<Record<string, string>>;
@@ -47,12 +47,12 @@ export class RepeatedProgram {
     }
   }
 
-  /** Nothing of the program runs from now on; another run may follow. */
+  /** Kills the current run. Another may follow. */
   end(): void {
     const shell = this.#shell;
     this.#shell = undefined;
     this.#onEnd = undefined;
-    // Until its exit was noticed, its pid is nobody else's.
+    // Its pid cannot be reused until its exit has been noticed.
     if (shell?.pid === undefined || shell.exitCode !== null || shell.signalCode !== null) return;
     try {
       process.kill(-shell.pid, 'SIGKILL');
@@ -77,7 +77,7 @@ export class RepeatedProgram {
     };
     shell.once('error', onLost);
     shell.once('exit', onLost);
-    shell.stdin.on('error', () => {}); // Its exit tells the same.
+    shell.stdin.on('error', () => {}); // The shell's exit reports this too.
     shell.stdout.on('data', (line: Buffer) => {
       const code = Number(line.toString());
       if (this.#shell === shell) this.#settle(code === 0, `exited with code ${code}`);

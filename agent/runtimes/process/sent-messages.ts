@@ -1,4 +1,4 @@
-// What a Node service passes to `process.send`: sent-recorder.cts writes it to the run file of the replica, from which each agent reads.
+// Reads the messages that a Node service passes to `process.send`. sent-recorder.cts writes them to the replica's run file.
 
 import { appendFileSync } from 'node:fs';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
@@ -8,10 +8,10 @@ import { userFileOf } from './shim.ts';
 
 const recorder = helperPath('sentRecorder');
 
-/** Stands in the run file of a start whose messages are recorded. */
+/** Marks the run file of a start whose messages are recorded. */
 const recordedLine = 'records';
 
-/** Only programs that are asked for a message get `process.send`: others may take it for a sign that Node forked them. */
+/** Only programs with a message check get `process.send`. Others might conclude that Node forked them. */
 export const isRecorded = ({ workload, health }: Assigned): boolean =>
   workload.runtime === 'node' && workload.entry !== undefined && health?.ready?.message !== undefined;
 

@@ -14,7 +14,7 @@
 
   // Processes that the program forks load this file as well, but have a channel to the program.
   if (path !== undefined && isMainThread && process.send === undefined) {
-    // Opened now: the program may give up its rights.
+    // Opened now, since the program may drop its privileges.
     const file = openSync(path, constants.O_WRONLY | constants.O_APPEND);
     const sent = new Set(['']);
     const write = (line = '') => {

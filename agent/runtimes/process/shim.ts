@@ -1,23 +1,24 @@
-// The keeper of a process: a small shell that starts it, outlives the agent, and records how it ended.
+// The shim: a small shell that starts a process, outlives the agent, and records the exit status.
 //
-// A process reports its end to its parent alone. If the agent were the parent, the exit code of a process that ends
-// while no agent lives would be lost, and a service that must run once could not be told from one that never ran.
+// Only a parent learns the exit status of a process. If the agent were the parent, the status would be lost while no agent runs,
+// and a service that ran once could not be distinguished from one that never ran.
 //
-// K1. The keeper appends what happened to the run file, in this order: its own identity, the relay's, the process's
-//     before its program is loaded, and the end. A process that is not in the run file has not run any of its program.
-//     The relay does not record itself: it starts in the background, and a short program could end first.
-// K2. Output goes through a pipe to a relay (`tee`) that appends it to the log. Its own standard output is not the log, so only
-//     a replica's processes have a file of the agent's directory there. A program may open /dev/stderr by path:
-//     the kernel then opens the same file again, and `>` would empty a regular file.
-// K3. Nothing that happens to the log blocks or ends a service. The process holds the pipe open for reading, too, so that
-//     it never receives SIGPIPE; a relay that cannot write (a full disk) drops output for a second and tries again.
-// K4. Keeper and relay ignore the signals that ask a service to stop: they end when the service has ended.
-// K5. Only the process and its descendants carry the mark (process-table.ts), and are in the control groups of the start. If the
-//     process cannot join a group, it runs without.
-// K6. Secrets are opened in the process that becomes the program, so that the keeper never has them, and before it joins a control group:
-//     what opens them needs memory of its own.
+// K1. The shim appends to the run file, in this order: its own identity, the relay's, the process's (before its program is
+//     loaded), and the exit. A process that is not in the run file has not run any of its program. The relay does not record
+//     itself: it starts in the background, and a short program could exit first.
+// K2. Output goes through a pipe to a relay (`tee`) that appends it to the log. The relay's standard output is not the log, so
+//     only a replica's processes have a file of the agent's directory there. The pipe is needed because a program may open
+//     /dev/stderr by path: the kernel then reopens the same file, and `>` would truncate a regular one.
+// K3. No problem with the log blocks or kills a service. The process also holds the pipe open for reading, so it never receives
+//     SIGPIPE. A relay that cannot write (a full disk) drops output for a second and retries.
+// K4. Shim and relay ignore the signals that stop a service, and exit after the service has exited.
+// K5. Only the process and its descendants carry the mark (process-table.ts) and are in the start's cgroups. If the process
+//     cannot join a cgroup, it runs without.
+// K6. Secrets are opened in the process that becomes the program, so the shim never has them. That happens before it joins a
+//     cgroup, because the opener needs memory too.
 //
-// With `--run-as`, keeper and relay are root, and only root can write the run file. The process reports to a second file, `userFileOf`.
+// With `--run-as`, shim and relay are root, and only root can write the run file. The process reports to a second file,
+// `userFileOf`.
 
 import { shellNames } from '../../../src/model/manifest/rules.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
@@ -28,7 +29,7 @@ import { quote, shellVariablesOf } from '../../users/unprivileged.ts';
 import type { Cgroup } from './cgroups.ts';
 import { bootId, identityOf } from './process-table.ts';
 
-export interface ArchiveControllerOptions {
+export interface ShimOptions {
   /** Program and arguments. */
   readonly argv: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -39,20 +40,20 @@ export interface ArchiveControllerOptions {
   /** See `markOf`. */
   readonly mark: number;
   readonly groups: readonly Cgroup[];
-  /** Prints what sets further variables (secrets/opening.ts); empty: none. */
+  /** A command that prints assignments of further variables (secrets/opening.ts). May be empty. */
   readonly opening: readonly string[];
 }
 
 /** What the run file says about the last start of a replica. */
 export interface Run {
-  /** Of the kernel that ran it. */
+  /** The boot id of the kernel that ran it. */
   readonly boot: string;
   readonly shim: ProcessIdentity | undefined;
   readonly relay: ProcessIdentity | undefined;
   readonly process: ProcessIdentity | undefined;
   /** K5: whether the shell could set the mark. */
   readonly isMarked: boolean;
-  /** Path of the control group that limits its memory. */
+  /** The path of its memory cgroup. */
   readonly memoryGroup: string | undefined;
   /** Why its secrets could not be opened. */
   readonly unopened: string | undefined;
@@ -60,15 +61,15 @@ export interface Run {
   readonly end: { readonly kind: 'exited' | 'notExecuted'; readonly code: number } | undefined;
 }
 
-/** The descriptor on which the keeper writes a line when the process is in the run file. */
+/** The descriptor to which the shim writes a line once the process is in the run file. */
 export const shimReadyDescriptor = 3;
 
-/** Where the pipe of the output stands until the keeper has opened it. */
+/** The path of the output pipe until the shim has opened it. */
 export const pipePathOf = (logFile: string): string => `${logFile}.pipe`;
 
 export const userFileOf = (runFile: string): string => `${runFile}.user`;
 
-/** The script of one start. The whole of it is one compound command: a shell that reads only a part runs nothing. */
+/** The script of one start. It is a single compound command, so a shell that reads only part of it runs nothing. */
 export function shimScript({
   argv,
   environment,
@@ -78,7 +79,7 @@ export function shimScript({
   mark,
   groups,
   opening,
-}: ArchiveControllerOptions): string {
+}: ShimOptions): string {
   const exported = Object.entries(environment).filter(([name]) => !shellNames.test(name));
   const program = [...shellVariablesOf(environment), ...argv];
   const pipe = quote(pipePathOf(logFile));
@@ -134,21 +135,21 @@ const openingScript = (opening: readonly string[]): string => `\
   unset __secrets
 `;
 
-/** A process that writes 0 joins a group by itself. */
+/** Writing 0 moves the writer itself into the cgroup. */
 function joining({ path, limited }: Cgroup): string {
   const note = limited.includes('memory') ? `echo ${quote(`memoryGroup ${path}`)} >> "$__run"` : ':';
   return `  if echo 0 > ${quote(`${path}/cgroup.procs`)}; then ${note}; fi\n`;
 }
 
 /**
- * Makes the run file of a start, before the replica's record says that it is launched. So a missing process in it means
- * that none was started, unless the machine has lost its power since.
+ * Creates the run file before the replica's record marks it as launched. A run file without a process therefore means that none
+ * was started, unless there was a power cut since.
  */
 export function beginRun(runFile: string): void {
   replaceFile(runFile, `boot ${bootId}\n`);
 }
 
-/** What stands in a run file; undefined when there is none. */
+/** Undefined if the file does not exist. */
 export function readRun(runFile: string): Run | undefined {
   const text = readBeginning(runFile);
   if (text === '') return undefined;

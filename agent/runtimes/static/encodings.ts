@@ -1,4 +1,4 @@
-// Compressed forms of a file: one that stands beside it (`app.js.br`, `app.js.gz`), or one that is made while it is sent.
+// Compressed variants of a file: precompressed next to it (`app.js.br`, `app.js.gz`), or compressed on the fly.
 
 import type { Transform } from 'node:stream';
 import { constants, createBrotliCompress, createGzip } from 'node:zlib';
@@ -13,7 +13,7 @@ export type Encoding = (typeof encodings)[number];
 
 /** A smaller file is sent as it is. */
 const bytesMin = 1_024;
-/** Files that are compressed at the same time; others are sent as they are, so that memory and processor stay free. */
+/** Maximum concurrent compressions. Further files are sent uncompressed, to bound memory and CPU use. */
 const compressingMax = 16;
 
 const text =

@@ -1,5 +1,5 @@
-// Entity tags of files, which follow from their content: all replicas of a site give a file the same one, and another one once it changes.
-// Why not from size and time alone: after a deployment, another file may have both.
+// Content-based entity tags, so all replicas of a site agree on a file's tag, and it changes with the file. Size and time are not
+// enough: after a deployment, a different file may have the same ones.
 
 import { createHash } from 'node:crypto';
 import type { SiteFile } from './site-files.ts';
@@ -10,7 +10,7 @@ const readBytesMax = 1024 * 1024;
 const knownMax = 10_000;
 
 export class EntityTags {
-  /** Names the files that the site was made of; undefined if nothing does. */
+  /** Identifies the version of the site's files, if there is one. */
   readonly #version: string | undefined;
   readonly #known = new Map<string, { readonly state: string; readonly tag: string }>();
 

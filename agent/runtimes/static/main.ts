@@ -1,5 +1,5 @@
-// The process of a static site: serves a folder on PORT until it is asked to stop. Argument: SiteOptions as JSON.
-// It listens on loopback: published ports and routes lead to it (docs/guides/network.md).
+// The process of a static site: serves a directory on PORT until it is stopped. Its argument is SiteOptions as JSON. It listens
+// on loopback, behind published ports and routes (docs/guides/network.md).
 
 import { createServer } from 'node:http';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -9,20 +9,20 @@ import { SiteFiles } from './site-files.ts';
 const options = JSON.parse(process.argv[2] ?? '{}') as SiteOptions;
 const port = Number(process.env['PORT']);
 
-/** Longer than proxies keep a connection that nobody uses, in milliseconds. */
+/** Longer than proxies keep an idle connection. */
 const keepAliveMs = 75_000;
-/** While it stops, between two looks for connections that nobody uses any more, in milliseconds. */
-const idleLookMs = 50;
+/** Interval for closing idle connections during shutdown. */
+const idlePollMs = 50;
 
-/** In the log of the replica. */
-const tell = (line: string): void => void process.stderr.write(`${line}\n`);
+/** Writes to the replica's log. */
+const print = (line: string): void => void process.stderr.write(`${line}\n`);
 
 const site = new Site(options);
 
 const server = createServer({ keepAliveTimeout: keepAliveMs }, (request, response) => {
   site.answer(request, response).catch((error: unknown) => {
     if (isDeparture(error)) return;
-    tell(`${request.method} ${request.url}: ${messageOf(error)}`);
+    print(`${request.method} ${request.url}: ${messageOf(error)}`);
     if (response.headersSent) response.destroy();
     else
       response
@@ -32,7 +32,7 @@ const server = createServer({ keepAliveTimeout: keepAliveMs }, (request, respons
 });
 
 function fail(message: string): void {
-  tell(message);
+  print(message);
   process.exitCode = 1;
   server.close();
 }
@@ -40,7 +40,7 @@ function fail(message: string): void {
 for (const signal of ['SIGTERM', 'SIGINT', 'SIGQUIT', 'SIGHUP', 'SIGUSR1', 'SIGUSR2'] as const) {
   process.once(signal, () => {
     server.close();
-    setInterval(() => server.closeIdleConnections(), idleLookMs).unref(); // Of a client whose last answer ends later, too.
+    setInterval(() => server.closeIdleConnections(), idlePollMs).unref(); // Also closes connections whose last response finishes later.
   });
 }
 
@@ -52,4 +52,4 @@ const page =
 await page?.handle.close();
 if (fallback !== undefined && page === undefined)
   fail(`static.fallback: there is no file ${fallback} in ${folder}`);
-else server.listen(port, '127.0.0.1', () => tell(`serving ${folder} on port ${port}`));
+else server.listen(port, '127.0.0.1', () => print(`serving ${folder} on port ${port}`));

@@ -1,6 +1,6 @@
-// Answers one request for a file of the site (RFC 9110): a client gets no file that it has already, and parts alone if it asks for them.
-// Why not `send` or `sirv`: they name files by size and time, so that replicas on different nodes disagree, and a deployment may change a
-// file unnoticed. Neither compresses.
+// Responds to a request for a site's file, with conditional and range requests (RFC 9110).
+// `send` and `sirv` are not used: they derive tags from size and time, so replicas on different nodes disagree and a deployment
+// may change a file unnoticed. Neither compresses.
 
 import { lookup } from 'mrmime';
 import type { IncomingMessage, OutgoingHttpHeaders, ServerResponse } from 'node:http';
@@ -45,10 +45,10 @@ export class Site {
     this.#tags = new EntityTags(options.version);
   }
 
-  /** Rejects when the disk fails, or when the client leaves. */
+  /** Rejects on a disk error, or when the client disconnects. */
   async answer(request: IncomingMessage, response: ServerResponse): Promise<void> {
     if (request.method !== 'GET' && request.method !== 'HEAD') {
-      return say(response, 405, 'Only GET and HEAD are answered here.', { allow: 'GET, HEAD' });
+      return say(response, 405, 'Only GET and HEAD are allowed.', { allow: 'GET, HEAD' });
     }
     const [, path = '/', query = ''] =
       /^(?:https?:\/\/[^/?]*)?([^?]*)(\?.*)?$/is.exec(request.url ?? '') ?? [];
@@ -93,7 +93,9 @@ export class Site {
       }
       const part = range === undefined || !isSame(request, headers) ? undefined : rangeIn(range, stats.size);
       if (part === 'outside') {
-        return say(response, 416, 'The file is shorter.', { 'content-range': `bytes */${stats.size}` });
+        return say(response, 416, 'The range is beyond the end of the file.', {
+          'content-range': `bytes */${stats.size}`,
+        });
       }
       const { start, end } = part ?? { start: 0, end: stats.size - 1 };
       response.writeHead(part === undefined ? status : 206, {
@@ -119,7 +121,7 @@ export class Site {
     }
   }
 
-  /** Takes over `file`, and answers with it or with a compressed one. */
+  /** Takes ownership of `file`, and returns it or a compressed variant. */
   async #formOf(file: SiteFile, accepted: string | undefined): Promise<Form> {
     try {
       const tag = await this.#tags.tagOf(file);
@@ -146,7 +148,7 @@ function typeOf(path: string): string {
   return /^text\/|\/json$|\+json$/.test(type) ? `${type}; charset=utf-8` : type;
 }
 
-/** The client has it. */
+/** Whether the client's cached copy is current. */
 function isKnown({ headers }: IncomingMessage, answer: OutgoingHttpHeaders): boolean {
   const tags = headers['if-none-match'];
   if (tags !== undefined) {
@@ -158,13 +160,13 @@ function isKnown({ headers }: IncomingMessage, answer: OutgoingHttpHeaders): boo
   return headers['if-modified-since'] === answer['last-modified'];
 }
 
-/** The part that the client asks for is one of the file that it has begun. */
+/** Whether the requested range belongs to the version that the client has begun to download. */
 function isSame({ headers }: IncomingMessage, answer: OutgoingHttpHeaders): boolean {
   const condition = headers['if-range'];
   return condition === undefined || condition === answer['etag'] || condition === answer['last-modified'];
 }
 
-/** Undefined for what is answered with the whole file: several ranges, and what is none. */
+/** Undefined if the whole file is sent: for multiple ranges, or an invalid header. */
 function rangeIn(header: string, size: number): Range | 'outside' | undefined {
   const [, first = '', last = ''] = /^\s*bytes\s*=\s*(\d*)\s*-\s*(\d*)\s*$/i.exec(header) ?? [];
   if (first === '' && last === '') return undefined;
@@ -188,6 +190,6 @@ function say(
   response.end(`${text}\n`);
 }
 
-/** The client left before it had everything. */
+/** The client disconnected before the response was complete. */
 export const isDeparture = (error: unknown): boolean =>
   isErrno(error, 'ERR_STREAM_PREMATURE_CLOSE', 'ECONNRESET', 'EPIPE', 'ERR_STREAM_DESTROYED');

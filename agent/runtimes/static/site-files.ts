@@ -1,8 +1,8 @@
-// Which file of a site answers a path.
+// Maps a request path to a file of the site.
 //
-// F1. Nothing outside the folder of the site is served, wherever symbolic links lead.
-// F2. Names that begin with a dot are as if they were not there, except for `/.well-known`.
-// F3. Folders are not listed: one without an index.html has no page.
+// F1. Nothing outside the site's directory is served, even through symbolic links.
+// F2. Names that begin with a dot are hidden, except for `/.well-known`.
+// F3. Directories are not listed: one without an index.html has no page.
 
 import { lookup } from 'mrmime';
 import { constants, type Stats } from 'node:fs';
@@ -19,9 +19,9 @@ export interface SiteFile {
 
 export type Found =
   | { readonly kind: 'file'; readonly file: SiteFile }
-  /** No file answers it; `file`: what is shown instead. */
+  /** No file matches. `file` is shown instead. */
   | { readonly kind: 'missing'; readonly file: SiteFile | undefined }
-  /** `location` is relative, so that it also fits behind a proxy that takes a prefix away. */
+  /** `location` is relative, so it also works behind a proxy that strips a prefix. */
   | { readonly kind: 'moved'; readonly location: string }
   | { readonly kind: 'malformed' };
 
@@ -32,13 +32,13 @@ export class SiteFiles {
   readonly #folder: string;
   readonly #fallback: string | undefined;
 
-  /** `fallback`: a file within `folder` that answers paths without a file of their own. */
+  /** `fallback` is a file of the site that is served for paths without a file. */
   constructor(folder: string, fallback: string | undefined) {
     this.#folder = folder;
     this.#fallback = fallback;
   }
 
-  /** `path`: of a URL, encoded and without its query. May throw what the disk has to say. */
+  /** `path` is an encoded URL path without its query. May throw on I/O errors. */
   async find(path: string): Promise<Found> {
     const names = namesIn(path);
     if (names === undefined) return { kind: 'malformed' };
@@ -67,7 +67,7 @@ export class SiteFiles {
     return this.#openAt(path + suffix);
   }
 
-  /** Undefined unless there is a regular file within the folder (F1). */
+  /** Undefined unless it is a regular file inside the site's directory (F1). */
   async #openAt(wanted: string): Promise<SiteFile | undefined> {
     let handle: FileHandle | undefined;
     try {
@@ -92,10 +92,10 @@ export class SiteFiles {
   }
 }
 
-/** What open(2) says of names that lead to no file. ENXIO: a socket. */
+/** Errors of open(2) that mean there is no such file. ENXIO is a socket. */
 const absent = ['ENOENT', 'ENOTDIR', 'ENAMETOOLONG', 'ELOOP', 'ENXIO', 'EISDIR'];
 
-/** Undefined for a path that is not well encoded, or whose names hold what none can hold. */
+/** Undefined if the path is badly encoded, or contains characters that no file name can. */
 function namesIn(path: string): readonly string[] | undefined {
   let names: readonly string[];
   try {
@@ -112,7 +112,7 @@ function namesIn(path: string): readonly string[] | undefined {
 const isHidden = (name: string, at: number): boolean =>
   name.startsWith('.') && !(at === 0 && name === '.well-known');
 
-/** A script or a picture that is gone must not be answered with a page. */
+/** A request for a missing script or image must not get the fallback page. */
 function isAsset(name: string): boolean {
   const type = lookup(extname(name));
   return type !== undefined && type !== 'text/html';

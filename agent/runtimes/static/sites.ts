@@ -1,4 +1,4 @@
-// How an agent runs a static site: as a process like any other, whose program is main.ts.
+// Runs a static site as an ordinary process, whose program is main.ts.
 
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import type { Entries } from '../entries.ts';
@@ -6,7 +6,7 @@ import type { SiteOptions } from './responses.ts';
 
 const program = helperPath('staticSite');
 
-/** Of Node: answers are streams, so that it never needs much memory. */
+/** Responses are streamed, so Node needs little memory. */
 const nodeOptions = ['--max-semi-space-size=1'];
 
 export const sites: Entries = {

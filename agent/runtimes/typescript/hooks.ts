@@ -1,4 +1,4 @@
-// Runs in a thread of Node that loads the modules of a program (loader.ts).
+// Module hooks, which run in Node's loader thread (loader.ts).
 
 import * as fs from 'node:fs';
 import type { LoadHook } from 'node:module';

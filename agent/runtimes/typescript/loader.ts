@@ -1,4 +1,4 @@
-// Node loads this file before a program in TypeScript, if it cannot remove types itself (entries.ts).
+// Preloaded before a TypeScript program if Node cannot strip types itself (entries.ts).
 
 import * as fs from 'node:fs';
 import { createRequire, register } from 'node:module';

@@ -1,4 +1,4 @@
-// How Node is started for an entry in TypeScript: recent versions remove its types themselves.
+// Node's options for a TypeScript entry. Recent versions strip types themselves.
 
 import { pathToFileURL } from 'node:url';
 import { compareVersions } from '../../../src/model/services/runtime-versions.ts';

@@ -1,5 +1,5 @@
-// TypeScript without its types, for versions of Node that cannot do this themselves. Spaces take the place of what goes, so that lines
-// and columns stay. As in Node itself, syntax that needs more than that (`enum`, `namespace`) is an error.
+// Strips types for versions of Node that cannot. Types are replaced by spaces, which preserves lines and columns. As in Node
+// itself, syntax that needs a transformation (`enum`, `namespace`) is an error.
 
 import { transformSync } from '@swc/wasm-typescript';
 import * as fs from 'node:fs';

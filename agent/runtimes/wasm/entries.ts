@@ -1,5 +1,5 @@
-// WebAssembly programs run with WASI in a process of the agent's own Node (main.ts). Their limit of memory is that of the program:
-// memory that it asks for beyond it is refused.
+// Runs WebAssembly programs with WASI in a process of the agent's own Node (main.ts). The memory limit applies to the program
+// itself: allocations beyond it fail.
 
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -8,7 +8,7 @@ import { helperPath } from '../../../src/platform/helper-programs.ts';
 import type { Entries } from '../entries.ts';
 
 const pageBytes = 65_536;
-/** As many as there can be. */
+/** The maximum of a 32-bit memory. */
 const pagesMax = 65_536;
 
 const main = helperPath('wasm');

@@ -1,7 +1,8 @@
 // Runs one WebAssembly program with WASI in this process: `main.js MOUNTS FILE ARGUMENT...`, with the mounts as JSON.
 //
-// W1. The program sees its mounts, and the folder of its service as `.`, which it cannot change. There is no other way to files.
-// W2. Read-only folders lack the rights to write. Programs ask for rights that they do not use, so these are taken from what they ask for.
+// W1. The program can access only its mounts and, read-only, its service's directory as `.`.
+// W2. Read-only directories lack write rights. Programs request rights that they do not use, so these are removed from their
+//     requests.
 
 import { readFile } from 'node:fs/promises';
 import { basename } from 'node:path';
@@ -11,12 +12,12 @@ import type { Mount } from '../../../src/model/services/container-schema.ts';
 const rightsOf = (...bits: readonly number[]): bigint =>
   bits.reduce((all, bit) => all | (1n << BigInt(bit)), 0n);
 
-/** By their numbers in WASI preview 1: to open, list, and read links and facts. */
+/** WASI preview 1 rights to open, list, read links and stat. */
 const directoryRights = rightsOf(13, 14, 15, 18, 21);
 /** Also to read, seek, tell, advise and wait. */
 const readingRights = directoryRights | rightsOf(1, 2, 3, 5, 7, 27);
 
-/** As much of it as is used here: the types of Node have none. */
+/** The part of the API that is used here. Node's types lack it. */
 interface Engine {
   instantiate(
     program: Uint8Array,

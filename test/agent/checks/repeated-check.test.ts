@@ -20,7 +20,7 @@ function timesOf(firstMs: number, everyMs: number): number[] {
     everyMs,
     timeoutMs: 100,
     isEager: () => false,
-    onAnswer: () => {},
+    onResult: () => {},
   });
   clock.advance(3.5 * everyMs);
   check.stop();
