@@ -110,7 +110,7 @@ async function begin(count: number, check: Check, port: number): Promise<() => v
     onReport: () => {},
     leaseFile: '/dev/null',
     eventLoops: new EventLoops('bench', '/nowhere'),
-    controlGroups: new Cgroups('bench'),
+    cgroups: new Cgroups('bench'),
     secrets: new SecretOpening('bench', '/nowhere'),
     machine: new Machine('/nowhere'),
   });
