@@ -1,21 +1,22 @@
-// Capabilities: what agents and peers of different builds can say to each other.
+// Capabilities: how agents and peers of different builds negotiate their messages.
 //
-// C1. Each side names its capabilities in the `capabilitiesHeader` of the request and the answer that open `/ws`. A side of the first
-//     release names none, and ends the session over a field or a message that it does not know.
-// C2. A new field or message goes only to a side that named its capability. A field that may be ignored needs `tolerant` alone.
+// C1. Each side lists its capabilities in the `capabilitiesHeader` of the request and the response that open `/ws`. The first
+//     release lists none, and closes the session on an unknown field or message.
+// C2. A new field or message is sent only to a side that listed its capability. A field that may be ignored needs only
+//     `tolerant`.
 
 import type { z } from 'zod';
 
 export const capabilitiesHeader = 'orion-capabilities';
-/** Of an agent that cannot reach the leader: the peer shall connect the two (src/server/dispatcher/relay.ts). Peers of the first release ignore it. */
+/** Sent by an agent that cannot reach the leader, to request a relay (src/server/dispatcher/relay.ts). The first release ignores it. */
 export const relayHeader = 'orion-relay';
-/** Of a peer that does so: the address of the agent. */
+/** Sent by a relaying peer: the address of the agent. */
 export const relayedForHeader = 'orion-relayed-for';
-/** Of a peer that does so, in a locked cluster: the node of whose certificate the agent has proved to have the key. */
+/** Sent by a relaying peer in a secure cluster: the node that the agent authenticated as. */
 export const relayedNodeHeader = 'orion-relayed-node';
-/** Of an agent that opens a tunnel: which one the leader asked for (tunnel.ts). */
+/** Sent by an agent that opens a tunnel: the one that the leader requested (tunnel.ts). */
 export const tunnelHeader = 'orion-tunnel';
-/** Of an agent: which build it is, and the highest feature level that it supports (level.ts). For people. */
+/** Sent by an agent, for display: its build, and the highest feature level that it supports (level.ts). */
 export const buildHeaders = { version: 'orion-version', level: 'orion-level' } as const;
 
 /**
@@ -62,7 +63,7 @@ export type Capability = (typeof capabilities)[number];
 
 export const announcedCapabilities = capabilities.join(',');
 
-/** From the headers of an agent's request: what is absent, or is none, is left out. */
+/** Parses the headers of an agent's request; omits missing and invalid values. */
 export function parseBuild(headers: Readonly<Record<string, string | readonly string[] | undefined>>): {
   readonly version?: string;
   readonly level?: number;

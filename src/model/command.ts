@@ -1,10 +1,10 @@
-// Commands: the only way to change the state. One command is one log entry; `state.apply` answers each with a result.
-// Made by the API (on behalf of a user), by controllers and by the agents' gateway (both on the leader only, fenced).
+// Commands are the only way to change the state. One command is one log entry, and `state.apply` returns a result for each. The
+// API proposes them for users; controllers and the dispatcher propose fenced ones on the leader.
 //
 // C1. A command contains everything that apply needs: no clock, no random values, no lookup outside the state.
-// C2. A command of a controller or of the gateway carries its term (`fence`) and the versions that it was planned on; apply refuses it
-//     (STALE) if either has changed.
-// C3. `schema` names the form. A peer that does not know it stops; it never skips a committed command.
+// C2. A command of a controller or the dispatcher carries its term (`fence`) and the versions that it was planned on; apply
+//     refuses it (STALE) if either has changed.
+// C3. `schema` is the format version. A peer stops on an unknown one; it never skips a committed command.
 
 import type { ErrorCode, Issue } from '../lib/errors.ts';
 import { mergeParts } from '../lib/merge-parts.ts';
@@ -50,7 +50,7 @@ export interface Preconditions {
   readonly ifNoneMatch?: boolean | undefined;
 }
 
-/** Refused unless the entry's term is this one: its author led when it planned, and leads still. */
+/** Refused unless the entry has this term, which proves that the planning leader still leads. */
 export interface Fenced {
   readonly fence: { readonly term: number };
 }
@@ -73,8 +73,8 @@ export interface PlannedOn {
 }
 
 /**
- * `promote`: go on without waiting for the canary; `abort`: back to the last complete revision; `pause`: replace nothing more until
- * `resume`, or until the next revision.
+ * `promote`: continue without waiting for the canary; `abort`: revert to the last complete revision; `pause`: replace no more
+ * replicas until `resume` or the next revision.
  */
 export const rolloutActions = ['promote', 'abort', 'pause', 'resume'] as const;
 
@@ -109,7 +109,7 @@ export interface Manifest {
 /** An agent's report about the replica of one assignment. */
 export type AssignmentReport = ReplicaReport & { readonly assignmentId: string };
 
-/** Something that happened `count` times since the last command that told of it. */
+/** An event that occurred `count` times since it was last recorded. */
 export type SeenEvent = Event['spec'] & Event['status'];
 
 export type FeatureCommand = CommandsOf<(typeof features)[keyof typeof features]>;
@@ -124,10 +124,10 @@ export type CommandBody =
       readonly prune: boolean;
       /** With one service alone, and without `prune`. */
     } & Preconditions)
-  /** Leadership was handed over, as a user asked: done already, and written down alone. */
+  /** Records a completed leadership transfer in the audit. */
   | { readonly kind: 'leadership.moved'; readonly before: string; readonly after: string }
   | ({ readonly kind: 'service.scale'; readonly name: string; readonly replicas: number } & Preconditions)
-  /** A new revision with the workload of `revision`; absent, of the one before what it runs. Replicas stay as they are. */
+  /** A new revision with the workload of `revision` (default: the previous one). The number of replicas is unchanged. */
   | ({
       readonly kind: 'service.undo';
       readonly name: string;
@@ -135,7 +135,7 @@ export type CommandBody =
     } & Preconditions)
   /** A new revision with the same spec: every replica is replaced. */
   | ({ readonly kind: 'service.restart'; readonly name: string; readonly pull?: true } & Preconditions)
-  /** Its replicas end, and their number stays as it is; or they run again. Nothing changes if it is so already. */
+  /** Stops or starts all replicas without changing their number. Idempotent. */
   | ({ readonly kind: 'service.stop'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'service.start'; readonly name: string } & Preconditions)
   /** Starts a replacement of replica `index` on `node`; the replica stops once that is healthy. */
@@ -152,7 +152,7 @@ export type CommandBody =
       readonly index?: number | undefined;
       readonly node?: string | undefined;
     } & Preconditions)
-  /** What a user wants of the rollout under way; refused when there is none. */
+  /** An action on the current rollout; refused if there is none. */
   | ({
       readonly kind: 'service.rollout';
       readonly name: string;
@@ -164,15 +164,15 @@ export type CommandBody =
   | ({ readonly kind: 'route.delete'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'setting.put'; readonly name: string; readonly data: string } & Preconditions)
   | ({ readonly kind: 'setting.delete'; readonly name: string } & Preconditions)
-  /** Sealed by the client, or by the peer that it asked (src/platform/pki/secrets.ts). */
+  /** Sealed by the client, or by the peer that received the request (src/platform/pki/secrets.ts). */
   | ({ readonly kind: 'secret.put'; readonly sealed: SealedSecret; readonly bytes: number } & Preconditions)
   | ({ readonly kind: 'secret.delete'; readonly name: string } & Preconditions)
-  /** Their keys, sealed anew with the current secret of the cluster. A secret that was set meanwhile is left out. */
+  /** Reseals the keys of secrets with the current cluster secret. Skips a secret that was set meanwhile. */
   | {
       readonly kind: 'secret.reseal';
       readonly keys: readonly Pick<SealedSecret, 'name' | 'version' | 'key' | 'generation'>[];
     }
-  /** Refused when there is one of that name. `ttlSeconds`: until it expires; absent: it does not. */
+  /** Refused if the name is taken. Without `ttlSeconds` it never expires. */
   | {
       readonly kind: 'token.create';
       readonly name: string;
@@ -188,20 +188,20 @@ export type CommandBody =
   | ({ readonly kind: 'node.delete'; readonly name: string } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
   | ({ readonly kind: 'node.schedule'; readonly name: string; readonly schedulable: boolean } & Preconditions)
-  /** Its replicas move to other nodes. After `deadlineSeconds` those that are left are stopped; absent: as before, if it is drained. */
+  /** Moves its replicas to other nodes, and stops the rest after `deadlineSeconds`. Absent: a running drain keeps its deadline. */
   | ({
       readonly kind: 'node.drain';
       readonly name: string;
       readonly deadlineSeconds?: number | undefined;
     } & Preconditions)
-  /** Sets labels of people, or removes them where the value is null. */
+  /** Sets user labels; null removes one. */
   | ({
       readonly kind: 'node.label';
       readonly name: string;
       readonly labels: Readonly<Record<string, string | null>>;
     } & Preconditions)
   // Security of the cluster (security.ts). -------------------------------------------------------------------
-  /** Its first authority and secret, of which private parts are sealed. Refused when it has one. */
+  /** Creates the first CA and cluster secret, with their private parts sealed. Refused if they exist. */
   | {
       readonly kind: 'security.found';
       readonly mode: SecurityRow['mode'];
@@ -214,19 +214,19 @@ export type CommandBody =
       readonly machines: readonly JoinedMachine[];
       readonly invite?: NewInvite | undefined;
     }
-  /** Ends the conversion of an open cluster. */
+  /** Completes the conversion of an insecure cluster. */
   | { readonly kind: 'security.lock' }
-  /** Another authority and secret, beside those before. Refused unless that is sealed for every peer, and follows the last one. */
+  /** Adds a CA and a cluster secret. Refused unless the secret is the next generation and is sealed for every peer. */
   | {
       readonly kind: 'security.rotate';
       readonly generation: number;
       readonly authority: CaRecord;
       readonly authorityKey: string;
-      /** The new authority, signed by the one before. */
+      /** The new CA, signed by the previous one. */
       readonly cross: string;
       readonly sealed: SecretRecord['sealed'];
     }
-  /** Authorities and secrets before the current ones are worth nothing from now on. */
+  /** Revokes all CAs and cluster secrets except the current ones. */
   | { readonly kind: 'security.forget' }
   | { readonly kind: 'invite.create'; readonly invite: NewInvite }
   /** Takes an invitation, and adds the machines that came with it. */
@@ -239,14 +239,14 @@ export type CommandBody =
       readonly sealed: Readonly<Record<number, string>>;
       readonly next?: NewInvite | undefined;
     }
-  /** While an open cluster is being locked: one of its peers or nodes gets credentials, unless it uses some already. */
+  /** While an insecure cluster is being locked: gives a peer or node credentials, unless it uses some already. */
   | {
       readonly kind: 'machine.admit';
       readonly machine: JoinedMachine;
       /** For a peer: each secret by its generation, sealed for it. */
       readonly sealed: Readonly<Record<number, string>>;
     }
-  /** The first peer of a cluster that begins anew from a backup has another key. */
+  /** Replaces the key of the first peer of a cluster that is restored from a backup. */
   | {
       readonly kind: 'machine.restore';
       readonly machine: JoinedMachine;
@@ -260,7 +260,7 @@ export type CommandBody =
       readonly name: string;
       readonly key: string;
     } & IssuedCertificate)
-  /** Its credentials are worth nothing from now on. */
+  /** Revokes its credentials. */
   | { readonly kind: 'machine.remove'; readonly role: MachineRole; readonly name: string }
   // Controllers. --------------------------------------------------------------------------------------------
   /**
@@ -289,18 +289,18 @@ export type CommandBody =
   /** Lets a held replica start. Refused while a predecessor may run, or its node lacks capacity. */
   | (Fenced & { readonly kind: 'assignment.release'; readonly assignmentId: string } & PlannedOn)
   /**
-   * Asks for the end of a replica whose room a service of higher priority needs, and records an event that says so. Refused
-   * when its resourceVersion, the priorities, or the generation of the service that takes the room have moved.
+   * Stops a replica whose capacity a service of higher priority needs, and records an event. Refused if its resourceVersion, the
+   * priorities, or the generation of that service have changed.
    */
   | (Fenced & {
       readonly kind: 'assignment.preempt';
       readonly assignmentId: string;
       readonly resourceVersion: string;
-      /** The one that takes the room. */
+      /** The preempting service. */
       readonly service: string;
       readonly generation: number;
     })
-  /** What the scheduler and the rollout have to say about a service. Refused when its generation or revision has moved. */
+  /** Sets the conditions from the scheduler and the rollout. Refused if the generation or revision has changed. */
   | (Fenced & {
       readonly kind: 'service.conditions';
       readonly service: string;
@@ -336,7 +336,7 @@ export type CommandBody =
       readonly run: string;
       readonly assignmentId: string;
     })
-  /** The node that has a run of a hook is down: nobody can tell how it ended, unless the node comes back. */
+  /** The node of a hook run is down, so its result is unknown unless the node returns. */
   | (Fenced & {
       readonly kind: 'hook.lose';
       readonly service: string;
@@ -351,7 +351,7 @@ export type CommandBody =
       readonly state: NodeState;
       readonly reason: string;
     })
-  /** How far a peer is that joined. */
+  /** Records the progress of a joining peer. */
   | (Fenced & {
       readonly kind: 'machine.progress';
       readonly name: string;
@@ -366,7 +366,7 @@ export type CommandBody =
       readonly node: string;
       readonly cause: 'deadline' | 'shutdown';
     })
-  /** How far the drain of a node is. Refused when its resourceVersion has moved. */
+  /** Records the progress of a drain. Refused if the node's resourceVersion has changed. */
   | (Fenced & {
       readonly kind: 'node.drained';
       readonly node: string;
@@ -375,14 +375,14 @@ export type CommandBody =
     })
   /** Every member supports `level`: it is the active one from here on. Refused when it is not above the active one. */
   | (Fenced & { readonly kind: 'level.raise'; readonly level: number })
-  /** A key of the cluster itself, which takes the place of the one of that name (src/model/security/own-secrets.ts). */
+  /** Creates or replaces a key of the cluster itself (src/model/security/own-secrets.ts). */
   | (Fenced & { readonly kind: 'secret.keep'; readonly sealed: SealedSecret })
-  /** What happened to objects, for people: counted by what it says. At most `limits.eventsMax` are kept. */
+  /** Records events, merged by their content. At most `eventLimits.keptMax` are kept. */
   | (Fenced & { readonly kind: 'event.record'; readonly events: readonly SeenEvent[] })
-  // The agents' gateway. --------------------------------------------------------------------------------------
+  // The dispatcher. -------------------------------------------------------------------------------------------
   /**
-   * A node opened a session: it is ready, with these properties. Its lost assignments that it still runs come back if
-   * nobody holds their slot by now; its lost assignments that it does not run are deleted.
+   * A node opened a session and is ready, with these properties. Lost assignments that it still runs are restored if their slots
+   * are free; those that it does not run are deleted.
    */
   | (Fenced & {
       readonly kind: 'node.register';
@@ -417,20 +417,20 @@ export type CommandBody =
       readonly end: HookEnd;
     });
 
-/** Whose write a command is, and which: what the state remembers of it (records.ts, OperationRow). */
+/** Identifies a user's write and its caller, for the audit (records.ts, OperationRow). */
 export interface Origin {
-  /** The name of a token; `anonymous` in an open cluster. */
+  /** The name of a token; `anonymous` in an insecure cluster. */
   readonly actor: string;
   readonly method: string;
   /** Without the query; at most `limits.operationPathCharsMax` characters. */
   readonly path: string;
-  /** Remote address of whoever asked. */
+  /** The caller's remote address. */
   readonly from: string;
   /** Their User-Agent, at most `limits.operationAgentCharsMax` characters. */
   readonly agent: string;
   /** 32 hex digits: random, or a digest of actor, method, path and `Idempotency-Key`. Applied once, however often it comes. */
   readonly operation: string;
-  /** With an `Idempotency-Key` alone: of the body, the query and the preconditions. */
+  /** Only with an `Idempotency-Key`: a digest of the body, the query and the preconditions. */
   readonly bodyDigest?: string | undefined;
   /** Present for a developer, whom apply keeps away from privileged objects (state/authorization.ts). */
   readonly role?: 'developer' | undefined;
@@ -440,13 +440,13 @@ export interface Origin {
 
 export type Command = CommandBody & {
   readonly schema: typeof commandSchemaVersion;
-  /** Names in logs a command that is no operation: a random UUID. */
+  /** A random UUID that identifies a command without an origin in logs. */
   readonly requestId?: string | undefined;
-  /** Of a user's command; controllers and agents have none, nor have commands of before there were operations. */
+  /** Only in commands of users, and absent in the oldest logs. */
   readonly origin?: Origin | undefined;
 };
 
-/** By kind, the active level (level.ts) from which on a command may stand in the log. `level.raise` is proposed below the level it names. */
+/** The feature level (level.ts) from which each command may be in the log. `level.raise` is proposed below the level it names. */
 export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'manifest.apply': 1,
   'leadership.moved': 1,
@@ -514,7 +514,7 @@ export interface ObjectChange {
   readonly action: 'created' | 'updated' | 'deleted' | 'unchanged';
 }
 
-/** What applying a command answered; the same on every peer. */
+/** The result of a command; the same on every peer. */
 export type CommandResult =
   | { readonly kind: 'applied'; readonly changes: readonly ObjectChange[] }
   /** The object as it is after the command. */
@@ -535,7 +535,7 @@ export type CommandResult =
       readonly issues: readonly Issue[];
     };
 
-/** What applying one entry answered: an operation that was known already is not run again. */
+/** The result of an entry. A known operation is not run again. */
 export type EntryResult =
   | CommandResult
   | { readonly kind: 'repeated'; readonly index: number; readonly result: CommandResult };

@@ -1,15 +1,15 @@
-// The kinds of objects, one table. Rows, tables of the state, routes, watches, the client, the command line and the terminal UI derive from
-// it. A new kind needs an entry here and its schema in objects.ts; its view descriptor goes into src/views/kinds/list.ts.
-// Without zod: the command line, which starts in a moment, goes by this table, too.
+// The table of kinds. Rows, state tables, routes, watches, the client, the CLI and the UIs derive from it. A new kind needs a
+// line here, its schema in its feature (features.ts), and its view descriptor in src/views/kinds/list.ts.
+// This file does not load zod, so that the CLI starts fast.
 
 import type { ObjectOf } from './objects.ts';
 
 interface KindFacts {
-  /** Of the table in the state, and of a row's key on disk: never changed. */
+  /** Names the state table and prefixes row keys on disk. Never change it. */
   readonly table: string;
   /** In routes and commands. */
   readonly plural: string;
-  /** In commands, beside singular and plural. */
+  /** Aliases in CLI commands. */
   readonly short: readonly string[];
 }
 
@@ -43,7 +43,7 @@ export type Collections = { readonly [Kind in ObjectKind as (typeof kinds)[Kind]
 
 export const objectKinds = Object.keys(kinds) as readonly ObjectKind[];
 
-/** What a watch without `kind` tells of: clients of the first release fail on any other kind, and its peers know no other. */
+/** The kinds of a watch without `kind`: clients of the first release fail on any other, and its peers have no others. */
 export const firstKinds: readonly ObjectKind[] = ['Service', 'Node', 'Assignment', 'Setting', 'Event'];
 
 export const tableNames: readonly TableName[] = objectKinds.map((kind) => kinds[kind].table);

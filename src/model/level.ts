@@ -1,4 +1,4 @@
-// Levels: what all members of a cluster can do together while some of them run a newer build than others.
+// Feature levels: the behaviour that all members of a cluster support while they run different builds.
 //
 // L1. A cluster has one active level. It is part of the replicated state, only rises, and is 1 in a cluster that never raised it.
 // L2. Each peer announces the highest level that its build supports; a build supports all levels below. The leader raises the active
@@ -12,7 +12,7 @@
 /** The highest level that this build supports. */
 export const supportedLevel = 3;
 
-/** Of builds that announce none. */
+/** The level of builds that announce none. */
 export const firstLevel = 1;
 
 /**

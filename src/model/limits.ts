@@ -10,15 +10,15 @@ export const modelLimits = {
   selectorTermsMax: 32,
   /** Manifests in one request. */
   manifestDocumentsMax: 100,
-  /** Values within one YAML document, each alias counted as what it stands for. */
+  /** Values in one YAML document, with aliases expanded. */
   documentPartsMax: 400_000,
-  /** What every node keeps of each route. */
+  /** Every node stores the error pages of all routes. */
   errorPageCharsMax: 16 * KiB,
   /** What one replica runs, with all settings that it uses, as JSON. */
   workloadBytesMax: 1 * MiB,
-  /** All that one node is to run, as JSON: no more is placed there than one message tells its agent. */
+  /** All workloads of one node, as JSON. They must fit into one message to its agent. */
   agentSetBytesMax: 15 * MiB,
-  /** Kept of the failure on such a node, in characters. */
+  /** Characters kept of the failure for which a node is avoided. */
   avoidedFailureChars: 256,
   /** Actions of one hook of a service. */
   hookActionsMax: 16,

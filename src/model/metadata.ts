@@ -17,24 +17,24 @@ export const labelsSchema = z.record(
 
 export const metadataSchema = z.strictObject({
   name: z.string().describe('Unique among objects of its kind.'),
-  uid: z.string().describe('Unique for ever: an object that is made again under the same name has another.'),
+  uid: z.string().describe('Never reused: an object that is recreated under the same name gets a new one.'),
   labels: z.record(z.string(), z.string()).describe('For selectors.'),
-  annotations: z.record(z.string(), z.string()).describe('Kept for programs; nothing is selected by them.'),
+  annotations: z.record(z.string(), z.string()).describe('Free-form data for programs; selectors ignore it.'),
   resourceVersion: resourceVersionSchema.describe(
-    'Log index of the last change: what watches resume from and If-Match compares. Opaque.',
+    'Log index of the last change, for resuming watches and for If-Match. Opaque.',
   ),
-  generation: z.int().min(1).describe('Rises by one with every change of the spec, from 1.'),
-  createdAt: timestampSchema.describe('By the clock of the leader.'),
-  updatedAt: timestampSchema.describe('When anything of it changed last.'),
+  generation: z.int().min(1).describe('Starts at 1, and increases with every change of the spec.'),
+  createdAt: timestampSchema.describe('Creation time, by the clock of the leader.'),
+  updatedAt: timestampSchema.describe('Time of the last change.'),
   owner: z.string().optional().describe('`metadata.name` of the manifest that applied it.'),
 });
 
 export const conditionSchema = z.strictObject({
-  type: z.string().describe('What it speaks of, as Available, Placed or Progressing.'),
+  type: z.string().describe('The type of the condition, such as Available, Placed or Progressing.'),
   status: z.enum(['True', 'False', 'Unknown']).describe('Whether it holds.'),
   reason: z.string().describe('One word in CamelCase, for programs.'),
   message: z.string().describe('One sentence, for people.'),
-  lastTransitionTime: timestampSchema.describe('When the status changed last.'),
+  lastTransitionTime: timestampSchema.describe('When the status last changed.'),
 });
 
 export type Metadata = z.infer<typeof metadataSchema>;

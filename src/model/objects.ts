@@ -40,9 +40,9 @@ const workloadShape = {
   path: z
     .string()
     .describe(
-      'Absolute working directory: on the node; with `source` within that; in a container within its image.',
+      'Absolute working directory: on the node, within `source`, or within the image of a container.',
     ),
-  runtime: runtimeSchema.describe('What runs `entry`, or `command` for a program of its own.'),
+  runtime: runtimeSchema.describe('The runtime for `entry`, or `command` for a standalone program.'),
   entry: z
     .string()
     .optional()
@@ -52,13 +52,13 @@ const workloadShape = {
   ports: z
     .array(
       z.strictObject({
-        name: nameSchema.describe('The variable PORT_<NAME> holds its number.'),
+        name: nameSchema.describe('The variable PORT_<NAME> contains its number.'),
         port: z
           .int()
           .min(1)
           .max(65_535)
           .optional()
-          .describe('Fixed port of the node; absent, the agent chooses a free one for each replica.'),
+          .describe('A fixed port on the node. Default: the agent chooses a free one for each replica.'),
         target: z
           .int()
           .min(1)
@@ -70,52 +70,50 @@ const workloadShape = {
     .describe('Ports that each replica listens on; the variable PORT holds the first.'),
   env: z
     .record(z.string(), z.string())
-    .describe('Variables of the environment. In a service `${settings.NAME}` stands for that setting.'),
+    .describe('Environment variables. In a service, `${settings.NAME}` is replaced by that setting.'),
   resources: z
     .strictObject({
       cpu: z.number().min(0).describe('Cores, in steps of 0.001; 0 reserves nothing.'),
       memory: z.int().min(0).describe('Bytes; 0 reserves nothing.'),
       limits: resourceLimitsSchema
         .optional()
-        .describe('What a replica may use at most. Absent: as much as its node has.'),
+        .describe('The most that a replica may use. Default: unlimited.'),
     })
-    .describe('What a replica reserves on its node, and what it may use.'),
-  restart: z
-    .enum(['always', 'on-failure', 'never'])
-    .describe('When a replica that has ended is started again.'),
+    .describe('Reservations and limits of each replica.'),
+  restart: z.enum(['always', 'on-failure', 'never']).describe('When to restart a replica that has exited.'),
   stop: z
     .strictObject({
-      signal: signalSchema.describe('How a replica is asked to stop.'),
+      signal: signalSchema.describe('The signal that stops a replica.'),
       overridesImage: z
         .literal(true)
         .optional()
         .describe(
           "The manifest of a container names SIGTERM. Absent: SIGTERM stands for the image's STOPSIGNAL.",
         ),
-      graceSeconds: z.int().min(0).max(3_600).describe('After which it is killed.'),
+      graceSeconds: z.int().min(0).max(3_600).describe('Seconds until the replica is killed.'),
     })
     .describe('How a replica is stopped.'),
   // These need feature level 2 (spec-level.ts).
   source: sourceSchema
     .optional()
-    .describe('Files that the cluster distributes. Absent: they are on each node.'),
+    .describe('Files that the cluster distributes. Absent: they must exist on each node.'),
   build: z
     .string()
     .min(1)
     .optional()
-    .describe('Command of a shell that prepares these files, once for each version on each node.'),
+    .describe('A shell command that builds these files, once per version and node.'),
   runtimeVersion: z
     .string()
-    .regex(/^\d{1,4}(\.\d{1,6}){0,2}$/, 'a version, as 22 or 22.11')
+    .regex(/^\d{1,4}(\.\d{1,6}){0,2}$/, 'expected a version, such as 22 or 22.11')
     .optional()
-    .describe('Of the runtime, as 22. Absent: the one that the node takes by itself.'),
+    .describe("Version of the runtime, such as 22. Default: the node's default version."),
   image: z.string().min(1).optional().describe('Image of the container.'),
   container: containerSchema.optional().describe('Further options of the container.'),
   mounts: z
     .array(mountSchema)
     .min(1)
     .optional()
-    .describe('Folders of the node that a container or a WebAssembly program gets.'),
+    .describe('Directories of the node to mount into a container or a WebAssembly program.'),
   static: staticSchema.optional().describe('How the files of a static site are served.'),
 };
 
@@ -147,17 +145,17 @@ export const workloadSchema = z.strictObject({
           z.string(),
           z.array(z.union([z.string(), z.strictObject({ secret: secretFileShape.secret })])),
         )
-        .describe('Variables, each as texts and names of secrets that stand one after the other.'),
+        .describe('Variables, each as a sequence of texts and secret names.'),
       files: z.array(z.strictObject(secretFileShape)).describe('Files, each with one secret.'),
       versions: z.record(z.string(), z.string()).describe('Version of each secret, by its name.'),
-      bytes: z.int().describe('What they add to what its agent is told.'),
+      bytes: z.int().describe('Bytes that they add to the message to its agent.'),
     })
     .optional()
-    .describe('Which secrets it uses, and where. Nobody is told what they say. Absent: none.'),
+    .describe('The secrets that it uses, and where, without their values.'),
   files: z
-    .array(z.strictObject({ ...fileShape, data: z.string().describe('What the setting held.') }))
+    .array(z.strictObject({ ...fileShape, data: z.string().describe('The value of the setting.') }))
     .optional()
-    .describe('Written before the replica starts; a path as in a service. Absent: none.'),
+    .describe('Files written before the replica starts; paths are as in a service.'),
 });
 
 export const serviceSpecSchema = z.strictObject({
@@ -166,32 +164,28 @@ export const serviceSpecSchema = z.strictObject({
   files: z
     .array(z.strictObject(fileShape))
     .optional()
-    .describe(
-      "Settings that are written to files; a path that is not absolute starts at the service's. Absent: none.",
-    ),
-  replicas: z.int().min(0).describe('How many copies run. 0 with `everyNode`.'),
-  placement: placementSchema.describe('Which nodes take its replicas.'),
+    .describe("Settings to write to files. Relative paths start at the service's `path`."),
+  replicas: z.int().min(0).describe('Number of replicas. 0 with `everyNode`.'),
+  placement: placementSchema.describe('The nodes that may run its replicas.'),
   // These need feature level 2 (spec-level.ts). Absent, the defaults apply.
   secrets: z
     .strictObject({
       env: z
         .record(z.string(), z.string())
         .optional()
-        .describe('Further variables: `${secrets.NAME}` stands for that secret.'),
+        .describe('Additional variables, in which `${secrets.NAME}` is replaced by that secret.'),
       files: z
         .array(z.strictObject(secretFileShape))
         .min(1)
         .optional()
-        .describe(
-          "Further files, each with one secret; a path that is not absolute starts at the service's.",
-        ),
+        .describe("Additional files, each with one secret. Relative paths start at the service's `path`."),
     })
     .optional()
-    .describe('Variables and files with secrets. In a manifest they stand in `env` and `files`.'),
+    .describe('Variables and files with secrets. A manifest lists them in `env` and `files`.'),
   publish: z
     .record(z.string(), publishedPortSchema)
     .optional()
-    .describe('Ports on which every node serves it, by name. In a manifest they stand in `ports`.'),
+    .describe('Ports on which every node serves it, by name. A manifest lists them in `ports`.'),
   health: healthSchema.optional().describe('How agents check its replicas.'),
   everyNode: z
     .boolean()
@@ -202,9 +196,7 @@ export const serviceSpecSchema = z.strictObject({
     .min(-1_000)
     .max(1_000)
     .optional()
-    .describe(
-      'A replica that finds no room takes that of replicas of services with a lower priority. 0 if absent.',
-    ),
+    .describe('A replica that fits on no node preempts replicas with a lower priority. Default: 0.'),
   dependsOn: z
     .array(nameSchema)
     .min(1)
@@ -215,40 +207,40 @@ export const serviceSpecSchema = z.strictObject({
     .literal('stop')
     .optional()
     .describe(
-      'stop: its replicas end on a node that lost contact, before others replace them. Absent: they run on.',
+      'stop: a node that lost contact stops its replicas before they are replaced. Absent: they keep running.',
     ),
   stopped: z
     .literal(true)
     .optional()
     .describe('No replica runs until it is started again; `replicas` stays as it is.'),
   rollout: rolloutPolicySchema.optional().describe('How a new revision replaces the one before.'),
-  hooks: hooksSchema.optional().describe('What runs before a replica starts and after a rollout.'),
-  scale: scaleSchema.optional().describe('The load decides how many replicas there are.'),
+  hooks: hooksSchema.optional().describe('Actions that run before a replica starts and after a rollout.'),
+  scale: scaleSchema.optional().describe('Scales the number of replicas by load.'),
 });
 
 const serviceSchema = z.strictObject({
-  kind: z.literal('Service').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
-  spec: serviceSpecSchema.describe('What is asked for.'),
+  kind: z.literal('Service').describe('The kind of the object.'),
+  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  spec: serviceSpecSchema.describe('The desired state.'),
   status: z
     .strictObject({
       observedGeneration: z
         .int()
         .min(0)
-        .describe('Generation of which the conditions Placed and Progressing speak.'),
+        .describe('The generation that the conditions Placed and Progressing refer to.'),
       revision: z
         .int()
         .min(1)
         .describe(
-          'Version of what replicas run, from 1: a change of `replicas` or `placement` alone makes none.',
+          'Version of the workload, from 1. A change of only `replicas` or `placement` creates no revision.',
         ),
-      desired: z.int().min(0).describe('Replicas asked for.'),
+      desired: z.int().min(0).describe('Desired number of replicas.'),
       nodes: z
         .array(
           z.strictObject({
             name: z.string().describe('Its name.'),
             index: z.int().min(0).describe('Index of its replica.'),
-            isDown: z.literal(true).optional().describe('It is down, and so asks for no replica now.'),
+            isDown: z.literal(true).optional().describe('The node is down, so it needs no replica.'),
           }),
         )
         .optional()
@@ -258,12 +250,12 @@ const serviceSchema = z.strictObject({
       ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),
       rollout: z
         .strictObject({
-          since: timestampSchema.describe('When it was asked for.'),
-          paused: z.literal(true).optional().describe('Nothing more is replaced.'),
-          promoted: z.literal(true).optional().describe('The canary holds the others back no more.'),
+          since: timestampSchema.describe('Time of the request.'),
+          paused: z.literal(true).optional().describe('No more replicas are replaced.'),
+          promoted: z.literal(true).optional().describe('The rollout no longer waits for the canary.'),
         })
         .optional()
-        .describe('What was asked of the rollout under way. Absent: nothing.'),
+        .describe('Actions requested for the current rollout, if any.'),
       hooks: z
         .array(hookRunSchema)
         .optional()
@@ -271,10 +263,10 @@ const serviceSchema = z.strictObject({
       conditions: z
         .array(conditionSchema)
         .describe(
-          'Available: enough replicas run; Placed: each has a node; Progressing: how the rollout goes.',
+          'Available: enough replicas run; Placed: each has a node; Progressing: the state of the rollout.',
         ),
     })
-    .describe('What is observed.'),
+    .describe('The observed state.'),
 });
 
 const nodeStateSchema = z.enum(['ready', 'unknown', 'down']);
@@ -286,8 +278,8 @@ export const resourcesSchema = z.strictObject({
 });
 
 const nodeSchema = z.strictObject({
-  kind: z.literal('Node').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  kind: z.literal('Node').describe('The kind of the object.'),
+  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
   spec: z
     .strictObject({
       // At feature level 1 it is empty.
@@ -298,31 +290,31 @@ const nodeSchema = z.strictObject({
       labels: z
         .record(z.string(), z.string())
         .optional()
-        .describe('Labels that people gave it; they take precedence over those of its agent.'),
+        .describe('Labels set by users; they take precedence over those of its agent.'),
       drain: z
         .strictObject({
-          since: timestampSchema.describe('When it began.'),
+          since: timestampSchema.describe('Start of the drain.'),
           deadline: timestampSchema
             .optional()
-            .describe('When the replicas that are left are stopped. Absent: they stay until they can move.'),
+            .describe('When remaining replicas are stopped. Absent: they run until they can move.'),
         })
         .optional()
         .describe('Its replicas move to other nodes. Absent: they stay.'),
     })
-    .describe('What is asked for.'),
+    .describe('The desired state.'),
   status: z
     .strictObject({
       state: nodeStateSchema.describe(
-        'ready: its agent is connected; unknown: not heard of for a while; down: for so long that its replicas run elsewhere.',
+        'ready: its agent is connected; unknown: no recent contact; down: no contact for so long that its replicas were rescheduled.',
       ),
       address: z.string().describe('Where its services are reached.'),
       capacity: resourcesSchema
         .extend({
-          gpus: z.array(gpuSchema).min(1).optional().describe('Processors for graphics. Absent: none.'),
+          gpus: z.array(gpuSchema).min(1).optional().describe('Its GPUs, if any.'),
         })
-        .describe('What it has, as its agent found it.'),
-      allocated: resourcesSchema.describe('What the replicas placed on it reserve.'),
-      runtimes: z.array(runtimeSchema).describe('What it can run.'),
+        .describe('Its resources, as detected by its agent.'),
+      allocated: resourcesSchema.describe('Resources reserved by its replicas.'),
+      runtimes: z.array(runtimeSchema).describe('The available runtimes.'),
       lacks: z
         .array(z.string())
         .optional()
@@ -334,13 +326,16 @@ const nodeSchema = z.strictObject({
       runtimeVersions: z
         .array(runtimeVersionSchema)
         .optional()
-        .describe('Which versions of these it has. Absent at feature level 1.'),
-      arch: z.string().optional().describe('Of its processor, as x64 or arm64. Absent at feature level 1.'),
-      disks: z.array(diskFactsSchema).min(1).optional().describe('Absent: its agent knows none.'),
+        .describe('The versions of these runtimes. Absent at feature level 1.'),
+      arch: z
+        .string()
+        .optional()
+        .describe('CPU architecture, such as x64 or arm64. Absent at feature level 1.'),
+      disks: z.array(diskFactsSchema).min(1).optional().describe('Its disks, if its agent detected any.'),
       capabilities: z
         .array(z.string())
         .optional()
-        .describe('What its agent supports. Absent at feature level 1.'),
+        .describe('Capabilities of its agent. Absent at feature level 1.'),
       labels: z
         .record(z.string(), z.string())
         .optional()
@@ -358,10 +353,10 @@ const nodeSchema = z.strictObject({
       conditions: z
         .array(conditionSchema)
         .describe(
-          'Ready: whether its agent is connected; Drained: how far a drain is, and what blocks it; Proxy: what its proxy cannot serve.',
+          'Ready: whether its agent is connected; Drained: the progress of a drain, and what blocks it; Proxy: what its proxy cannot serve.',
         ),
     })
-    .describe('What is observed.'),
+    .describe('The observed state.'),
 });
 
 const assignmentStateSchema = z.enum([
@@ -381,18 +376,18 @@ const assignmentStateSchema = z.enum([
 export const replicaReportShape = {
   state: assignmentStateSchema.exclude(['pending', 'lost']),
   sequence: z.int().min(1),
-  pid: z.int().optional().describe('Of its process.'),
-  startedAt: timestampSchema.optional().describe('When that process was started.'),
+  pid: z.int().optional().describe('Process id.'),
+  startedAt: timestampSchema.optional().describe('Start time of the process.'),
   finishedAt: timestampSchema.optional().describe('When it ended; only for attempts of jobs.'),
   ready: z
     .boolean()
     .optional()
     .describe(
-      'Whether it serves, by its ready check. Absent: its agent does not say, and a running replica counts as ready.',
+      'Result of its readiness check. Absent: its agent does not report it, and a running replica counts as ready.',
     ),
   ports: z.record(z.string(), z.int()).describe('Its ports by name.'),
-  restarts: z.int().min(0).describe('How often it was started again.'),
-  exitCode: z.int().optional().describe('Of its last end.'),
+  restarts: z.int().min(0).describe('Number of restarts.'),
+  exitCode: z.int().optional().describe('Exit code of its last process.'),
   preparation: z
     .enum(['progressing', 'done'])
     .optional()
@@ -405,16 +400,13 @@ export const replicaReportShape = {
     .string()
     .optional()
     .describe(
-      'One word in capitals, as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXIT_UNKNOWN, SET_NOT_SAVED, NODE_DOWN.',
+      'An upper-case code, such as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXIT_UNKNOWN, SET_NOT_SAVED, NODE_DOWN.',
     ),
-  message: z
-    .string()
-    .optional()
-    .describe('One sentence, for people: what failed, and the last lines it wrote.'),
+  message: z.string().optional().describe('A description of the failure, with its last log lines.'),
 };
 
 const assignmentSchema = z.strictObject({
-  kind: z.literal('Assignment').describe('What sort of object it is.'),
+  kind: z.literal('Assignment').describe('The kind of the object.'),
   metadata: metadataSchema.describe("`name` is the assignment's id."),
   spec: z
     .strictObject({
@@ -423,17 +415,19 @@ const assignmentSchema = z.strictObject({
         .describe('Name of the service of which it is a replica; `job/NAME` for an attempt of a job.'),
       serviceUid: z
         .string()
-        .describe('Tells it from a service of that name that is gone. For an attempt: the uid of its run.'),
+        .describe(
+          'Distinguishes the service from a deleted one of the same name. For an attempt: the uid of its run.',
+        ),
       revision: z.int().min(1).describe("The service's revision that it runs, or the number of the attempt."),
       index: z.int().min(0).describe('Which replica it is, from 0.'),
       node: z.string().describe('Where it runs.'),
-      desired: z.enum(['running', 'stopped']).describe('What its agent is asked for.'),
-      workload: workloadSchema.describe('What it runs.'),
-      health: healthSchema.optional().describe('How its agent checks it. Absent: by the defaults.'),
+      desired: z.enum(['running', 'stopped']).describe('The desired state of the replica.'),
+      workload: workloadSchema.describe('The workload that it runs.'),
+      health: healthSchema.optional().describe('Its health checks. Absent: the defaults.'),
       replaces: z
         .string()
         .optional()
-        .describe('The assignment of the same revision that it replaces, while that one is still there.'),
+        .describe('The assignment of the same revision that it replaces, while that one exists.'),
       successor: z
         .string()
         .optional()
@@ -441,9 +435,9 @@ const assignmentSchema = z.strictObject({
       evicted: z
         .literal(true)
         .optional()
-        .describe('Its node gives it up: its agent stops it, and it does not run a second time.'),
+        .describe('Evicted from its node: its agent stops it, and it does not run again.'),
       onIsolation: z.literal('stop').optional().describe('As in its service.'),
-      hooks: hooksSchema.optional().describe('What its agent runs before it starts.'),
+      hooks: hooksSchema.optional().describe('Hooks that its agent runs before it starts.'),
       held: z
         .literal(true)
         .optional()
@@ -453,7 +447,7 @@ const assignmentSchema = z.strictObject({
       pullsImage: z.literal(true).optional().describe('It pulls the tag even if its node has it.'),
       mountRules: mountRulesSchema
         .optional()
-        .describe('What its agent verifies of its mounts. Absent: nothing.'),
+        .describe('Rules that its agent enforces for its mounts, if any.'),
       knownData: replicaDataSchema
         .optional()
         .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),
@@ -461,22 +455,24 @@ const assignmentSchema = z.strictObject({
         .array(z.string())
         .min(1)
         .optional()
-        .describe('Ids of the graphics processors of its node that it alone uses. Absent: none.'),
+        .describe('Ids of the GPUs that are assigned to it exclusively.'),
       fence: z
         .int()
         .min(1)
         .optional()
-        .describe('Rises with each placement; the variable ORION_FENCE. Absent: placed at feature level 1.'),
+        .describe(
+          'Increases with each placement; the variable ORION_FENCE. Absent: placed at feature level 1.',
+        ),
     })
-    .describe('What is asked for.'),
+    .describe('The desired state.'),
   status: z
     .strictObject({
       ...replicaReportShape,
-      state: assignmentStateSchema.describe('As its agent reported last; lost: its node is down.'),
+      state: assignmentStateSchema.describe('As last reported by its agent; lost: its node is down.'),
       sequence: z
         .int()
         .min(0)
-        .describe('Of the last report that was applied; older ones are ignored. 0 before the first.'),
+        .describe('Sequence number of the last applied report; older ones are ignored. 0 before the first.'),
       progressAt: timestampSchema
         .optional()
         .describe(
@@ -486,22 +482,20 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('When it became ready. Absent while it is not, and at feature level 1.'),
     })
-    .describe('What its agent reported last.'),
+    .describe('The last report of its agent.'),
 });
 
 const settingSchema = z.strictObject({
-  kind: z.literal('Setting').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
-  spec: z
-    .strictObject({ data: z.string().describe('The text that is kept.') })
-    .describe('What is asked for.'),
-  status: z.strictObject({}).describe('Nothing is observed of it.'),
+  kind: z.literal('Setting').describe('The kind of the object.'),
+  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  spec: z.strictObject({ data: z.string().describe('The value.') }).describe('The desired state.'),
+  status: z.strictObject({}).describe('Always empty.'),
 });
 
 const eventSchema = z.strictObject({
-  kind: z.literal('Event').describe('What sort of object it is.'),
+  kind: z.literal('Event').describe('The kind of the object.'),
   metadata: metadataSchema.describe(
-    '`name` follows from what it is about, its reason and its message: the same again is the same event.',
+    '`name` is derived from the object, reason and message, so a repetition updates the same event.',
   ),
   spec: z
     .strictObject({
@@ -511,51 +505,53 @@ const eventSchema = z.strictObject({
           name: z.string().describe('Its name.'),
           uid: z.string().describe('Its uid.'),
         })
-        .describe('The object that it happened to.'),
-      type: z.enum(['Normal', 'Warning']).describe('Whether somebody should look into it.'),
+        .describe('The affected object.'),
+      type: z.enum(['Normal', 'Warning']).describe('Warning if it may need attention.'),
       reason: z.string().describe('One word in CamelCase, for programs.'),
       message: z.string().describe('One sentence, for people.'),
-      source: z.enum(['scheduler', 'rollout', 'node', 'agent', 'peer']).describe('Who saw it.'),
+      source: z
+        .enum(['scheduler', 'rollout', 'node', 'agent', 'peer'])
+        .describe('The component that reported it.'),
     })
     .describe('What happened.'),
   status: z
     .strictObject({
-      count: z.int().min(1).describe('How often it was seen.'),
-      firstSeen: timestampSchema.describe('When it was seen first.'),
-      lastSeen: timestampSchema.describe('When it was seen last.'),
+      count: z.int().min(1).describe('Number of occurrences.'),
+      firstSeen: timestampSchema.describe('First occurrence.'),
+      lastSeen: timestampSchema.describe('Last occurrence.'),
     })
-    .describe('How often it was seen, and when.'),
+    .describe('Its occurrences.'),
 });
 
 const tokenSchema = z.strictObject({
-  kind: z.literal('Token').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  kind: z.literal('Token').describe('The kind of the object.'),
+  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
   spec: z
     .strictObject({
-      role: z.enum(roles).describe('What its bearer may do.'),
-      expiresAt: timestampSchema.optional().describe('When it ends. Absent: when it is revoked.'),
+      role: z.enum(roles).describe('The role that it grants.'),
+      expiresAt: timestampSchema.optional().describe('Expiry time. Absent: valid until it is revoked.'),
     })
-    .describe('What is asked for. The token itself is not stored.'),
-  status: z.strictObject({}).describe('Nothing is observed of it.'),
+    .describe('Its role and expiry. The token itself is not stored.'),
+  status: z.strictObject({}).describe('Always empty.'),
 });
 
 const secretSchema = z.strictObject({
-  kind: z.literal('Secret').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  kind: z.literal('Secret').describe('The kind of the object.'),
+  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
   spec: z
     .strictObject({
-      version: z.string().describe('Another one each time that it is set.'),
+      version: z.string().describe('Changes each time the secret is set.'),
       bytes: z.int().min(0).describe('Its length.'),
     })
-    .describe('What is known of it. Nobody can read the secret itself.'),
-  status: z.strictObject({}).describe('Nothing is observed of it.'),
+    .describe('Its version and size. The value cannot be read back.'),
+  status: z.strictObject({}).describe('Always empty.'),
 });
 
 const routeSchema = z.strictObject({
-  kind: z.literal('Route').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
-  spec: routeSpecSchema.describe('What is asked for.'),
-  status: z.strictObject({}).describe('Nothing is observed of it.'),
+  kind: z.literal('Route').describe('The kind of the object.'),
+  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  spec: routeSpecSchema.describe('The desired state.'),
+  status: z.strictObject({}).describe('Always empty.'),
 });
 
 /** Fields of a service that a job has, too, stored and in manifests. */
@@ -579,7 +575,7 @@ export const sharedWithJobs = {
 } as const;
 
 const jobSchema = z.strictObject({
-  kind: z.literal('Job').describe('What sort of object it is.'),
+  kind: z.literal('Job').describe('The kind of the object.'),
   metadata: metadataSchema.describe('Its name, labels and versions.'),
   spec: serviceSpecSchema
     .pick({ ...sharedWithJobs, secrets: true })
@@ -589,7 +585,7 @@ const jobSchema = z.strictObject({
 });
 
 const runSchema = z.strictObject({
-  kind: z.literal('Run').describe('What sort of object it is.'),
+  kind: z.literal('Run').describe('The kind of the object.'),
   metadata: metadataSchema.describe('`name` is JOB-NUMBER; the labels are those of the job.'),
   spec: runSpecSchema.describe('Its job, cause and input.'),
   status: runStatusSchema.describe('Its progress and result.'),

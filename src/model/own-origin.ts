@@ -1,9 +1,9 @@
-// Whose write a command is that a peer proposes for itself, and not for a caller of the API.
+// The origin of a command that a peer proposes for itself instead of for an API caller.
 
 import { randomId } from '../lib/hash.ts';
 import type { Origin } from './command.ts';
 
-/** `path`: the route that does the same for others. */
+/** `path` is the equivalent route. */
 export const ownOrigin = (peer: string, path: string): Origin => ({
   actor: `peer/${peer}`,
   agent: 'orion',

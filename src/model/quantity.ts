@@ -1,4 +1,4 @@
-// Sizes as people write them: bytes, or a number with a binary unit.
+// Parses and formats sizes: bytes, or a number with a binary unit.
 
 const unitBytes: Readonly<Record<string, number>> = {
   Ki: 1024,
@@ -20,8 +20,8 @@ export function bytesOf(quantity: string | number): number | undefined {
 export const mebibytes = (bytes: number): string => `${Number((bytes / 1024 ** 2).toFixed(1))}Mi`;
 
 /**
- * What `512M`, `512mb` or `0,5 GB` may mean: in other programs these are powers of 1000 or of 1024, or even thousandths, and
- * nobody should have to guess which.
+ * Suggests what `512M`, `512mb` or `0,5 GB` may mean. They are ambiguous: other programs read them as powers of 1000 or 1024, or
+ * even as thousandths.
  */
 export function nearestSize(quantity: string | number): string | undefined {
   const match = /^(\d{1,16}(?:[.,]\d{1,9})?)\s*([KMGT])i?B?$/i.exec(String(quantity));

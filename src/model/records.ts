@@ -7,7 +7,7 @@ import type { Metadata } from './metadata.ts';
 import type { OrionObject, ServiceSpec } from './objects.ts';
 import type { RevisionPin } from './services/image-pin.ts';
 
-/** A user's write that was applied, or refused by what it was applied to: audit, idempotency and operations in one. */
+/** A user's write that apply accepted or refused. Serves the audit, idempotency and `/api/operations`. */
 export interface OperationRow {
   readonly kind: 'Operation';
   /** The request id, or a digest of actor, method, path and `Idempotency-Key`. */
@@ -16,28 +16,28 @@ export interface OperationRow {
   readonly index: number;
   /** RFC 3339. */
   readonly time: string;
-  /** Who asked. */
+  /** The caller. */
   readonly actor: string;
   readonly method: string;
   readonly path: string;
-  /** Remote address of whoever asked. */
+  /** The caller's remote address. */
   readonly from: string;
   /** Their User-Agent. */
   readonly agent: string;
   readonly bodyDigest?: string;
   /** `OK`, or why it was refused. */
   readonly code: 'OK' | ErrorCode;
-  /** Over HTTP. */
+  /** HTTP status. */
   readonly status: number;
-  /** Why it was refused, or what was done where nothing else says so. */
+  /** The reason for a refusal, or a description of the change if no other field has it. */
   readonly message?: string;
   readonly object?: Pick<Metadata, 'name' | 'uid' | 'resourceVersion'> & {
     readonly kind: OrionObject['kind'];
   };
   readonly changes?: readonly ObjectChange[];
-  /** Of a change of members: who they were, and who they are once it has ended. */
+  /** For a membership change: the members before and after. */
   readonly members?: { readonly before: MemberNames; readonly after: MemberNames };
-  /** Of a transfer: ids of who led, and of who led then. */
+  /** For a leadership transfer: the leader before and after. */
   readonly leader?: { readonly before: string; readonly after: string };
 }
 
@@ -47,7 +47,7 @@ export interface MemberNames {
   readonly voters: readonly string[];
 }
 
-/** One version of a service's workload, as it was asked for. */
+/** One version of a service's workload, as it was requested. */
 export interface RevisionRow {
   readonly kind: 'Revision';
   readonly service: string;
@@ -58,18 +58,18 @@ export interface RevisionRow {
   readonly index: number;
   /** RFC 3339. */
   readonly time: string;
-  /** Who asked for it. */
+  /** The caller that created it. */
   readonly actor: string;
   readonly spec: ServiceSpec;
   readonly labels: Readonly<Record<string, string>>;
   readonly result: 'progressing' | 'complete' | 'failed' | 'superseded';
   /** The revision that first asked for this workload, where this one runs it again: an undo, a restart, a changed setting. */
   readonly repeats?: number;
-  /** Of one that failed: how, with the last lines of a replica. From level 2 on. */
+  /** Why it failed, with the last log lines of a replica. From level 2 on. */
   readonly message?: string;
   /** The revision whose rollout failed, where this one goes back to what ran before. From level 2 on. */
   readonly reverts?: number;
-  /** Its hook `onFailure` was asked for. From level 2 on. */
+  /** Its `onFailure` hook was started. From level 2 on. */
   readonly isFailureTold?: true;
   /** The feature level whose defaults its replicas get: the active one at its creation, or that of a revert's target. From level 3 on. */
   readonly level?: number;

@@ -1,4 +1,4 @@
-// Settings that the cluster reads itself. What they say is checked before they are written.
+// Settings that configure the cluster itself. They are validated before they are written.
 
 import { dnsSetting, parseDnsZones } from '../features/dns-records/schema.ts';
 import { acmeSetting, parseAcmeOptions } from './network/acme-options.ts';
@@ -10,7 +10,7 @@ const checks: Readonly<Record<string, (text: string) => unknown>> = {
   [mountsSetting]: checkMountsSetting,
 };
 
-/** Throws MALFORMED or INVALID for a text that the cluster could not use. Any text is right for settings of users. */
+/** Throws MALFORMED or INVALID if the cluster could not use the text. Other settings accept any text. */
 export function checkSetting(name: string, text: string): void {
   if (Object.hasOwn(checks, name)) checks[name]?.(text);
 }

@@ -1,3 +1,3 @@
-// The product's version, as package.json has it (a test compares them): reading a file at start would need one.
+// The version of package.json (a test compares them), as a constant so that no file is read at start.
 
 export const version = '0.1.0';

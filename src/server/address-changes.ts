@@ -1,5 +1,5 @@
-// Keeps a running peer in reach of the others while addresses change: its own, and theirs.
-// Owns: how the parts of src/platform/discovery act on API, transport and peer.
+// Keeps a running peer connected when its address or those of other peers change.
+// Connects src/platform/discovery to the API, the transport and the peer.
 
 import { asPeerId } from '../../raft/types.ts';
 import { type Address, formatAddress, isLoopback } from '../lib/address.ts';
@@ -20,11 +20,11 @@ export interface MovingOptions extends Pick<OwnPlaceOptions, 'mayMove' | 'report
   readonly transport: TcpTransport;
   /** Makes the API listen at one more address. */
   readonly listenAlsoAt: (address: Address) => Promise<void>;
-  /** This peer is elsewhere now. */
+  /** Called after this peer's address has changed. */
   readonly onMoved: (place: OwnPlace) => void;
 }
 
-/** Until the answer is called. Once that has resolved, nothing here listens anew. */
+/** Runs until the returned function is called; no listener is opened after that has resolved. */
 export function keepInReach(options: MovingOptions): () => Promise<void> {
   const { id, peer, transport, report } = options;
   let { place } = options;
@@ -48,7 +48,7 @@ export function keepInReach(options: MovingOptions): () => Promise<void> {
     clock: systemClock,
     report,
   });
-  // What runs on this machine alone needs no network to be found.
+  // A cluster on loopback addresses needs no discovery.
   if (options.discovers && !isLoopback(place.raftAt.host)) discovery.start();
   return async () => {
     discovery.stop();

@@ -1,13 +1,13 @@
-// Where the API of a peer listens: at the address of its URL, and for `localhost` at both loopback addresses, however this
-// machine resolves the name. All connections belong to one HTTP server, so that its bounds hold for each of them.
+// Opens the API's listeners: at the address of its URL, and for `localhost` at both loopback addresses, however the machine
+// resolves that name. All connections belong to one HTTP server, so that its limits apply to all.
 //
-// Why not Fastify's own way with localhost: it listens only where the name resolves to, ignores a port that is taken on the second
-// address, and serves that one by another server, without the bounds of the first.
+// Why not Fastify's handling of localhost: it listens only where the name resolves to, ignores a taken port on the second
+// address, and serves that address from another server, without the limits of the first.
 //
-// All agents connect with a new leader at once. The system drops what does not fit its queue of new connections, and a client tries again
-// only a second later, then after two more: so the queue holds as many as this peer accepts. It begins to serve a few of them at a time.
-// Node accepts one connection in each turn of its event loop. The peer empties the queue before it serves any: otherwise each agent has a
-// commit of its own, and a user's request waits behind all of them.
+// All agents connect to a new leader at once. The kernel drops connections beyond the backlog, and clients retry only after one
+// second, then two more, so the backlog is as large as the connection limit. Connections are handed to the server a few at a
+// time. Node accepts one connection per turn of its event loop, and the peer empties the backlog before it serves any: otherwise
+// each agent needs a separate commit, and a user's request waits behind all of them.
 
 import type { FastifyInstance } from 'fastify';
 import { createServer, type Server, type Socket } from 'node:net';
@@ -21,17 +21,17 @@ import { servingLimits } from './api/limits.ts';
 
 const loopbackHosts = ['127.0.0.1', '::1'];
 
-/** What the system says of an address of a protocol that it does not have. */
+/** Error codes for an unsupported address family. */
 const absentCodes: ReadonlySet<unknown> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
 
-/** Judges what each connection speaks (src/platform/pki/tls.ts). */
+/** Detects whether a connection uses TLS (src/platform/pki/tls.ts). */
 interface Entrance {
   accept(socket: Socket, take: (socket: Socket) => void): void;
 }
 
 /**
- * Listens until `app` is closed; the answer makes it listen at one more address. Throws CONFIG_INVALID, naming the address that
- * cannot be had; `app` is closed then.
+ * Listens until `app` is closed; the returned function adds an address. Throws CONFIG_INVALID with the unavailable address, after
+ * closing `app`.
  */
 export async function listenAt(
   app: FastifyInstance,
@@ -52,13 +52,13 @@ export async function listenAt(
   } catch (error) {
     await app.close();
     const address = formatAddress({ host: at, port });
-    const message = `the API cannot listen at ${address} (${messageOf(error)}): is another program there? Otherwise change this peer's "api"`;
+    const message = `the API cannot listen at ${address} (${messageOf(error)}): stop the program that uses it, or change this peer's "api"`;
     throw new OrionError('CONFIG_INVALID', message, { cause: error });
   }
   return async (address) => void others.push(await listenFor(app, address));
 }
 
-/** Its own listeners hear of a connection once it is known what that speaks. */
+/** The server's own listeners get a connection once its protocol is known. */
 function lookFirst(server: Server, entrance: Entrance): void {
   const listeners = server.listeners('connection');
   server.removeAllListeners('connection');
@@ -69,7 +69,7 @@ function lookFirst(server: Server, entrance: Entrance): void {
   const pacer = new Pacer(systemClock, limits.acceptTurnMs);
   server.on('connection', (socket) => {
     const drop = (): void => void socket.destroy();
-    socket.on('error', drop).on('end', drop); // Nobody else listens while it waits. One with unread data does not end.
+    socket.on('error', drop).on('end', drop); // No other listener is attached yet. A socket with unread data does not end.
     const serve = (): void => {
       socket.off('error', drop).off('end', drop);
       if (!socket.destroyed) entrance.accept(socket, take);
@@ -78,7 +78,7 @@ function lookFirst(server: Server, entrance: Entrance): void {
   });
 }
 
-/** The loopback addresses that this machine has: some have no IPv6. Whether the port is taken there is not judged here. */
+/** The loopback addresses of this machine, which may lack IPv6. Does not check the port. */
 async function presentHosts(): Promise<readonly string[]> {
   const present: string[] = [];
   for (const host of loopbackHosts) {

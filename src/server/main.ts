@@ -78,7 +78,7 @@ async function startParts(
   let hasFailed = false;
   const { peer, transport } = await openPeer(site, storage, place, (error) => {
     hasFailed = true;
-    log({ error: messageOf(error) }, 'this peer cannot go on');
+    log({ error: messageOf(error) }, 'fatal error; this peer stops');
     site.onFatal(error);
   });
 

@@ -36,28 +36,32 @@ function raftMetrics({ peer }: MetricSources): readonly Metric[] {
     gauge('raft_term', 'Term of this peer.', () => peer.measures().status?.term),
     gauge('raft_is_leader', '1 on the leader.', () => Number(peer.measures().status?.role === 'leader')),
     gauge('raft_last_index', 'Last entry in the log.', () => peer.measures().status?.lastIndex),
-    gauge('raft_durable_index', 'Last entry on this disk.', () => peer.measures().status?.durable),
+    gauge(
+      'raft_durable_index',
+      'Last entry that is durable on this peer.',
+      () => peer.measures().status?.durable,
+    ),
     gauge('raft_commit_index', 'Last entry known to be committed.', () => peer.measures().status?.commit),
-    gauge('raft_applied_index', 'Last entry in the state.', () => peer.view.appliedIndex),
-    gauge('raft_base_index', 'Entries up to here were cut off the log.', () => peer.measures().status?.base),
+    gauge('raft_applied_index', 'Last entry applied to the state.', () => peer.view.appliedIndex),
+    gauge('raft_base_index', 'Last entry removed by log compaction.', () => peer.measures().status?.base),
     gauge('raft_voters', 'Voters of the configuration in effect.', () => peer.cluster().quorum.voters),
-    gauge('raft_quorum_need', 'Voters that a decision needs.', () => peer.cluster().quorum.need),
+    gauge('raft_quorum_need', 'Voters needed for a quorum.', () => peer.cluster().quorum.need),
     gauge(
       'raft_quorum_have',
-      'Voters heard lately, on the leader.',
+      'Voters with recent contact, on the leader.',
       () => peer.cluster().quorum.have ?? undefined,
     ),
-    gauge('raft_leader_last_contact_seconds', 'Since a leader was last heard.', () =>
+    gauge('Time since the last contact with a leader.', 'Since a leader was last heard.', () =>
       seconds(peer.freshness().lastContactMs),
     ),
     {
-      ...gauge('raft_peer_match_index', 'What each peer is known to hold, on the leader.', () =>
+      ...gauge('raft_peer_match_index', 'Last entry replicated to each peer, on the leader.', () =>
         members(({ match }) => match),
       ),
       labels: ['peer'],
     },
     {
-      ...gauge('raft_peer_last_contact_seconds', 'Since each peer was last heard.', () =>
+      ...gauge('raft_peer_last_contact_seconds', 'Time since the last contact with each peer.', () =>
         members(({ lastContactMs }) => seconds(lastContactMs) ?? null),
       ),
       labels: ['peer'],
@@ -65,7 +69,7 @@ function raftMetrics({ peer }: MetricSources): readonly Metric[] {
     {
       ...gauge(
         'raft_leader_changes_total',
-        'Leaders that this peer saw begin.',
+        'Leader changes that this peer observed.',
         () => peer.measures().leaderChanges,
       ),
       kind: 'counter',
@@ -81,10 +85,15 @@ function diskMetrics({ log, peer }: MetricSources): readonly Metric[] {
       kind: 'gauge',
       read: () => log.stats().bytes,
     },
-    { name: 'log_segments', help: 'Files of the log.', kind: 'gauge', read: () => log.stats().segments },
+    {
+      name: 'log_segments',
+      help: 'Segment files of the log.',
+      kind: 'gauge',
+      read: () => log.stats().segments,
+    },
     {
       name: 'log_written_bytes_total',
-      help: 'Written to the log; over orion_applied_command_bytes_total it is what a byte costs.',
+      help: 'Bytes written to the log; divide by orion_applied_command_bytes_total for the write amplification.',
       kind: 'counter',
       read: () => log.stats().bytesWritten,
     },
@@ -97,7 +106,7 @@ function diskMetrics({ log, peer }: MetricSources): readonly Metric[] {
     },
     {
       name: 'disk_free_bytes',
-      help: 'Free space where the log is.',
+      help: 'Free space on the disk of the log.',
       kind: 'gauge',
       read: () => log.stats().free,
     },
@@ -126,7 +135,7 @@ function diskMetrics({ log, peer }: MetricSources): readonly Metric[] {
     },
     {
       name: 'state_operations',
-      help: "Users' writes that are remembered.",
+      help: 'Writes of users that the audit retains.',
       kind: 'gauge',
       read: () => peer.view.operationCountBefore(Number.POSITIVE_INFINITY),
     },
@@ -155,7 +164,7 @@ function otherMetrics({ peer, transport, dispatcher }: MetricSources): readonly 
     },
     {
       name: 'peer_dropped_messages_total',
-      help: 'Messages to peers that found no link or no room; Raft sends its own again.',
+      help: 'Messages to peers dropped because the link was down or its queue full; Raft resends its messages.',
       kind: 'counter',
       read: () => transport.stats().drops,
     },

@@ -1,4 +1,4 @@
-// What goes through the proxies of all nodes, as metrics of the leader.
+// The traffic of all proxies, as metrics of the leader.
 
 import { latencyBoundsMs, type ServiceTraffic } from '../protocol/agent/traffic.ts';
 import type { FleetTraffic } from './dispatcher/traffic.ts';
@@ -13,7 +13,7 @@ export function proxyMetrics(
   return [
     {
       name: 'proxy_requests_total',
-      help: 'Requests that proxies answered, by the first digit of the status.',
+      help: 'Requests served by proxies, by the first digit of the status.',
       kind: 'counter',
       labels: ['service', 'status'],
       read: () =>
@@ -23,7 +23,7 @@ export function proxyMetrics(
     },
     {
       name: 'proxy_request_duration_seconds',
-      help: 'From the head of a request to the end of its answer.',
+      help: 'Time from the request headers to the end of the response.',
       kind: 'histogram',
       labels: ['service'],
       bounds: latencyBoundsMs.map((bound) => bound / 1_000),
@@ -36,21 +36,21 @@ export function proxyMetrics(
     },
     {
       name: 'proxy_connections',
-      help: 'Connections of clients that are open, WebSockets included.',
+      help: 'Open client connections, including WebSockets.',
       kind: 'gauge',
       labels: ['service'],
       read: each((_sum, service) => traffic.connections(service)),
     },
     {
       name: 'proxy_received_bytes_total',
-      help: 'From clients to services.',
+      help: 'Bytes from clients to services.',
       kind: 'counter',
       labels: ['service'],
       read: each(({ bytesIn }) => bytesIn),
     },
     {
       name: 'proxy_sent_bytes_total',
-      help: 'From services to clients.',
+      help: 'Bytes from services to clients.',
       kind: 'counter',
       labels: ['service'],
       read: each(({ bytesOut }) => bytesOut),

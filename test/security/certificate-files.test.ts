@@ -94,7 +94,7 @@ test('a self-signed certificate with an RSA key in PKCS#1 is taken', () => {
 
 test('a certificate that cannot be used is refused with the remedy', async () => {
   const key = shop.privateKey;
-  expect(issueOf({ chain: complete, key: newKeyPair().privateKey })).toContain('fits no certificate');
+  expect(issueOf({ chain: complete, key: newKeyPair().privateKey })).toContain('matches no certificate');
   expect(issueOf({ chain: shop.certificate, key })).toContain('"between.example.org" is missing');
   expect(issueOf({ chain: shop.certificate + between.certificate, key })).toContain(
     '"root.example.org" is missing',

@@ -314,7 +314,7 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     await command('new certificate');
     await dialog().getByLabel('Name').fill('own');
     await save(chainOf(first), second.privateKey);
-    await expectText('this private key fits no certificate of the chain', dialog());
+    await expectText('matches no certificate', dialog());
     await save(chainOf(first), first.privateKey);
     await dialog().waitFor({ state: 'hidden' });
     await visit(page, '/certificates/own');

@@ -1,4 +1,4 @@
-// The archives of one peer, put together: its store, what it copies from others, and what it has others copy.
+// The archives of one peer: its store, copying from other peers, and replication to them.
 
 import { ArchiveClient, tooFewCopies } from '../../client/archives.ts';
 import type { ApiEndpoint, Security } from '../../lib/endpoint.ts';
@@ -19,7 +19,7 @@ export interface PeerArchivesOptions extends Pick<
 > {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'cluster' | 'peerApis' | 'onChanges' | 'onReset'>;
   readonly http: Http;
-  /** How this peer proves to others who it is. */
+  /** The TLS settings for requests to other peers. */
   readonly security: () => Security | undefined;
 }
 
@@ -67,7 +67,7 @@ export class PeerArchives implements Archives {
     return this.store.status(digest);
   }
 
-  /** What the peer at that URL holds. */
+  /** The archives of the peer at that URL. */
   listAt(api: string): Promise<readonly ArchiveStatus[]> {
     return this.#others.listAt(this.#endpointAt(api));
   }
@@ -79,10 +79,10 @@ export class PeerArchives implements Archives {
   async read(digest: string, offset: number): Promise<AsyncIterable<Uint8Array>> {
     const isComplete = this.store.status(digest).state === 'complete';
     if (!isComplete && (this.fetcher.isFetching(digest) || this.names.has(digest))) {
-      throw new OrionError('BUSY', 'this peer copies that archive itself: ask another one, or again');
+      throw new OrionError('BUSY', 'this peer is still copying the archive; retry, or try another peer');
     }
     if (this.#reads >= archiveLimits.archiveReadsMax) {
-      throw new OrionError('BUSY', 'this peer sends too many archives at once: ask another one, or again');
+      throw new OrionError('BUSY', 'this peer is sending too many archives; retry, or try another peer');
     }
     return this.#paced(await this.store.read(digest, offset));
   }
@@ -116,7 +116,7 @@ export class PeerArchives implements Archives {
   }
 
   async ensure(archives: readonly ArchiveName[], withinMs: number): Promise<void> {
-    const unknown = archives.filter(({ digest }) => !this.names.has(digest)); // the others were copied when they became known
+    const unknown = archives.filter(({ digest }) => !this.names.has(digest)); // The others were replicated before the state referred to them.
     for (const copies of await Promise.all(unknown.map((archive) => this.copy(archive, withinMs)))) {
       if (copies.copies >= copies.needed) continue;
       if (copies.received > 0 || copies.problems.length > 0) throw tooFewCopies(copies);
@@ -135,12 +135,12 @@ export class PeerArchives implements Archives {
     const lost = archives.filter((archive) => !isHere(archive));
     const elsewhere = lost.length > 0 ? await this.#heldByOthers() : new Set<string>();
     if (lost.some(({ digest }) => elsewhere.has(digest))) {
-      throw new OrionError('BUSY', 'this peer still copies files of services: ask another one, or again');
+      throw new OrionError('BUSY', 'this peer is still copying service files; retry, or try another peer');
     }
     return { here, lost };
   }
 
-  /** Digests of complete archives, as far as the other peers answer. */
+  /** Digests of the complete archives on the peers that respond. */
   async #heldByOthers(): Promise<ReadonlySet<string>> {
     const lists = await Promise.all(
       this.#otherPeers().map((peer) => this.#others.listAt(peer).catch((): readonly ArchiveStatus[] => [])),

@@ -1,9 +1,9 @@
-// Each peer looks after its archives by itself, step by step.
+// Maintains the archives of one peer. Runs on every peer.
 //
-// K1. It copies each archive that the state names, and raises an alarm where it lacks one for long.
-// K2. A learner may become a voter only once it has said that it holds all of them that the leader holds. So that no leader overlooks one, every
-//     peer begins anew with each archive that the state did not name before.
-// K3. It removes archives that nobody needs, and reads every file again from time to time.
+// K1. The controller copies each archive that the state refers to, and raises an alarm if one stays missing.
+// K2. A learner may become a voter only after it has reported all archives that the leader has. So that no leader misses one,
+//     every peer restarts this check when the state refers to a new archive.
+// K3. The controller removes unused archives, and verifies every file periodically.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Log } from '../../lib/log.ts';
@@ -18,7 +18,7 @@ export interface ArchiveControllerOptions {
   readonly archives: Pick<PeerArchives, 'store' | 'names' | 'fetcher' | 'listAt'>;
   readonly controlPlane: Pick<ControlPlane, 'cluster' | 'controlTerm' | 'onChanges' | 'onReset'>;
   readonly clock: Clock;
-  /** Raises the alarm about this peer, or takes it back. */
+  /** Raises or clears the alarm of this peer. */
   readonly alarm: (message: string | undefined) => void;
   /** Which learners may become voters, by their store ids; undefined: any. */
   readonly setPromotable: (learners: readonly string[] | undefined) => void;
@@ -28,14 +28,14 @@ export interface ArchiveControllerOptions {
 export class ArchiveController {
   readonly #options: ArchiveControllerOptions;
   readonly #verifyRate: RateLimiter;
-  /** When each file was read last. */
+  /** When each file was last verified. */
   readonly #verified = new Map<string, number>();
-  /** When copying each missing one was tried last. */
+  /** When the last copy of each missing archive started. */
   readonly #tried = new Map<string, number>();
   #lackingSinceMs: number | undefined;
-  /** Which learners may become voters, as it was told last. */
-  #told: string | undefined;
-  /** Raised with each archive that the state did not name before. */
+  /** The promotable learners, as last reported. */
+  #reported: string | undefined;
+  /** Incremented when the state refers to a new archive. */
   #edition = 0;
   #isVerifying = false;
   #isAsking = false;
@@ -50,7 +50,7 @@ export class ArchiveController {
     });
   }
 
-  /** To be called before the peer takes part in anything (K2). */
+  /** Call before the peer starts (K2). */
   start(): void {
     const { controlPlane } = this.#options;
     this.#beginAgain();
@@ -74,7 +74,7 @@ export class ArchiveController {
     this.#cancel = clock.after(archiveLimits.archiveLookMs, () => this.#tick(), 'periodic');
     this.#copyMissing();
     void this.#askLearners();
-    void archives.store.removeUnused().catch((error: unknown) => this.#tell(error));
+    void archives.store.removeUnused().catch((error: unknown) => this.#reportError(error));
     void this.#verifyNext();
   }
 
@@ -90,7 +90,7 @@ export class ArchiveController {
       try {
         archives.fetcher.obtain(archive);
       } catch {
-        break; // too many wait: the next step goes on
+        break; // The queue is full; the next tick continues.
       }
       this.#tried.set(archive.digest, nowMs);
     }
@@ -118,9 +118,9 @@ export class ArchiveController {
   }
 
   #confirm(learners: readonly string[] | undefined): void {
-    const told = learners === undefined ? 'any' : learners.toSorted().join();
-    if (told === this.#told) return;
-    this.#told = told;
+    const reported = learners === undefined ? 'any' : learners.toSorted().join();
+    if (reported === this.#reported) return;
+    this.#reported = reported;
     this.#options.setPromotable(learners);
   }
 
@@ -170,7 +170,7 @@ export class ArchiveController {
     return this.#options.archives.store.status(digest).state === 'complete';
   }
 
-  #tell(error: unknown): void {
+  #reportError(error: unknown): void {
     this.#options.report({ error: String(error) }, 'archives could not be removed');
   }
 }

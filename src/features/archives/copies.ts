@@ -1,7 +1,7 @@
-// Copies of an archive on a majority of the voters: before that, no apply may name it.
+// Replicates an archive to a majority of the voters. No manifest may refer to it before that.
 //
-// C1. The peer that is asked has each voter copy it once some peer holds all of it, and counts those that do.
-// C2. Peers that do not answer hold nobody up while the others are a majority.
+// C1. Once any peer has the whole archive, the peer that got the request makes each voter copy it, and counts the copies.
+// C2. Unresponsive peers cause no delay while the others are a majority.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
@@ -12,7 +12,7 @@ export interface CopiesOptions {
   readonly clock: Clock;
   /** Every member of the cluster; this one without an endpoint. */
   readonly members: () => readonly CopyingPeer[];
-  /** What a peer has of it. With `isToCopy` it begins to copy it from others. */
+  /** The status of the archive on a peer. With `isToCopy`, that peer also starts to copy it. */
   readonly ask: (
     peer: ApiEndpoint | undefined,
     archive: ArchiveName,
@@ -26,10 +26,10 @@ interface CopyingPeer {
   readonly endpoint: ApiEndpoint | undefined;
 }
 
-/** Between two questions to the same peer, in milliseconds. */
+/** Polling interval per peer. */
 const askAgainMs = 100;
 
-/** Resolves once a majority holds it, once it is clear that nobody does, or after `withinMs`. */
+/** Resolves once a majority has the archive, once it is clear that no peer has it, or after `withinMs`. */
 export async function copyToMajority(
   archive: ArchiveName,
   withinMs: number,

@@ -9,7 +9,7 @@ import type { ArchiveStore } from './store.ts';
 
 export interface FetcherOptions {
   readonly store: ArchiveStore;
-  /** Asks the other peers. */
+  /** A client of the other peers. */
   readonly others: Pick<ArchiveClient, 'read' | 'status'>;
   readonly report: Log;
 }
@@ -25,12 +25,12 @@ export class Fetcher {
     this.#options = options;
   }
 
-  /** Copies it, unless it is here or on its way. Throws BUSY where too many wait. */
+  /** Starts a copy, unless the archive is present or in flight. Throws BUSY if the queue is full. */
   obtain(archive: ArchiveName): void {
     const { digest } = archive;
     if (this.isFetching(digest) || this.#options.store.status(digest).state === 'complete') return;
     if (this.#waiting.size >= archiveLimits.archivesWaitingMax) {
-      throw new OrionError('BUSY', 'this peer copies too many archives: send it again');
+      throw new OrionError('BUSY', 'this peer is copying too many archives; retry later');
     }
     this.#waiting.set(digest, archive);
     this.#next();
@@ -40,7 +40,7 @@ export class Fetcher {
     return this.#waiting.has(digest) || this.#running.has(digest);
   }
 
-  /** Why the last try failed; undefined where none did, or one succeeded since. */
+  /** Why the last attempt failed; undefined if it did not. */
   failureOf(digest: string): string | undefined {
     return this.#failures.get(digest);
   }

@@ -6,36 +6,36 @@ import { KiB, MiB, limits } from '../../lib/limits.ts';
 export const archiveLimits = {
   /** All archives on one peer. */
   archiveStoreBytesMax: 20 * 1024 * MiB,
-  /** Bytes free on the disk of a peer that archives leave: far more than the log needs. */
+  /** Disk space that archives leave free: far more than the log needs. */
   archiveFreeBytesMin: 512 * MiB,
-  /** Written of an archive before it is synced, at least and at most: as much as the disk takes in a moment. */
+  /** Minimum and maximum bytes written between two syncs; the size adapts to the disk. */
   archiveWriteBytesMin: 512 * KiB,
   archiveWriteBytesMax: 4 * MiB,
-  /** Read of an archive at once. */
+  /** Size of one read. */
   archiveReadBytes: 256 * KiB,
-  /** Archives that arrive on one peer at once, and requests that wait to go on with one of them; the next is refused with BUSY. */
+  /** Concurrent uploads per peer, and requests waiting to resume one of them; further ones get BUSY. */
   archiveUploadsMax: 16,
-  /** Archives that one peer sends at once; the next is refused with BUSY. */
+  /** Concurrent downloads per peer; further ones get BUSY. */
   archiveReadsMax: 64,
-  /** Bytes of archives that one peer sends in a second, to all together: the rest of its network is for the cluster. */
+  /** Total download rate per peer, which leaves bandwidth for the cluster. */
   archiveBytesPerSecond: 64 * MiB,
   /** Archives that a peer copies from others at once. */
   archiveFetchesMax: 2,
-  /** Archives that wait for that; the next is refused with BUSY. */
+  /** Queued copies; further ones get BUSY. */
   archivesWaitingMax: 10_000,
-  /** After its last use, an archive that nothing names is removed, in milliseconds. */
+  /** An unreferenced archive is removed this long after its last use. */
   archiveUnusedMs: 3_600_000,
-  /** The same where room is needed, in milliseconds: long enough for an apply to follow its upload. */
+  /** The same when space is short: long enough for an apply to follow its upload. */
   archiveGraceMs: 600_000,
-  /** Between two looks of a peer whether it has all archives, in milliseconds. */
+  /** Interval at which a peer checks for missing archives. */
   archiveLookMs: 1_000,
-  /** Between two tries of a peer to copy an archive, in milliseconds. */
+  /** Delay before a failed copy is retried. */
   archiveRetryMs: 5_000,
-  /** A peer that lacks archives for so long raises an alarm, in milliseconds. */
+  /** A peer raises an alarm after lacking archives for this long. */
   archiveAlarmMs: 30_000,
-  /** Between two looks of a peer whether the file of an archive is still what it was, in milliseconds. */
+  /** Interval at which each file is verified. */
   archiveVerifyMs: 86_400_000,
-  /** Read for that in a second. */
+  /** Read rate of that verification. */
   archiveVerifyBytesPerSecond: 16 * MiB,
 } as const;
 

@@ -1,4 +1,4 @@
-// Which archives the state names: those of services and their kept revisions, and of jobs and their attempts.
+// The archives that the state refers to: those of services and their kept revisions, and of jobs and their attempts.
 
 import { serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
@@ -18,7 +18,7 @@ export class NamedArchives {
       this.forget();
   }
 
-  /** Another state has taken the place of the one before. */
+  /** Call after a snapshot has replaced the state. */
   forget(): void {
     this.#byDigest = undefined;
   }

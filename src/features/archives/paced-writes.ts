@@ -1,15 +1,15 @@
-// Writes of archives to the disk that the log needs, too: one after another, and after each one the disk rests for as long as that took.
-// So no sync of the log waits for more than one of them, and the size of each follows the speed of the disk.
+// Paces archive writes, which share the disk with the log: one at a time, each followed by a pause as long as the write. A sync
+// of the log thus waits for at most one of them, and their size adapts to the disk.
 
 import type { Clock } from '../../lib/clock.ts';
 import { archiveLimits } from './limits.ts';
 
-/** The longest rest, in milliseconds. */
+/** The longest pause. */
 const restMsMax = 1_000;
 
-/** A write that takes longer makes the next one smaller, in milliseconds. */
+/** A slower write makes the next one smaller. */
 const slowMs = 80;
-/** One that takes less makes it larger. */
+/** A faster write makes the next one larger. */
 const fastMs = 20;
 
 export class PacedWrites {
@@ -28,7 +28,7 @@ export class PacedWrites {
     this.#clock = clock;
   }
 
-  /** Resolves or rejects as `write`, which makes durable what it writes. */
+  /** Settles like `write`, which must sync what it writes. */
   run(write: () => Promise<void>): Promise<void> {
     const done = this.#last.then(async () => {
       const startMs = this.#clock.monotonicMs();

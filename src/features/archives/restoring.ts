@@ -1,10 +1,10 @@
-// Archives of a backup, for the data directory of a peer that does not run yet.
+// Restores the archives of a backup into the data directory of a stopped peer.
 
 import { systemClock } from '../../lib/clock.ts';
 import type { BackupPart } from '../../protocol/backup.ts';
 import { ArchiveStore } from './store.ts';
 
-/** Writes those in `backup` to `directory`. Throws STORE_FULL, or INVALID for one that is not what it should be. */
+/** Throws STORE_FULL, or INVALID if an archive does not match its digest. */
 export async function restoreArchives(directory: string, backup: AsyncIterable<BackupPart>): Promise<void> {
   const store = await ArchiveStore.open({
     directory,
@@ -31,7 +31,7 @@ export async function restoreArchives(directory: string, backup: AsyncIterable<B
       }
     };
     await store.append(archive, 0, content());
-    // One that was there already is not read.
+    // `append` does not read an archive that exists already.
     while (part?.kind === 'archive' && part.archive === archive) part = await next();
   }
 }

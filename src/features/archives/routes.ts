@@ -1,7 +1,7 @@
-// Archives with the files of services: how they come to this peer, and from it to others (src/protocol/api/archives.ts).
+// Upload, download and replication of archives (src/protocol/api/archives.ts).
 //
-// A1. The peer keeps the bytes that came, however a request ends: the next one goes on there.
-// A2. A download has no time limit, but ends when its reader takes nothing for `responseStallMs`.
+// A1. The peer keeps the bytes that it received, however a request ends, so the next request can resume.
+// A2. A download has no time limit, but is closed if the client reads nothing for `responseStallMs`.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { Readable } from 'node:stream';
@@ -13,7 +13,7 @@ import type { ArchiveName } from '../../protocol/api/archives.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, type Query, queryOf } from '../../server/api/request.ts';
 
-/** Its body is the archive, and not text. */
+/** The only route with a binary body. */
 const archiveContentRoute = '/api/archives/:digest/content';
 
 type WithDigest = { Params: { digest: string } };
@@ -67,7 +67,7 @@ export function archiveRoutes(app: FastifyInstance, { archives, clients }: ApiCo
         return sendJson(reply, 200, await archives.append(archive, sizeOf(query, 'offset', 0), content)); // A1
       } finally {
         body.unpipe();
-        body.resume(); // the unread rest would stand before the next request
+        body.resume(); // Unread data would block the next request.
       }
     });
   });
@@ -77,10 +77,7 @@ export function archiveRoutes(app: FastifyInstance, { archives, clients }: ApiCo
 function digestOf({ params }: { readonly params: WithDigest['Params'] }): string {
   const { success, data } = archiveDigestSchema.safeParse(params.digest);
   if (success) return data;
-  throw new OrionError(
-    'MALFORMED',
-    'An archive is named by its digest, as sha256: and 64 hexadecimal digits.',
-  );
+  throw new OrionError('MALFORMED', 'Invalid archive digest: expected sha256: and 64 hexadecimal digits.');
 }
 
 const archiveOf = (
@@ -96,14 +93,14 @@ function sizeOf(query: Query<string>, key: string, absent?: number): number {
   const value = query[key];
   if (value === undefined && absent !== undefined) return absent;
   if (value !== undefined && /^\d{1,15}$/.test(value)) return Number(value);
-  throw new OrionError('MALFORMED', `"${key}" is a number of bytes, and is needed.`);
+  throw new OrionError('MALFORMED', `"${key}" is required, and must be a number of bytes.`);
 }
 
-/** Throws MALFORMED where there is none, and UNSUPPORTED_MEDIA_TYPE for a text. */
+/** Throws MALFORMED for a missing body, and UNSUPPORTED_MEDIA_TYPE for text. */
 function bodyOf({ body }: FastifyRequest): Readable {
-  if (body === undefined || body === null) throw new OrionError('MALFORMED', 'A body is needed.');
+  if (body === undefined || body === null) throw new OrionError('MALFORMED', 'A request body is required.');
   if (body instanceof Readable) return body;
-  throw new OrionError('UNSUPPORTED_MEDIA_TYPE', 'An archive is sent as application/octet-stream.');
+  throw new OrionError('UNSUPPORTED_MEDIA_TYPE', 'Send the archive as application/octet-stream.');
 }
 
 async function* contentOf(
@@ -114,7 +111,7 @@ async function* contentOf(
     yield* encoding === 'gzip' ? unpacked(body) : body.iterator({ destroyOnReturn: false });
   } catch (error) {
     if (error instanceof OrionError) throw error;
-    throw new OrionError('MALFORMED', 'The body broke off before its end.', { cause: error });
+    throw new OrionError('MALFORMED', 'The request body is truncated.', { cause: error });
   }
 }
 
@@ -126,6 +123,8 @@ async function* unpacked(body: Readable): AsyncGenerator<Uint8Array, void, undef
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (!code.startsWith('Z_')) throw error;
-    throw new OrionError('MALFORMED', 'The body is not compressed with gzip, as it says.', { cause: error });
+    throw new OrionError('MALFORMED', 'The body has Content-Encoding: gzip, but is not valid gzip.', {
+      cause: error,
+    });
   }
 }

@@ -1,4 +1,4 @@
-// The routes of archives with the files of services.
+// The OpenAPI entries of the archive routes.
 
 import { jsonResponse, type Parameter, type Route } from '../../server/api/spec/route.ts';
 
@@ -20,8 +20,8 @@ export const archiveSpec: readonly Route[] = [
     path: '/api/archives',
     access: 'developerOrAgent',
     tag: 'archives',
-    summary: 'Which files of services this peer holds',
-    responses: { 200: jsonResponse('ArchiveList', 'complete ones, and those that are on their way') },
+    summary: 'List the archives on this peer',
+    responses: { 200: jsonResponse('ArchiveList', 'complete and partial archives') },
     errors: [],
   },
   {
@@ -29,8 +29,10 @@ export const archiveSpec: readonly Route[] = [
     path: '/api/archives/{digest}',
     access: 'developerOrAgent',
     tag: 'archives',
-    summary: 'What this peer has of an archive',
-    responses: { 200: jsonResponse('ArchiveStatus', 'whether it is complete, and where an upload goes on') },
+    summary: 'Get the status of an archive on this peer',
+    responses: {
+      200: jsonResponse('ArchiveStatus', 'whether it is complete, and the offset at which an upload resumes'),
+    },
     errors: [],
   },
   {
@@ -39,9 +41,9 @@ export const archiveSpec: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'Download an archive',
-    description: 'A tar file. 503 while this peer copies it from another one.',
-    query: [size('offset', 'where to begin, in uncompressed bytes; absent: 0')],
-    responses: { 200: { description: 'the tar file from there on', content } },
+    description: 'A tar file. Returns 503 while this peer is copying it from another peer.',
+    query: [size('offset', 'start offset in uncompressed bytes; default: 0')],
+    responses: { 200: { description: 'the tar file from that offset', content } },
     errors: ['NOT_FOUND'],
   },
   {
@@ -49,15 +51,18 @@ export const archiveSpec: readonly Route[] = [
     path: '/api/archives/{digest}/content',
     access: 'developer',
     tag: 'archives',
-    summary: 'Upload an archive, or a piece of it',
+    summary: 'Upload an archive, or a part of it',
     description: [
       'A tar file as application/octet-stream, also with Content-Encoding: gzip.',
-      'When a request breaks off, the peer keeps the bytes that came.',
+      'If a request is interrupted, the peer keeps the bytes that it received.',
     ].join(' '),
-    query: [size('offset', 'of the first byte of the body, at most what was received; absent: 0'), total],
+    query: [
+      size('offset', 'offset of the first byte of the body, at most the bytes received; default: 0'),
+      total,
+    ],
     acceptsGzip: true,
     binaryBody: 'application/octet-stream',
-    responses: { 200: jsonResponse('ArchiveStatus', 'what this peer has now') },
+    responses: { 200: jsonResponse('ArchiveStatus', 'the status after the upload') },
     errors: ['CONFLICT', 'INVALID', 'STORE_FULL'],
   },
   {
@@ -65,10 +70,11 @@ export const archiveSpec: readonly Route[] = [
     path: '/api/archives/{digest}/copies',
     access: 'developer',
     tag: 'archives',
-    summary: 'Have a majority of the peers copy an archive',
-    description: 'A manifest may name it once `copies` is at least `needed`. Ask again until then.',
+    summary: 'Replicate an archive to a majority of the peers',
+    description:
+      'A manifest may refer to it once `copies` is at least `needed`. Repeat the request until then.',
     query: [total],
-    responses: { 200: jsonResponse('ArchiveCopies', 'how far that is, after at most 2 s') },
+    responses: { 200: jsonResponse('ArchiveCopies', 'the progress after at most 2 s') },
     errors: [],
   },
   {
@@ -76,9 +82,9 @@ export const archiveSpec: readonly Route[] = [
     path: '/api/archives/{digest}/fetch',
     access: 'peer',
     tag: 'archives',
-    summary: 'Have this peer copy an archive from another one',
+    summary: 'Make this peer copy an archive from another peer',
     query: [total],
-    responses: { 200: jsonResponse('ArchiveStatus', 'what it has now') },
+    responses: { 200: jsonResponse('ArchiveStatus', 'the current status') },
     errors: [],
   },
 ];

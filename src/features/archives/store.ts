@@ -1,9 +1,10 @@
-// Archives on the disk of a peer: `archives/HEX.tar` is complete, `archives/HEX.part` is on its way. Nothing else knows these files.
+// The archives on the disk of a peer: `archives/HEX.tar` is complete, `archives/HEX.part` is partial. No other code accesses
+// these files.
 //
-// S1. An archive is complete once all its bytes are durable and have its digest; only then it gets its name.
-// S2. Those that arrive share one limit and leave room on the disk: the log needs it. One without room is refused as a whole.
-// S3. A file that is found to be damaged, or gone, is no archive any more: a peer that needs it copies it again.
-// S4. Archives that nothing names make room for others, those that were not used for longest first, but none that was used just now.
+// S1. An archive is renamed to its final name only after all bytes are durable and match the digest.
+// S2. Uploads share one limit and leave disk space for the log. An archive that does not fit is rejected as a whole.
+// S3. A damaged or missing file counts as absent, so a peer that needs it copies it again.
+// S4. Unreferenced archives are evicted, least recently used first, but never just after their use.
 
 import { promises as fs } from 'node:fs';
 import { join } from 'node:path';
@@ -17,15 +18,15 @@ import { archiveLimits } from './limits.ts';
 import { PacedWrites } from './paced-writes.ts';
 
 export interface ArchiveStoreOptions {
-  /** Of the archives alone. */
+  /** Contains only archives. */
   readonly directory: string;
   readonly clock: Clock;
-  /** Whether the state names it. */
+  /** Whether the state refers to it. */
   readonly isNamed: (digest: string) => boolean;
   readonly report: Log;
   /** Of all archives together. Default `archiveLimits.archiveStoreBytesMax`. */
   readonly bytesMax?: number;
-  /** On that disk. Default: asks the system. */
+  /** Free space on that disk. Default: from the operating system. */
   readonly freeBytes?: () => Promise<number>;
 }
 
@@ -36,9 +37,9 @@ interface Complete {
 
 interface Partial {
   received: number;
-  /** Bytes that it will have. */
+  /** Final size. */
   bytes: number;
-  /** Of what was received; undefined for a file from before this run. */
+  /** Hash of the received bytes; undefined for a file that an earlier process wrote. */
   hash: Sha256 | undefined;
   usedMs: number;
 }
@@ -51,7 +52,7 @@ export class ArchiveStore {
   readonly #writes: PacedWrites;
   readonly #complete = new Map<string, Complete>();
   readonly #partial = new Map<string, Partial>();
-  /** The last work on each archive that is on its way, and how much waits there. */
+  /** For each archive in flight, the last operation and the number of waiting ones. */
   readonly #busy = new Map<string, { last: Promise<unknown>; waiting: number }>();
 
   private constructor(options: ArchiveStoreOptions) {
@@ -86,7 +87,7 @@ export class ArchiveStore {
     return { digest, state: 'partial', received: partial.received };
   }
 
-  /** Somebody is about to need it (S4). */
+  /** Protects the archive from eviction for a while (S4). */
   use(digest: string): void {
     const one = this.#complete.get(digest) ?? this.#partial.get(digest);
     if (one !== undefined) one.usedMs = this.#options.clock.monotonicMs();
@@ -101,7 +102,7 @@ export class ArchiveStore {
       const partial = this.#partial.get(digest);
       const received = partial?.received ?? 0;
       if (offset > received) {
-        const message = `${received} bytes of it are here: go on from there, and not from ${offset}.`;
+        const message = `This peer has ${received} bytes of the archive: resume from there, not from ${offset}.`;
         throw new OrionError('CONFLICT', message);
       }
       await this.#makeRoom(archive);
@@ -114,19 +115,19 @@ export class ArchiveStore {
     });
   }
 
-  /** From `offset` on. Breaks off before its end where the file is damaged. Throws NOT_FOUND. */
+  /** Reads from `offset`. The stream fails before its end if the file is damaged. Throws NOT_FOUND. */
   async read(digest: string, offset: number): Promise<AsyncIterable<Uint8Array>> {
     const archive = this.#complete.get(digest);
     const found = archive && (await fs.stat(this.#pathOf(digest)).catch(() => undefined));
     if (archive === undefined || found?.size !== archive.bytes) {
       if (archive !== undefined) await this.#onDamaged(digest, archive);
-      throw new OrionError('NOT_FOUND', 'This peer does not have that archive: ask another one.');
+      throw new OrionError('NOT_FOUND', 'This peer does not have the archive; try another peer.');
     }
     this.use(digest);
     return this.#content(digest, archive, offset);
   }
 
-  /** Whether its file is what it should be; reads all of it, with `pause` after each piece. */
+  /** Verifies the whole file, with `pause` after each chunk. */
   async verify(digest: string, pause: (bytes: number) => Promise<void>): Promise<void> {
     try {
       for await (const piece of await this.read(digest, 0)) await pause(piece.length);
@@ -135,10 +136,10 @@ export class ArchiveStore {
     }
   }
 
-  /** Removes what nothing names and nobody used for `unusedMs` (S4). */
+  /** Removes unreferenced archives that were unused for `unusedMs` (S4). */
   async removeUnused(unusedMs: number = archiveLimits.archiveUnusedMs): Promise<void> {
     for (;;) {
-      const [digest] = this.#unused(unusedMs); // asked again each time: the others may be used by now
+      const [digest] = this.#unused(unusedMs); // Recomputed, because others may be in use by now.
       if (digest === undefined) return;
       await this.#remove(digest);
     }
@@ -156,7 +157,7 @@ export class ArchiveStore {
   /** S2, S4. Throws TOO_LARGE or STORE_FULL. */
   async #makeRoom({ digest, bytes }: ArchiveName): Promise<void> {
     if (bytes > limits.archiveBytesMax) {
-      const message = `An archive has at most ${mib(limits.archiveBytesMax)}, and this one ${mib(bytes)}: leave files out with .orionignore.`;
+      const message = `The archive has ${mib(bytes)}, and the limit is ${mib(limits.archiveBytesMax)}: exclude files with .orionignore.`;
       throw new OrionError('TOO_LARGE', message);
     }
     for (;;) {
@@ -176,11 +177,11 @@ export class ArchiveStore {
       .reduce((sum, one) => sum + one, 0);
     const held = [...this.#complete.values(), ...others].reduce((sum, one) => sum + one.bytes, 0);
     if (held + bytes > bytesMax) {
-      return `This peer keeps at most ${mib(bytesMax)} of files of services, and has ${mib(held)}: delete services that are not needed.`;
+      return `This peer stores at most ${mib(bytesMax)} of service files, and has ${mib(held)}: delete unused services.`;
     }
     const free = await this.#freeBytes();
     if (free - missing >= archiveLimits.archiveFreeBytesMin) return undefined;
-    return `The disk of this peer has ${mib(free)} free, of which ${mib(archiveLimits.archiveFreeBytesMin)} are kept for the cluster itself: make room there.`;
+    return `The disk of this peer has ${mib(free)} free, of which ${mib(archiveLimits.archiveFreeBytesMin)} are reserved for the cluster: free some space.`;
   }
 
   async #freeBytes(): Promise<number> {
@@ -206,10 +207,10 @@ export class ArchiveStore {
           await this.#remove(digest);
           throw new OrionError(
             'MALFORMED',
-            `More than the ${bytes} bytes came that it should have: pack it again.`,
+            `The archive is larger than its declared ${bytes} bytes: pack it again.`,
           );
         }
-        const why = await this.#whyFull(digest, bytes); // others write there, too
+        const why = await this.#whyFull(digest, bytes); // Other programs write to the disk too.
         if (why !== undefined) {
           await this.#remove(digest);
           throw new OrionError('STORE_FULL', why);
@@ -230,7 +231,7 @@ export class ArchiveStore {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOSPC' && code !== 'EDQUOT') throw error;
       await this.#remove(digest);
-      throw new OrionError('STORE_FULL', 'The disk of this peer is full: make room there.', { cause: error });
+      throw new OrionError('STORE_FULL', 'The disk of this peer is full: free some space.', { cause: error });
     } finally {
       await file.close();
     }
@@ -251,7 +252,7 @@ export class ArchiveStore {
       await fs.rename(this.#pathOf(digest, 'part'), this.#pathOf(digest));
       await this.#syncDirectory();
     } catch (error) {
-      await this.#remove(digest); // its hash is used up: the next upload begins anew
+      await this.#remove(digest); // The hash is finalised, so the next upload starts over.
       throw error;
     }
     this.#partial.delete(digest);
@@ -274,7 +275,7 @@ export class ArchiveStore {
       return;
     }
     const hash = new Sha256();
-    let held: Uint8Array | undefined; // the last piece goes out when the digest is known to be right
+    let held: Uint8Array | undefined; // The last chunk is sent only after the digest is verified.
     for await (const piece of piecesOf(this.#pathOf(digest), 0)) {
       if (held !== undefined) yield held;
       hash.update(piece);
@@ -287,7 +288,7 @@ export class ArchiveStore {
     if (held !== undefined) yield held;
   }
 
-  /** S3. `archive`: the one that was read; a new copy may have taken its place. */
+  /** S3. `archive` is the one that was read; a new copy may have replaced it. */
   async #onDamaged(digest: string, archive: Complete): Promise<void> {
     if (this.#complete.get(digest) !== archive) return;
     this.#options.report(
@@ -326,7 +327,7 @@ export class ArchiveStore {
         ? this.#busy.size >= archiveLimits.archiveUploadsMax
         : turns.waiting >= archiveLimits.archiveUploadsMax
     ) {
-      throw new OrionError('BUSY', 'this peer takes too many archives at once: send it again');
+      throw new OrionError('BUSY', 'this peer is receiving too many archives; retry later');
     }
     this.#busy.set(digest, turns);
     turns.waiting += 1;
@@ -368,7 +369,7 @@ async function* after(
   }
 }
 
-/** `source`, whose next piece comes while the one before is used. */
+/** Reads one chunk ahead. */
 async function* ahead(source: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   let next = source.next();
   try {
@@ -376,7 +377,7 @@ async function* ahead(source: AsyncGenerator<Uint8Array>): AsyncGenerator<Uint8A
       const { done, value } = await next;
       if (done === true) return;
       next = source.next();
-      next.catch(() => undefined); // thrown when its turn comes
+      next.catch(() => undefined); // Thrown when it is awaited.
       yield value;
     }
   } finally {

@@ -1,10 +1,11 @@
-// Autoscaling: the number of replicas of a service with `scale` follows its load. On the leader alone.
-// Owns: what each service needed lately. Does not own: the arithmetic (replica-need.ts), the steps from and to zero (sleeper.ts).
+// The leader's controller that scales services with `scale` by their load.
+// Owns: the recent needs of each service. Does not own: the arithmetic (replica-need.ts), scaling from and to zero
+// (scale-to-zero.ts).
 //
 // A1. A service gets the replicas that it needed for all of `upSeconds`, at most twice as many in one step.
 // A2. It keeps the replicas that it needed at any time within `downSeconds`.
 // A3. A window counts only if this leader knew the load throughout.
-// A4. While new replicas are on their way, no more are added.
+// A4. No replicas are added while new ones are starting.
 
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
@@ -30,7 +31,7 @@ export class Autoscaler extends LeaderLoop {
   readonly #options: AutoscalerOptions;
   /** By service, oldest first: as far back as its longer window. */
   readonly #samples = new Map<string, readonly Sample[]>();
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #sampledMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: AutoscalerOptions) {
     super(options.onError);
@@ -45,15 +46,15 @@ export class Autoscaler extends LeaderLoop {
   protected next(term: number): (() => Promise<unknown>) | undefined {
     const { view, nowMs } = this.#options;
     const atMs = nowMs();
-    if (view.level < 2 || atMs - this.#lookedMs < scalingLimits.scaleEveryMs) return undefined;
-    this.#lookedMs = atMs;
+    if (view.level < 2 || atMs - this.#sampledMs < scalingLimits.scaleEveryMs) return undefined;
+    this.#sampledMs = atMs;
     const scaled = [...view.services.values()].filter(
       ({ spec }) => spec.scale !== undefined && spec.stopped !== true,
     );
     const names = new Set(scaled.map(({ metadata }) => metadata.name));
     for (const name of this.#samples.keys()) if (!names.has(name)) this.#samples.delete(name);
     const commands = scaled.flatMap((service) => {
-      const need = this.#judge(service, atMs);
+      const need = this.#decide(service, atMs);
       return need === undefined ? [] : [scaling(service, need, term)];
     });
     if (commands.length === 0) return undefined;
@@ -63,7 +64,7 @@ export class Autoscaler extends LeaderLoop {
   }
 
   /** Undefined: the number stays. */
-  #judge(service: Service, atMs: number): Need | undefined {
+  #decide(service: Service, atMs: number): Need | undefined {
     const { scale, replicas: current } = service.spec;
     const { name } = service.metadata;
     const need = scale && needOf(service, scale, this.#options.loadOf(name, scale));

@@ -1,4 +1,4 @@
-// How many replicas a load needs, and the figure that says so. Pure.
+// Computes how many replicas a load needs, and which metric determines that. Pure.
 //
 // N1. Each target of `scale` gives a number of replicas, and the highest counts. `warm` is added to it.
 // N2. Within a tenth of a target nothing changes, so that the number does not swing.
@@ -8,7 +8,7 @@
 import type { Service } from '../../model/objects.ts';
 import { scaleDefaults, type Scale, withinScale } from '../../model/services/scaling.ts';
 
-/** What a service does now. An absent figure is not known. */
+/** The current load of a service. An absent metric is unknown. */
 export interface Load {
   /** Cores that a ready replica uses, on average. */
   readonly cpu?: number | undefined;
@@ -24,7 +24,7 @@ export interface Load {
 
 export interface Need {
   readonly replicas: number;
-  /** Names the figure and its target. */
+  /** Names the metric and its target. */
   readonly message: string;
 }
 
@@ -38,7 +38,7 @@ interface Metric {
 
 const tolerance = 0.1;
 
-/** At least one replica: sleeper.ts stops the last. Undefined: no figure is known. */
+/** At least one replica: scale-to-zero.ts stops the last. Undefined if no metric is known. */
 export function needOf(service: Service, scale: Scale, load: Load): Need | undefined {
   const { ready } = service.status;
   if (ready === 0) return undefined;

@@ -1,7 +1,7 @@
-// Certificates for hosts of routes: those that people bring from files, and those that the leader gets (acme/).
+// Applies the commands of uploaded and managed certificates.
 //
 // F1. Chain and private key change in one entry.
-// F2. A certificate that a route names is not deleted. The cluster keeps its own certificates itself.
+// F2. A certificate that a route names cannot be deleted. The controller recreates managed ones.
 
 import type { CommandResult } from '../../model/command.ts';
 import type { Condition } from '../../model/metadata.ts';

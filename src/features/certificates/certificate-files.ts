@@ -1,5 +1,4 @@
-// A certificate and its private key, as people have them in files: in any form that is usual, and checked before anybody sees a browser's
-// warning.
+// Parses an uploaded certificate and its private key in the common formats, and rejects those that browsers would warn about.
 
 import { createPrivateKey, type KeyObject, X509Certificate } from 'node:crypto';
 import { isIPv6, SocketAddress } from 'node:net';
@@ -19,23 +18,20 @@ export interface ReadCertificate extends CertificateFacts {
   readonly privateKey: string;
 }
 
-/** Throws INVALID, with the remedy. */
+/** Throws INVALID, with a hint. */
 export function readCertificateFiles({ chain, key }: CertificateFiles, nowMs: number): ReadCertificate {
   const privateKey = readKey(key);
   const certificates = readCertificates(chain);
   const own = certificates.find((one) => one.checkPrivateKey(privateKey));
   if (own === undefined) {
     const names = certificates.map(nameOf).join('; ');
-    throw bad(
-      'key',
-      `this private key fits no certificate of the chain (${names}): it belongs to another one`,
-    );
+    throw bad('key', `the private key matches no certificate of the chain (${names})`);
   }
   const hosts = hostsOf(own);
   if (hosts.length === 0) {
     throw bad(
       'chain',
-      `the certificate of ${nameOf(own)} names no host (subjectAltName): browsers refuse it`,
+      `the certificate of ${nameOf(own)} names no host (subjectAltName), so browsers reject it`,
     );
   }
   const sorted = chainFrom(own, certificates);
@@ -49,7 +45,7 @@ export function readCertificateFiles({ chain, key }: CertificateFiles, nowMs: nu
   };
 }
 
-/** What a chain says that an authority sent. */
+/** Parses a chain that a CA issued. */
 export function factsOfChain(chain: string): CertificateFacts {
   const [own] = readCertificates(chain);
   if (own === undefined) throw bad('chain', 'it has no certificate');
@@ -97,7 +93,7 @@ function readCertificates(text: string): readonly X509Certificate[] {
   });
 }
 
-/** The certificate, then each that signed the one before, without the root: clients have that. */
+/** The leaf, then each issuer, without the root, which clients have. */
 function chainFrom(own: X509Certificate, all: readonly X509Certificate[]): readonly X509Certificate[] {
   const chain = [own];
   for (let last = own; !isSignedBy(last, last);) {
@@ -106,7 +102,7 @@ function chainFrom(own: X509Certificate, all: readonly X509Certificate[]): reado
       if (isOfPublicRoot(last)) return chain;
       throw bad(
         'chain',
-        `the chain is incomplete: the certificate of "${commonNameOf(last.issuer)}" is missing, which signed that of ${nameOf(last)}. Append it, also if it is a root of your own`,
+        `the chain is incomplete: the certificate of "${commonNameOf(last.issuer)}" is missing, which signed that of ${nameOf(last)}. Append it, even if it is a private root`,
       );
     }
     if (isSignedBy(issuer, issuer)) return chain;

@@ -1,10 +1,10 @@
-// Gets and renews the certificates of the cluster itself, on the leader alone.
-// Owns: which certificates have an order under way. Does not own: the steps that are due (plan.ts), the signing (signer.ts).
+// The leader's controller that orders and renews managed certificates.
+// Owns: which orders are in flight. Does not own: which steps are due (plan.ts), signing (signer.ts).
 //
-// C1. All that the next leader needs is in the state. An order that a leader leaves unfinished is placed again.
-// C2. One order at a time for each certificate, `limits.ordersMax` in all.
-// C3. A certificate that is valid stays in use until there is another one, whatever fails.
-// C4. After a failure the next order waits, longer each time (failures.ts). Other options end the wait.
+// C1. The state has everything that the next leader needs. An unfinished order is placed again.
+// C2. One order at a time per certificate, and `certificateLimits.ordersMax` in total.
+// C3. A valid certificate stays in use until it is replaced, whatever fails.
+// C4. Failed orders are retried with back-off (failures.ts). A change of the options resets it.
 
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
@@ -24,7 +24,7 @@ import { orderedType } from './schema.ts';
 import { Signer, type SignerOptions } from './signer.ts';
 
 type Status = Omit<Certificate['status'], 'conditions'>;
-type ToldCondition = Omit<Condition, 'lastTransitionTime'>;
+type ReportedCondition = Omit<Condition, 'lastTransitionTime'>;
 
 export interface CertificateControllerOptions extends SignerOptions {
   readonly view: Pick<View, 'settings' | 'table'>;
@@ -35,19 +35,19 @@ export interface CertificateControllerOptions extends SignerOptions {
 interface Run {
   readonly term: number;
   readonly end: AbortController;
-  /** Names of certificates with a command or an order under way (C2). */
+  /** Certificates with a command or an order in flight (C2). */
   readonly busy: Set<string>;
-  /** Names of those whose wait is over, since options have changed (C4). */
+  /** Certificates whose back-off was reset by a change of the options (C4). */
   readonly eager: Set<string>;
   orders: number;
   hasChanged: boolean;
-  lookedMs: number;
+  plannedMs: number;
 }
 
-/** The state did not take a command: the certificate was deleted meanwhile, or the keys of the cluster replaced. */
+/** Apply refused a command: the certificate was deleted meanwhile, or the cluster's keys were rotated. */
 class Refused extends OrionError {}
 
-const lookEveryMs = 5_000;
+const planEveryMs = 5_000;
 const proposeAgainMs = 1_000;
 const refusedWaitMs = 60_000;
 
@@ -70,7 +70,7 @@ export class CertificateController implements Controller {
       eager: new Set(),
       orders: 0,
       hasChanged: true,
-      lookedMs: 0,
+      plannedMs: 0,
     };
   }
 
@@ -97,9 +97,9 @@ export class CertificateController implements Controller {
     const run = this.#run;
     const { view, texts, wallMs } = this.#options;
     const nowMs = wallMs();
-    if (run === undefined || (!run.hasChanged && Math.abs(nowMs - run.lookedMs) < lookEveryMs)) return;
+    if (run === undefined || (!run.hasChanged && Math.abs(nowMs - run.plannedMs) < planEveryMs)) return;
     run.hasChanged = false;
-    run.lookedMs = nowMs;
+    run.plannedMs = nowMs;
     const certificates = [...view.table('certificate').values()];
     const routes = [...view.table('route').values()];
     if (certificates.length + routes.length === 0 || !texts.isReady) return;
@@ -114,10 +114,10 @@ export class CertificateController implements Controller {
     run.busy.add(name);
     if (isOrder) run.orders += 1;
     const { log, wait } = this.#options;
-    void this.#carryOut(run, step)
+    void this.#execute(run, step)
       .catch(async (error: unknown) => {
         if (run.end.signal.aborted || isOrionError(error, 'STALE')) return;
-        log({ certificate: name, error: messageOf(error) }, 'a certificate cannot be kept');
+        log({ certificate: name, error: messageOf(error) }, 'cannot update a certificate');
         await wait(refusedWaitMs, run.end.signal).catch(() => undefined);
       })
       .finally(() => {
@@ -127,7 +127,7 @@ export class CertificateController implements Controller {
       });
   }
 
-  async #carryOut(run: Run, step: Step): Promise<void> {
+  async #execute(run: Run, step: Step): Promise<void> {
     const fence = { term: run.term };
     switch (step.kind) {
       case 'want':
@@ -190,7 +190,7 @@ export class CertificateController implements Controller {
       const message = `no certificate for ${host}: ${explained(error, host)}`;
       const retryAt = timeOf(nowMs + retryInMs(attempts + 1, error));
       const isValid = notAfter !== undefined && Date.parse(notAfter) > nowMs;
-      const ready: ToldCondition = isValid
+      const ready: ReportedCondition = isValid
         ? {
             type: 'Ready',
             status: 'True',
@@ -203,7 +203,12 @@ export class CertificateController implements Controller {
             reason: chain === undefined ? 'OrderFailed' : 'Expired',
             message,
           };
-      const ordered: ToldCondition = { type: orderedType, status: 'False', reason: 'OrderFailed', message };
+      const ordered: ReportedCondition = {
+        type: orderedType,
+        status: 'False',
+        reason: 'OrderFailed',
+        message,
+      };
       await this.#report(run, certificate, { ...valid, attempts: attempts + 1, retryAt }, [ready, ordered]);
     }
   }
@@ -212,7 +217,7 @@ export class CertificateController implements Controller {
     run: Run,
     { metadata: { name, uid } }: Certificate,
     status: Status,
-    conditions: readonly ToldCondition[],
+    conditions: readonly ReportedCondition[],
     sealed?: ReturnType<KeptTexts['seal']>,
   ): Promise<void> {
     await this.#propose(run, {
@@ -231,7 +236,7 @@ export class CertificateController implements Controller {
     });
   }
 
-  /** Tries until the term ends: a certificate that an authority signed must not be lost. Every command here may be applied twice. */
+  /** Retries until the term ends, so that an issued certificate is not lost. Every command here is idempotent. */
   async #propose(run: Run, body: CommandBody): Promise<void> {
     const { propose, wait } = this.#options;
     const { signal } = run.end;

@@ -1,4 +1,4 @@
-// Orders that failed: when the next one may come, and what people can do.
+// Failed orders: the delay before a retry, and hints for users.
 
 import { messageOf } from '../../lib/errors.ts';
 import { OrderError } from './order.ts';
@@ -6,12 +6,12 @@ import { OrderError } from './order.ts';
 const minuteMs = 60_000;
 
 /**
- * After the first failure in a row, the second and so on; then the last. Let's Encrypt refuses a name for an hour after 5 failures
- * within one.
+ * The delays after consecutive failures; the last one repeats. Let's Encrypt blocks a name for an hour after 5 failures within an
+ * hour.
  */
 const waitsMs = [2, 10, 30, 60, 120, 240, 480, 720].map((minutes) => minutes * minuteMs);
 
-/** No authority is believed that wants to be left alone for longer. */
+/** Caps the delay that a CA may request. */
 const longestMs = 7 * 24 * 60 * minuteMs;
 
 export function retryInMs(attempts: number, error: unknown): number {
@@ -20,7 +20,7 @@ export function retryInMs(attempts: number, error: unknown): number {
   return Math.min(longestMs, Math.max(waitMs, askedMs));
 }
 
-const remedies: Readonly<Record<string, (host: string) => string>> = {
+const hints: Readonly<Record<string, (host: string) => string>> = {
   connection: (host) => `let the Internet reach ports 80 and 443 of the nodes to which ${host} leads`,
   dns: (host) => `make a DNS record that leads ${host} to your nodes`,
   unauthorized: (host) => `see that ${host} leads to nodes of this cluster, and to nothing else`,
@@ -32,13 +32,13 @@ const remedies: Readonly<Record<string, (host: string) => string>> = {
   externalAccountRequired: () => 'choose another `directory` in the setting orion-acme',
 };
 
-/** Of an authority's own words, in characters: they go into the state. */
+/** Caps the CA's message, which is stored in the state. */
 const wordsMax = 1_000;
 
-/** One sentence: what the authority said, and the remedy. */
+/** One sentence with the CA's message and a hint. */
 export function explained(error: unknown, host: string): string {
   const { type = '' } = error instanceof OrderError ? error.refusal : {};
   const said = messageOf(error).slice(0, wordsMax).replace(/\s+/g, ' ').replace(/\.$/, '');
-  const remedy = Object.hasOwn(remedies, type) ? remedies[type]?.(host) : undefined;
-  return remedy === undefined ? said : `${said}: ${remedy}`;
+  const hint = Object.hasOwn(hints, type) ? hints[type]?.(host) : undefined;
+  return hint === undefined ? said : `${said}: ${hint}`;
 }

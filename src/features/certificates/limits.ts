@@ -3,12 +3,12 @@
 export const certificateLimits = {
   /** Apply enforces this, so a change needs a new feature level. */
   certificatesMax: 1_000,
-  /** Orders of certificates at the same time. */
+  /** Concurrent ACME orders. */
   ordersMax: 4,
-  /** For one order, in milliseconds. */
+  /** Timeout of one order. */
   orderMs: 600_000,
-  /** From the answer to a challenge until the authority is told to ask for it, in milliseconds: all nodes have it by then. */
+  /** Delay between storing a challenge response and asking the CA to validate it, so that all nodes have it. */
   challengeSpreadMs: 1_500,
-  /** A certificate of the cluster that no route needs is kept for, in milliseconds: authorities sign few for the same name. */
+  /** An unused managed certificate is kept this long, because CAs limit the certificates per name. */
   unusedCertificateMs: 604_800_000,
 } as const;

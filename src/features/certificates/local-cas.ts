@@ -1,9 +1,9 @@
-// Authorities that sign certificates for names in a private network, which no public authority does. They have no rights in the cluster:
-// machines do not trust them.
+// Local CAs, which sign certificates for private names that no public CA signs. They have no rights in the cluster: machines do
+// not trust them.
 //
-// L1. The first one can sign for private names and addresses alone. A host that it may not sign for (one without a dot, an address of the
-//     Internet) gets an authority of its own, which can sign for nothing else. So a browser that trusts them is exposed to no more than
-//     these hosts, and authorities that it trusts already stay good.
+// L1. The first CA can sign only private names and addresses. Any other host (one without a dot, or a public address) gets a CA
+//     that can sign only for that host. A browser that trusts them is thus exposed only for these hosts, and existing CAs stay
+//     valid.
 
 import { isIP, isIPv6 } from 'node:net';
 import { localCasSecret } from '../../model/security/own-secrets.ts';
@@ -24,7 +24,7 @@ export interface LocalCa extends Authority {
   readonly permitted: Permitted;
 }
 
-/** Names that no public authority signs for (RFC 6761, 6762, 8375, and what routers give). */
+/** Names that no public CA signs (RFC 6761, 6762, 8375, and those that home routers assign). */
 const localNames = ['local', 'lan', 'home.arpa', 'internal', 'test', 'localhost'];
 
 const localAddresses = [
@@ -42,7 +42,7 @@ const localAddresses = [
 export const isLocalHost = (host: string): boolean =>
   isIP(host) !== 0 || !host.includes('.') || permits({ names: localNames, addresses: [] }, host);
 
-/** Those that the cluster has, the oldest first. */
+/** Oldest first. */
 export function readLocalCas(texts: Pick<KeptTexts, 'open'>): readonly LocalCa[] {
   const text = texts.open(localCasSecret);
   return text === undefined ? [] : (JSON.parse(text) as readonly LocalCa[]);
@@ -52,7 +52,7 @@ export function readLocalCas(texts: Pick<KeptTexts, 'open'>): readonly LocalCa[]
 export const caFor = (authorities: readonly LocalCa[], host: string): LocalCa | undefined =>
   authorities.find(({ permitted }) => permits(permitted, withoutStar(host)));
 
-/** Another one, for `host` and others like it (L1). `cluster`: its name. */
+/** Creates a CA for `host` and similar hosts (L1). `cluster` is the name of the cluster. */
 export async function newLocalCa(
   host: string,
   { cluster, nowMs, issue = issueElsewhere }: IssuingFor,
@@ -100,7 +100,7 @@ export async function issueLocal(
 interface IssuingFor {
   readonly cluster: string;
   readonly nowMs: number;
-  /** Default: in a process of its own. */
+  /** Default: in a child process. */
   readonly issue?: Issue | undefined;
 }
 

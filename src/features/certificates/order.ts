@@ -1,5 +1,4 @@
-// An order at a public authority (ACME, RFC 8555), carried out in a process of its own: its library needs much memory, and an order comes a
-// few times a year.
+// Runs an ACME order (RFC 8555) in a child process: the library needs much memory, and orders are rare.
 
 import { fork } from 'node:child_process';
 import type { AcmeOptions } from '../../model/network/acme-options.ts';
@@ -9,7 +8,7 @@ import { certificateLimits } from './limits.ts';
 export type ChallengeType = NonNullable<AcmeOptions['challenge']>;
 
 export interface AcmeOrder extends Pick<AcmeOptions, 'directory' | 'email' | 'ca'> {
-  /** Of the account, in PEM. The authority makes one for a new key. */
+  /** The account key, in PEM. The CA creates an account for a new key. */
   readonly accountKey: string;
   /** Perhaps with `*.` in front. */
   readonly host: string;
@@ -18,7 +17,7 @@ export interface AcmeOrder extends Pick<AcmeOptions, 'directory' | 'email' | 'ca
   readonly challenge: ChallengeType;
 }
 
-/** What the authority will ask for. */
+/** The challenge that the CA will validate. */
 export type Answer =
   | { readonly type: 'http-01'; readonly host: string; readonly token: string; readonly answer: string }
   /** Both PEM. */
@@ -30,19 +29,19 @@ export type Answer =
     }
   | { readonly type: 'dns-01'; readonly value: string };
 
-/** Answers with the chain in PEM. `serve` resolves once the authority may ask. Throws an {@link OrderError}. */
+/** Returns the chain in PEM. `serve` resolves once the CA may validate. Throws an {@link OrderError}. */
 export type PlaceOrder = (
   order: AcmeOrder,
   options: { readonly serve: (answer: Answer) => Promise<void>; readonly signal: AbortSignal },
 ) => Promise<string>;
 
-/** Why an authority did not sign. */
+/** Why a CA rejected an order. */
 export interface Refusal {
-  /** In its own words. */
+  /** The CA's message. */
   readonly message: string;
-  /** As `connection` (RFC 8555 §6.7). */
+  /** Such as `connection` (RFC 8555 §6.7). */
   readonly type?: string | undefined;
-  /** How long it wants to be left alone. */
+  /** The delay that the CA requests before a retry. */
   readonly retryAfterSeconds?: number | undefined;
 }
 
@@ -103,5 +102,5 @@ export const orderElsewhere: PlaceOrder = (order, { serve, signal }) =>
     send({ order });
   });
 
-/** Of what a broken process wrote last. */
+/** Limits the output that is kept of a failed process. */
 const problemChars = 1_000;

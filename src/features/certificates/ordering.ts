@@ -1,4 +1,4 @@
-// The steps of an order, with the library that speaks with the authority.
+// The steps of an ACME order, using acme-client.
 
 import { type Authorization, axios, Client, crypto } from 'acme-client';
 import { Agent } from 'node:https';
@@ -74,7 +74,7 @@ interface Problem {
   readonly detail?: string;
 }
 
-/** Remembers what the authority said last: the library's own errors have a part of it. It repeats no request either: the keeper does. */
+/** Records the CA's last response, because the library's errors have only a part of it. Disables retries, which the controller does. */
 class Problems {
   #last: Refusal | undefined;
 

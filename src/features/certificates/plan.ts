@@ -1,8 +1,8 @@
-// What has to be done for the certificates of the cluster itself, as of now. Pure.
+// Plans the steps that are due for managed certificates. Pure.
 //
 // P1. Each host of a route with `tls: auto` has one certificate. Its routes share it.
-// P2. A certificate is renewed when a third of its lifetime has passed, so that there are months for a failure to end.
-// P3. One that no route needs is not renewed. It stays for a while: the same name may come back, and authorities sign few for it.
+// P2. A certificate is renewed after a third of its lifetime, which leaves months to fix a failure.
+// P3. An unused certificate is not renewed. It is kept for a while: the name may return, and CAs limit the certificates per name.
 
 import { nameOfRoute } from '../../model/network/route-names.ts';
 import type { Certificate, Route } from '../../model/objects.ts';
@@ -73,7 +73,7 @@ function isDue(status: Certificate['status'], nowMs: number): boolean {
 
 const longestWaitMs = 8 * 86_400_000;
 
-/** As a route for all of the host is called, unless a certificate has that name. */
+/** The name of a route for the whole host, unless a certificate has that name. */
 function freeName(host: string, taken: ReadonlySet<string>): string {
   const name = nameOfRoute({ host, path: '' });
   for (let number = 1; ; number += 1) {

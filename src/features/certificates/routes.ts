@@ -1,4 +1,4 @@
-// Certificates from files. Their private keys are in no answer.
+// The routes that upload and delete certificates. No response contains a private key.
 
 import type { FastifyInstance } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
@@ -16,17 +16,17 @@ import { submit } from '../../server/api/submit.ts';
 import { readCertificateFiles } from './certificate-files.ts';
 import { certificateBodySchema } from './schema.ts';
 
-/** What `tls` of a route says instead of a name. */
+/** Keywords of a route's `tls`, which cannot be names. */
 const reserved = new Set(['auto', 'off']);
 
 export const certificateSpec: readonly Route[] = [
   sealedWrite('Certificate', 'CertificateBody', {
-    summary: 'Set a certificate from files',
-    description: 'Routes name it in `tls`. Nobody can read its private key again.',
+    summary: 'Upload a certificate',
+    description: 'Routes refer to it in `tls`. Its private key cannot be read back.',
   }),
   deletion('Certificate', {
-    summary: 'Delete a certificate that no route names',
-    description: 'One that a route with `tls: auto` needs is ordered anew.',
+    summary: 'Delete a certificate that no route uses',
+    description: 'If a route with `tls: auto` needs it, it is ordered again.',
   }),
 ];
 
@@ -41,7 +41,7 @@ export function certificateRoutes(app: FastifyInstance, context: ApiContext, clo
     });
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     if (reserved.has(name)) {
-      const message = `\`tls: ${name}\` means something else in a route: choose another name`;
+      const message = `\`tls: ${name}\` is a keyword in routes: choose another name`;
       throw invalid([{ path: 'metadata.name', message }]);
     }
     const preconditions = preconditionsOf(request, { match: true, create: true });

@@ -13,35 +13,27 @@ const certificateSpecSchema = z.strictObject({
   issuer: z
     .enum(['acme', 'local', 'file'])
     .describe(
-      'acme: a public authority signs it; local: the cluster does, for names in a private network; file: somebody brought it.',
+      'acme: signed by a public CA; local: signed by the cluster, for names in a private network; file: uploaded.',
     ),
 });
 
 const certificateStatusShape = {
   chain: networkRowSchemas.certificate.shape.chain.describe(
-    'PEM, its own certificate first. Absent: none yet.',
+    'PEM, leaf certificate first. Absent until it is issued.',
   ),
-  notBefore: z.iso.datetime().optional().describe('Since when it is valid.'),
-  notAfter: z.iso.datetime().optional().describe('Until when it is valid.'),
-  challenges: networkRowSchemas.certificate.shape.challenges.describe(
-    'What the authority asks for right now. Absent: nothing.',
-  ),
-  record: z
-    .string()
-    .optional()
-    .describe('Text of the DNS record that the authority asks for right now. Absent: none.'),
+  notBefore: z.iso.datetime().optional().describe('Start of its validity.'),
+  notAfter: z.iso.datetime().optional().describe('End of its validity.'),
+  challenges: networkRowSchemas.certificate.shape.challenges.describe('Pending ACME challenges, if any.'),
+  record: z.string().optional().describe('Value of the TXT record of a pending dns-01 challenge.'),
   attempts: z.int().min(0).optional().describe('Orders that failed since the last success.'),
-  retryAt: z.iso
-    .datetime()
-    .optional()
-    .describe('When the next order follows. Absent: when the certificate is due.'),
+  retryAt: z.iso.datetime().optional().describe('Time of the next order. Absent: when renewal is due.'),
   unusedSince: z.iso
     .datetime()
     .optional()
-    .describe('When the last route with `tls: auto` for its host went. Absent: there is one.'),
+    .describe('When the last route with `tls: auto` for its host was removed. Absent while one exists.'),
 };
 
-/** Condition of a certificate that the cluster gets itself: whether the last order came to a good end. */
+/** The condition of a managed certificate that reports whether the last order succeeded. */
 export const orderedType = 'Ordered';
 
 const pemSchema = z.string().max(limits.certificateTextMax, {
@@ -50,7 +42,7 @@ const pemSchema = z.string().max(limits.certificateTextMax, {
 
 /** `PUT /api/certificates/NAME`. */
 export const certificateBodySchema = z.strictObject({
-  chain: pemSchema.describe('PEM: the certificate, and those that signed it, in any order'),
+  chain: pemSchema.describe('PEM: the certificate and its issuers, in any order'),
   key: pemSchema.describe('PEM: its private key, without a passphrase; the peer encrypts it at once'),
 });
 export type CertificateBody = z.infer<typeof certificateBodySchema>;
@@ -66,7 +58,7 @@ const certificateSchema = z.strictObject({
         .array(conditionSchema)
         .describe('Ready: whether there is a valid certificate, or why not.'),
     })
-    .describe('What is observed.'),
+    .describe('The observed state.'),
 });
 
 type Certificate = z.infer<typeof certificateSchema>;

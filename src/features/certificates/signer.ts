@@ -1,5 +1,5 @@
-// Has one certificate signed: by a public authority (order.ts), or by the one of the cluster for local names.
-// Owns: the keys that all orders share. Does not own: answers to challenges, which proxies give with the rows of the state.
+// Gets one certificate signed, by a public CA (order.ts) or by a local CA.
+// Owns: the keys that all orders share. Does not own: challenge responses, which proxies serve from the state.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
@@ -23,11 +23,11 @@ export interface SignerOptions {
   readonly name: string;
   readonly wallMs: () => number;
   readonly placeOrder: PlaceOrder;
-  /** Throws why there are none for this host. */
+  /** Throws if the host has no suitable DNS zone. */
   readonly recordsFor: (host: string, term: number, signal: AbortSignal) => ChallengeRecords;
   /** Resolves after so many milliseconds. */
   readonly wait: (ms: number, signal: AbortSignal) => Promise<void>;
-  /** Default: in a process of its own. */
+  /** Default: in a child process. */
   readonly issue?: Issue;
   readonly log: Log;
 }
@@ -37,7 +37,7 @@ interface Order {
   readonly term: number;
   readonly signal: AbortSignal;
   readonly propose: (body: CommandBody) => Promise<void>;
-  /** Writes down what the authority asks for. */
+  /** Stores the challenge in the state. */
   readonly tell: (asked: Pick<Certificate['status'], 'challenges' | 'record'>) => Promise<void>;
 }
 
@@ -81,7 +81,7 @@ export class Signer {
       if (isRecord) await recordsFor(host, term, signal).add(answer.value);
       await wait(isRecord ? dnsSeconds * 1_000 : certificateLimits.challengeSpreadMs, signal);
     };
-    await removeRecord(); // of a leader that did not come so far
+    await removeRecord(); // Left by an earlier leader.
     const privateKey = newKey();
     try {
       const accountKey = await this.#inTurn(() => this.#accountKey(order));
@@ -95,7 +95,7 @@ export class Signer {
       await removeRecord().catch((error: unknown) => {
         // Else the next leader removes it.
         if (!signal.aborted)
-          this.#options.log({ host, error: messageOf(error) }, 'a DNS record of an order stays');
+          this.#options.log({ host, error: messageOf(error) }, 'cannot remove the DNS record of an order');
       });
     }
   }
@@ -139,7 +139,7 @@ export class Signer {
 const noCa =
   'no public authority is chosen: `orion setting set orion-acme "email: me@example.org"` chooses Let\'s Encrypt and accepts its terms';
 
-/** Names with `*` need a DNS record. Without a choice, each failure leads to the other way. */
+/** Wildcards need dns-01. Unless a challenge is configured, http-01 and tls-alpn-01 alternate after failures. */
 function challengeFor(
   host: string,
   chosen: ChallengeType | undefined,

@@ -1,4 +1,4 @@
-// AWS Signature Version 4: how requests to Amazon's APIs prove who sends them.
+// AWS Signature Version 4, which authenticates requests to Amazon's APIs.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/create-signed-request.html
 
 import { createHash, createHmac } from 'node:crypto';

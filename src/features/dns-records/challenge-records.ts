@@ -1,8 +1,8 @@
-// TXT records with which an authority sees that the cluster may speak for a host (ACME, dns-01).
+// The TXT records with which a CA validates control of a host (ACME, dns-01).
 
-/** Of one host: `_acme-challenge.HOST`. Values of others beside ours stay. */
+/** The records at `_acme-challenge.HOST`. Other values there are preserved. */
 export interface ChallengeRecords {
-  /** Resolves once the provider has it. Its name servers may answer it some time later. */
+  /** Resolves once the provider has stored it. Its DNS servers may serve it later. */
   add(value: string): Promise<void>;
   remove(value: string): Promise<void>;
 }

@@ -72,12 +72,12 @@ export class Cloudflare extends RowProvider {
     const path = await this.#path();
     const rows: RecordRow[] = [];
     for (let page = 1; ; page += 1) {
-      const answer = await this.#ask({ path: `${path}?per_page=${pageSize}&page=${page}${filter}` });
-      for (const { id, type, name, content, ttl } of this.link.read(recordsSchema, answer.result)) {
+      const response = await this.#ask({ path: `${path}?per_page=${pageSize}&page=${page}${filter}` });
+      for (const { id, type, name, content, ttl } of this.link.read(recordsSchema, response.result)) {
         const value = type === 'TXT' ? unquoted(content ?? '') : (content ?? '');
         rows.push({ id, type, name: name.toLowerCase(), value, ttlSeconds: ttl });
       }
-      if (page >= (answer.result_info?.total_pages ?? 1)) return rows;
+      if (page >= (response.result_info?.total_pages ?? 1)) return rows;
       if (rows.length > dnsRecordLimits.dnsZoneRecordsMax) throw tooMany(this.#zone);
     }
   }
@@ -96,12 +96,12 @@ export class Cloudflare extends RowProvider {
   }
 
   async #ask(request: LinkRequest): Promise<Answer> {
-    const answer = await this.link.ask({ ...request, headers: this.headers });
-    const parsed = responseSchema.safeParse(jsonOf(answer.text));
-    if (answer.status === 200 && parsed.data?.success === true) return parsed.data;
+    const response = await this.link.ask({ ...request, headers: this.headers });
+    const parsed = responseSchema.safeParse(jsonOf(response.text));
+    if (response.status === 200 && parsed.data?.success === true) return parsed.data;
     const errors = parsed.data?.errors ?? [];
     const words = errors.map(({ code, message }) => `${message} (${code})`).join(', ');
-    const isToken = answer.status === 400 && errors.some(({ code }) => tokenCodes.has(code));
-    throw this.link.failure(answer, words, isToken ? 'FORBIDDEN' : undefined);
+    const isToken = response.status === 400 && errors.some(({ code }) => tokenCodes.has(code));
+    throw this.link.failure(response, words, isToken ? 'FORBIDDEN' : undefined);
   }
 }

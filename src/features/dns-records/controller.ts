@@ -1,11 +1,11 @@
-// Keeps the DNS records of routes, on the leader alone: hosts lead to the nodes that serve them.
-// Owns: when a zone is looked at, and what was told of it. Does not own: what has to change (plan.ts), how (zones.ts).
+// The leader's controller that points the hosts of routes at the nodes that serve them.
+// Owns: when a zone is checked, and which problems were reported. Does not own: the changes (plan.ts), providers (zones.ts).
 //
-// K1. One peer writes: a leader begins `limits.dnsTakeOverMs` after its term, when requests of the last one have ended, and its own end
-//     with its term.
-// K2. Nothing is remembered that another leader would miss: each look reads the zone, and changes what differs.
-// K3. A zone is looked at when routes, nodes or settings change what it should have, and from time to time, since people change records,
-//     too. After a failure it is left alone, longer each time, and as long as its provider asks for.
+// K1. One peer writes: a leader starts `dnsTakeOverMs` into its term, when the requests of the previous one have ended, and
+//     aborts its own when its term ends.
+// K2. The controller keeps no state that the next leader needs: each check reads the zone and changes what differs.
+// K3. A zone is checked when routes, nodes or settings change its desired records, and periodically, because users edit records
+//     too. Failures are retried with back-off, and not before the provider permits.
 // K4. Zones do not wait for each other.
 
 import { backoffMs } from '../../lib/backoff.ts';
@@ -37,17 +37,17 @@ export interface DnsRecordControllerOptions {
   readonly random: () => number;
 }
 
-/** What one term knows of a zone. */
+/** The state of a zone within one term. */
 interface ZoneState {
-  /** How it is reached, as a text: a failure may be over when that is another one. */
+  /** The serialised configuration and secret version. A change resets the back-off. */
   access: string;
-  /** What it should have, as a text. */
+  /** The serialised desired records. */
   wanted: string;
   dueMs: number;
   failures: number;
   isBusy: boolean;
-  /** Sentences that were told and still hold. */
-  told: ReadonlySet<string>;
+  /** Reported problems that persist. */
+  reported: ReadonlySet<string>;
 }
 
 interface Run {
@@ -108,7 +108,7 @@ export class DnsRecordController implements Controller {
     const zones = this.#zones();
     const names = new Set([...zones.keys()].map(({ zone }) => zone));
     for (const [name, { isBusy }] of run.states) if (!isBusy && !names.has(name)) run.states.delete(name);
-    for (const [zone, hosts] of zones) this.#maybeLook(run, zone, hosts);
+    for (const [zone, hosts] of zones) this.#maybeCheck(run, zone, hosts);
   }
 
   /** Each with its hosts of routes. */
@@ -129,7 +129,7 @@ export class DnsRecordController implements Controller {
   }
 
   /** K3 */
-  #maybeLook(run: Run, zone: DnsZone, hosts: ReadonlySet<string>): void {
+  #maybeCheck(run: Run, zone: DnsZone, hosts: ReadonlySet<string>): void {
     if (!('options' in zone)) return;
     const { view, nowMs } = this.#options;
     const addresses = addressesFor(zone.options.addresses, view.nodes.values());
@@ -141,17 +141,17 @@ export class DnsRecordController implements Controller {
     const state =
       known?.access === access
         ? known
-        : { access, wanted, dueMs: nowMs(), failures: 0, isBusy: false, told: new Set<string>() };
+        : { access, wanted, dueMs: nowMs(), failures: 0, isBusy: false, reported: new Set<string>() };
     run.states.set(zone.zone, state);
     if (wanted !== state.wanted && state.failures === 0) {
       state.dueMs = Math.min(state.dueMs, nowMs() + dnsRecordLimits.dnsSettleMs);
     }
     state.wanted = wanted;
     if (state.dueMs > nowMs()) return;
-    void this.#look(run, { zone, state, hosts, addresses });
+    void this.#check(run, { zone, state, hosts, addresses });
   }
 
-  async #look(
+  async #check(
     run: Run,
     {
       zone,
@@ -174,7 +174,7 @@ export class DnsRecordController implements Controller {
       const records = await provider.list();
       const plan = planZone({ records, hosts, addresses, clusterId, ttlSeconds: zone.ttl });
       const refused = await this.#change(zone, provider, plan.changes);
-      this.#tellProblems(state, [
+      this.#reportProblems(state, [
         ...plan.foreign.map(
           ({ host, types }) =>
             `${host} has a record ${types.join(' and ')} that orion did not write, and leaves: remove it, and the host leads to the nodes`,
@@ -188,11 +188,11 @@ export class DnsRecordController implements Controller {
       this.#onFailure(zone, state, error);
     } finally {
       state.isBusy = false;
-      run.hasChanged = true; // Changes in the meantime were not looked at.
+      run.hasChanged = true; // Changes during the check were skipped.
     }
   }
 
-  /** Answers why the provider did not take the records of a host: that delays no other one. Throws any other failure. */
+  /** Returns the provider's errors by host, so that one host does not delay others. Throws other failures. */
   async #change(
     zone: DnsZone,
     provider: DnsProvider,
@@ -203,7 +203,7 @@ export class DnsRecordController implements Controller {
       if (refused.has(change.host)) continue;
       try {
         await provider.change(change.before, change.after);
-        this.#tellChange(zone, change);
+        this.#reportChange(zone, change);
       } catch (error) {
         if (!isOrionError(error, 'INVALID', 'CONFLICT')) throw error;
         refused.set(change.host, error);
@@ -221,29 +221,29 @@ export class DnsRecordController implements Controller {
     const askedMs = error instanceof ProviderError ? (error.retryAfterMs ?? 0) : 0;
     state.failures += 1;
     state.dueMs = nowMs() + Math.max(waitMs, Math.min(askedMs, dnsRecordLimits.dnsPauseMaxMs));
-    log({ zone, error: messageOf(error) }, 'the DNS records of a zone cannot be kept');
+    log({ zone, error: messageOf(error) }, 'cannot update the DNS records of a zone');
     if (isOrionError(error, 'STALE')) return;
-    this.#tellProblems(state, [`the records of ${zone} cannot be kept: ${messageOf(error)}`]);
+    this.#reportProblems(state, [`the records of ${zone} cannot be kept: ${messageOf(error)}`]);
   }
 
-  /** Each once, while it holds. */
-  #tellProblems(state: ZoneState, problems: readonly string[]): void {
+  /** Reports each problem once while it persists. */
+  #reportProblems(state: ZoneState, problems: readonly string[]): void {
     for (const message of problems)
-      if (!state.told.has(message)) this.#tell('Warning', 'DnsProblem', message);
-    state.told = new Set(problems);
+      if (!state.reported.has(message)) this.#record('Warning', 'DnsProblem', message);
+    state.reported = new Set(problems);
   }
 
-  #tellChange({ provider }: DnsZone, { before, after }: Change): void {
+  #reportChange({ provider }: DnsZone, { before, after }: Change): void {
     const { name = '', type } = after ?? before ?? {};
     if (type === 'TXT') return;
     const message =
       after === undefined
         ? `removed record ${type} of ${name} at ${provider}`
         : `set record ${type} of ${name} at ${provider} to ${after.values.join(', ')}`;
-    this.#tell('Normal', 'DnsChanged', message);
+    this.#record('Normal', 'DnsChanged', message);
   }
 
-  #tell(type: EventSpec['type'], reason: string, message: string): void {
+  #record(type: EventSpec['type'], reason: string, message: string): void {
     const setting = this.#options.view.settings.get(dnsSetting);
     if (setting === undefined) return;
     const { name, uid } = setting.metadata;

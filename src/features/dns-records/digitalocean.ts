@@ -97,10 +97,10 @@ export class Digitalocean extends RowProvider {
   }
 
   async #ask(request: LinkRequest): Promise<string> {
-    const answer = await this.link.ask({ ...request, headers: this.headers });
-    const isGone = request.method === 'DELETE' && answer.status === 404;
-    if (isGone || (answer.status >= 200 && answer.status < 300)) return answer.text;
-    const failure = failureSchema.safeParse(jsonOf(answer.text));
-    throw this.link.failure(answer, failure.data?.message ?? '');
+    const response = await this.link.ask({ ...request, headers: this.headers });
+    const isGone = request.method === 'DELETE' && response.status === 404;
+    if (isGone || (response.status >= 200 && response.status < 300)) return response.text;
+    const failure = failureSchema.safeParse(jsonOf(response.text));
+    throw this.link.failure(response, failure.data?.message ?? '');
   }
 }

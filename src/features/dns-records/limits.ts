@@ -4,28 +4,28 @@ import { assert } from '../../lib/assert.ts';
 import { MiB } from '../../lib/limits.ts';
 
 export const dnsRecordLimits = {
-  /** For one request to a DNS provider, in milliseconds. */
+  /** Timeout of a request to a provider. */
   dnsProviderMs: 10_000,
-  /** Between two requests to a DNS provider on average, in milliseconds. */
+  /** Average interval between requests to a provider. */
   dnsRequestMs: 250,
-  /** So many go at once after a pause. */
+  /** Requests that may be sent at once after a pause. */
   dnsBurst: 4,
-  /** After this peer became the leader, until it writes the first record, in milliseconds: requests of the last leader have ended. */
+  /** A new leader waits this long before it writes, so that the requests of the previous one have ended. */
   dnsTakeOverMs: 12_000,
-  /** Between two looks whether somebody changed the records, in milliseconds. */
+  /** Interval at which a zone is checked for outside changes. */
   dnsLookMs: 600_000,
-  /** The same while the provider does not take the records of some host, in milliseconds. */
+  /** The same while the provider rejects the records of a host. */
   dnsRefusedMs: 60_000,
-  /** After a change of nodes or routes, until the records follow, in milliseconds: further changes come along. */
+  /** Delay after a change of nodes or routes, to batch further changes. */
   dnsSettleMs: 1_000,
-  /** After a failure at a DNS provider, until the next try, in milliseconds; twice as long after each further one. */
+  /** First retry delay after a failure; it doubles with each further one. */
   dnsRetryMs: 5_000,
   dnsRetryMaxMs: 600_000,
-  /** The longest pause that a DNS provider may ask for, in milliseconds. */
+  /** Caps the delay that a provider may request. */
   dnsPauseMaxMs: 3_600_000,
-  /** Of one answer of a DNS provider. */
+  /** Size of one response. */
   dnsResponseBytesMax: 4 * MiB,
-  /** Records of a zone that the cluster keeps records in. */
+  /** Records in a managed zone. */
   dnsZoneRecordsMax: 10_000,
 } as const;
 

@@ -1,4 +1,4 @@
-// Which addresses the hosts of routes get: those of the nodes that serve them.
+// Selects the addresses for the hosts of routes: those of the nodes that serve them.
 
 import { BlockList, isIP } from 'node:net';
 import type { Node } from '../../model/objects.ts';
@@ -11,7 +11,7 @@ export interface Addresses {
 
 type Choice = Extract<DnsZone, { readonly options: object }>['options']['addresses'];
 
-/** `proxy`: only with a port it takes connections from other machines, and serves routes for them. */
+/** A proxy serves routes to other machines only if it has a port. */
 type ServingNode = { readonly status: Pick<Node['status'], 'state' | 'leaving' | 'address' | 'proxy'> };
 
 const listOf = (networks: readonly (readonly [string, number, 'ipv4' | 'ipv6'])[]): BlockList => {
@@ -20,7 +20,7 @@ const listOf = (networks: readonly (readonly [string, number, 'ipv4' | 'ipv6'])[
   return list;
 };
 
-/** Of no use on another machine. */
+/** Addresses that other machines cannot use. */
 const own = listOf([
   ['0.0.0.0', 8, 'ipv4'],
   ['127.0.0.0', 8, 'ipv4'],
@@ -40,7 +40,7 @@ const reserved = listOf([
 const isIn = (list: BlockList, address: string): boolean =>
   list.check(address, isIP(address) === 6 ? 'ipv6' : 'ipv4');
 
-/** Undefined: no node serves now, or none has such an address. Records stay as they are then. */
+/** Undefined if no serving node has such an address; the records are then left unchanged. */
 export function addressesFor(choice: Choice, nodes: Iterable<ServingNode>): Addresses | undefined {
   if (Array.isArray(choice)) return byType(choice);
   const usable = [...nodes].flatMap(({ status: { state, leaving, proxy, address } }) =>
@@ -54,7 +54,7 @@ export function addressesFor(choice: Choice, nodes: Iterable<ServingNode>): Addr
   return chosen.length === 0 ? undefined : byType(chosen);
 }
 
-/** In an order that stays, none twice. */
+/** Without duplicates, in a stable order. */
 function byType(addresses: readonly string[]): Addresses {
   const sorted = [...new Set(addresses)].toSorted();
   return {

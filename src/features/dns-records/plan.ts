@@ -1,10 +1,10 @@
-// What has to change in a zone: a pure function of its records, the hosts of routes and the addresses of nodes.
+// Plans the changes of a zone: a pure function of its records, the hosts of routes and the addresses of nodes.
 //
-// R1. A record is ours if a TXT record beside it says so, with the id of this cluster and the types that are ours. Nothing else is
-//     ever changed or removed, and no type is added to a name that others use.
-// R2. That mark is written before the first record of a type, and removed after the last one: a peer that dies in between leaves nothing
-//     that the next leader takes for somebody else's.
-// R3. If nothing differs, nothing changes, however often the plan is made.
+// R1. The cluster owns a record if a TXT marker next to it has the cluster's id and the record's type. Other records are never
+//     changed or removed, and no type is added to a name that others use.
+// R2. The marker is written before the first record of a type and removed after the last, so a crash in between leaves no record
+//     that the next leader takes for a foreign one.
+// R3. A zone that matches needs no changes, however often it is planned.
 
 import { isIP } from 'node:net';
 import type { Addresses } from './node-addresses.ts';
@@ -20,7 +20,7 @@ export interface Change {
 export interface Plan {
   /** To be made in this order. Those of different hosts do not depend on each other. */
   readonly changes: readonly Change[];
-  /** Hosts of routes that somebody else has records for. */
+  /** Hosts of routes that have foreign records. */
   readonly foreign: readonly { readonly host: string; readonly types: readonly RecordType[] }[];
 }
 
@@ -28,7 +28,7 @@ export interface ZoneFacts {
   readonly records: readonly RecordSet[];
   /** Of routes, in this zone: perhaps with `*.` in front. */
   readonly hosts: ReadonlySet<string>;
-  /** Undefined: not known now; no address changes. */
+  /** Undefined if unknown; no address changes then. */
   readonly addresses: Addresses | undefined;
   readonly clusterId: string;
   readonly ttlSeconds: number;
@@ -100,6 +100,6 @@ export function planZone({ records, hosts, addresses, clusterId, ttlSeconds }: Z
   return { changes, foreign };
 }
 
-/** Not so for what some providers have instead, as an alias for one of their machines: nobody but a person makes that. */
+/** False for provider-specific values such as aliases, which only users create. */
 const hasAddresses = (set: RecordSet | undefined): boolean =>
   set === undefined || set.values.every((value) => isIP(value) !== 0);

@@ -1,8 +1,8 @@
-// HTTP requests to the API of a DNS provider, and what its answers mean to every caller.
+// HTTP requests to the API of a DNS provider, and the errors that its responses map to.
 //
-// L1. Each request has a time limit, and each answer a limit of bytes.
-// L2. Requests are paced, so that a zone with many hosts stays within what DigitalOcean, Cloudflare and Route 53 permit: 4 to 5 a second.
-// L3. `mayWrite` is asked right before each request that changes something: it throws on a peer that does not lead any more.
+// L1. Each request has a timeout, and each response a size limit.
+// L2. Requests are paced to the 4 to 5 per second that DigitalOcean, Cloudflare and Route 53 permit.
+// L3. `mayWrite` is called right before each write request, and throws if this peer has lost the leadership.
 
 import type { z } from 'zod';
 import type { Clock } from '../../lib/clock.ts';
@@ -12,12 +12,12 @@ import { dnsRecordLimits } from './limits.ts';
 import { ProviderError } from './provider.ts';
 
 export interface LinkOptions {
-  /** For people. */
+  /** The provider's display name. */
   readonly provider: string;
   /** Base URL, without a slash at its end. */
   readonly url: string;
   readonly mayWrite: () => void;
-  /** Ends every request. */
+  /** Aborts all requests. */
   readonly signal: AbortSignal;
   readonly clock: Clock;
 }
@@ -29,7 +29,7 @@ export interface LinkRequest {
   readonly path: string;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: string;
-  /** It changes nothing, although it is no GET. */
+  /** The request is read-only, although it is no GET. */
   readonly isRead?: boolean;
 }
 
@@ -41,22 +41,22 @@ export interface LinkResponse {
 
 export class ProviderLink {
   readonly #options: LinkOptions;
-  /** Until when all requests so far fill the time that they may take, in monotonic milliseconds. */
+  /** The monotonic time until which earlier requests have used up the rate limit. */
   #filledMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LinkOptions) {
     this.#options = options;
   }
 
-  /** The answer, whatever its status. Throws UNREACHABLE. */
+  /** Returns the response, whatever its status. Throws UNREACHABLE. */
   async ask({ method = 'GET', isRead = method === 'GET', ...request }: LinkRequest): Promise<LinkResponse> {
     const { provider, url, mayWrite, signal } = this.#options;
     await this.#waitForTurn();
     if (!isRead) mayWrite(); // L3
     const limited = AbortSignal.any([signal, AbortSignal.timeout(dnsRecordLimits.dnsProviderMs)]);
     try {
-      const answer = await nodeHttp.stream({ target: url }, { method, ...request, signal: limited });
-      return { status: answer.status, headers: answer.headers, text: await this.#textOf(answer.body) };
+      const response = await nodeHttp.stream({ target: url }, { method, ...request, signal: limited });
+      return { status: response.status, headers: response.headers, text: await this.#textOf(response.body) };
     } catch (error) {
       if (isOrionError(error)) throw error;
       const why = limited.aborted && !signal.aborted ? 'it does not answer in time' : messageOf(error);
@@ -66,12 +66,12 @@ export class ProviderLink {
     }
   }
 
-  /** What an answer means that is no success. `words`: what the provider says itself; `code`: where that says more than the status. */
-  failure(answer: LinkResponse, words: string, code: ErrorCode = codeOf(answer.status)): ProviderError {
-    const { status } = answer;
+  /** The error for a failed response. `words` is the provider's message; `code` overrides the code for the status. */
+  failure(response: LinkResponse, words: string, code: ErrorCode = codeOf(response.status)): ProviderError {
+    const { status } = response;
     const { provider } = this.#options;
     const said = words === '' ? `status ${status}` : `${status}, ${words.slice(0, wordsMax)}`;
-    const retryAfterMs = retryAfter(answer, this.#options.clock.wallMs());
+    const retryAfterMs = retryAfter(response, this.#options.clock.wallMs());
     return new ProviderError(
       code,
       `${provider} ${meanings[code] ?? 'refuses a request'}: ${said}`,
@@ -79,7 +79,7 @@ export class ProviderLink {
     );
   }
 
-  /** `value` from an answer, by its schema. Throws INVALID. */
+  /** Parses a part of a response. Throws INVALID. */
   read<Schema extends z.ZodType>(schema: Schema, value: unknown): z.infer<Schema> {
     const parsed = schema.safeParse(value);
     if (parsed.success) return parsed.data;
@@ -89,13 +89,13 @@ export class ProviderLink {
     throw new ProviderError('INVALID', message);
   }
 
-  /** Somebody changed a set of records between two requests. */
+  /** Another client changed a record set between two requests. */
   conflict(name: string): ProviderError {
     const { provider } = this.#options;
     return new ProviderError('CONFLICT', `somebody changed the records of ${name} at ${provider} just now`);
   }
 
-  /** L2. After a pause, some go at once. */
+  /** L2. Allows a burst after a pause. */
   async #waitForTurn(): Promise<void> {
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -120,7 +120,7 @@ export class ProviderLink {
   }
 }
 
-/** Of what a provider says about a failure, in characters. */
+/** Caps the provider's error message. */
 const wordsMax = 300;
 
 function codeOf(status: number): ErrorCode {
@@ -138,8 +138,8 @@ const meanings: Readonly<Partial<Record<ErrorCode, string>>> = {
 };
 
 /**
- * From `Retry-After`, in seconds or as a date, or from `RateLimit-Reset`, in seconds since 1970 or from now. DigitalOcean sends the latter
- * with every answer: it counts only after too many requests.
+ * From `Retry-After` (seconds or a date) or `RateLimit-Reset` (seconds since 1970, or from now). DigitalOcean sends the latter
+ * with every response, so it counts only when rate limited.
  */
 function retryAfter({ status, headers }: LinkResponse, nowMs: number): number | undefined {
   const after = String(headers['retry-after'] ?? '');

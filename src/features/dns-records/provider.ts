@@ -1,6 +1,6 @@
-// What orion asks of a DNS provider, whichever it is.
+// The interface of a DNS provider.
 //
-// P1. A record set is changed as a whole, and only from what was read before: one that somebody changed meanwhile stays as it is.
+// P1. A record set changes as a whole, by compare-and-swap: a set that another client changed meanwhile is left alone.
 
 import { type ErrorCode, OrionError } from '../../lib/errors.ts';
 
@@ -24,15 +24,15 @@ export interface DnsProvider {
   /** Undefined: there is none. */
   read(name: string, type: RecordType): Promise<RecordSet | undefined>;
   /**
-   * Makes `after` of `before`, both with the same name and type; undefined: there is none. Throws CONFLICT, with nothing changed, if the
-   * provider has another set than `before` (P1).
+   * Changes `before` into `after`, which have the same name and type; undefined means no set. Throws CONFLICT and changes nothing
+   * if the provider's set differs from `before` (P1).
    */
   change(before: RecordSet | undefined, after: RecordSet | undefined): Promise<void>;
 }
 
-/** Why a provider did not do what it was asked for. */
+/** A failed request to a provider. */
 export class ProviderError extends OrionError {
-  /** How long it wants to be left alone, in milliseconds. */
+  /** The delay that the provider requests before a retry. */
   readonly retryAfterMs: number | undefined;
 
   constructor(code: ErrorCode, message: string, options: { retryAfterMs?: number; cause?: unknown } = {}) {
@@ -41,7 +41,7 @@ export class ProviderError extends OrionError {
   }
 }
 
-/** Whether both say the same; the order of values does not matter. */
+/** Compares two sets, ignoring the order of values. */
 export function isSameSet(a: RecordSet | undefined, b: RecordSet | undefined): boolean {
   if (a === undefined || b === undefined) return a === b;
   const values = new Set(b.values);

@@ -1,4 +1,4 @@
-// Providers that keep one row for each record: rows into sets, and which rows a change of a set adds and removes.
+// For providers with one row per record: groups rows into sets, and computes the rows that a change adds and removes.
 
 import { isSameSet, type RecordSet, type RecordType, recordTypes } from './provider.ts';
 

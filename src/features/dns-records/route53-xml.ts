@@ -3,7 +3,7 @@
 import { type RecordSet, recordTypes } from './provider.ts';
 import { quoted, unquoted } from './text-values.ts';
 
-/** What stands within each element called `name`. */
+/** The contents of each element called `name`. */
 export const elementsOf = (xml: string, name: string): readonly string[] =>
   [...xml.matchAll(new RegExp(`<${name}(?:\\s[^>]*)?>(.*?)</${name}>`, 'gs'))].map(([, inner = '']) => inner);
 
@@ -20,7 +20,7 @@ const marks: Readonly<Record<string, string>> = { lt: '<', gt: '>', amp: '&', qu
 
 const escaped = (text: string): string => text.replace(/[&<>]/g, (mark) => `&#${mark.charCodeAt(0)};`);
 
-/** Undefined for a type that orion does not know. An alias of Amazon has what it points to as its value. */
+/** Undefined for an unknown type. The value of an AWS alias is its target. */
 export function recordSetOf(element: string): RecordSet | undefined {
   const type = recordTypes.find((one) => one === textOf(element, 'Type'));
   if (type === undefined) return undefined;
@@ -42,7 +42,7 @@ export function recordSetOf(element: string): RecordSet | undefined {
   };
 }
 
-/** One transaction that makes `after` of `before`. */
+/** One transaction that changes `before` into `after`. */
 export function changeBatch(before: RecordSet | undefined, after: RecordSet | undefined): string {
   const changes = [
     ...(before === undefined ? [] : [changeOf('DELETE', before)]),

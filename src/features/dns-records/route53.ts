@@ -1,7 +1,7 @@
 // Amazon Route 53: https://docs.aws.amazon.com/Route53/latest/APIReference/
 //
-// Record sets are changed as a whole. A DELETE names what it deletes, and both changes of a batch are made or none: so a set that
-// somebody changed meanwhile stays (P1 of provider.ts).
+// Record sets change as a whole. A DELETE names the values that it deletes, and a batch is atomic, so a set that another client
+// changed meanwhile is left alone (P1 of provider.ts).
 
 import { type AwsCredentials, signedHeaders } from './aws-signature.ts';
 import { dnsRecordLimits } from './limits.ts';
@@ -12,12 +12,12 @@ import { tooMany } from './too-many.ts';
 
 export const route53Url = 'https://route53.amazonaws.com';
 
-/** The service is global, and signed for here. */
+/** The service is global; requests are signed for this region. */
 const region = 'us-east-1';
 
 const pageSize = 300;
 
-/** What it says to a change from something that is not there. */
+/** Matches the error for a change of a set that does not exist. */
 const isOtherSet =
   /but the values provided do not match the current values|but it was not found|but it already exists/;
 
@@ -100,10 +100,10 @@ export class Route53 implements DnsProvider {
     throw new ProviderError('NOT_FOUND', `Route 53 has ${how} ${this.#zone}: set options.zoneId`);
   }
 
-  /** `judge`: what a failure means to the caller. */
+  /** `toError` maps a failure to the error for the caller. */
   async #ask(
     { method = 'GET', path, body = '' }: LinkRequest,
-    judge: (answer: LinkResponse) => ProviderError | undefined = () => undefined,
+    toError: (response: LinkResponse) => ProviderError | undefined = () => undefined,
   ): Promise<LinkResponse> {
     const headers = signedHeaders(
       {
@@ -114,12 +114,12 @@ export class Route53 implements DnsProvider {
       },
       { credentials: this.#credentials, region, service: 'route53', at: this.#wallMs() },
     );
-    const answer = await this.#link.ask({ method, path, headers, ...(body === '' ? {} : { body }) });
-    if (answer.status === 200) return answer;
-    const code = textOf(answer.text, 'Code');
+    const response = await this.#link.ask({ method, path, headers, ...(body === '' ? {} : { body }) });
+    if (response.status === 200) return response;
+    const code = textOf(response.text, 'Code');
     const isBusy = code === 'Throttling' || code === 'PriorRequestNotComplete'; // with status 400
-    const words = [code, textOf(answer.text, 'Message')].filter(Boolean).join(': ');
-    throw judge(answer) ?? this.#link.failure(answer, words, isBusy ? 'RATE_LIMITED' : undefined);
+    const words = [code, textOf(response.text, 'Message')].filter(Boolean).join(': ');
+    throw toError(response) ?? this.#link.failure(response, words, isBusy ? 'RATE_LIMITED' : undefined);
   }
 }
 
@@ -131,7 +131,7 @@ function credentialsOf(secret: string): AwsCredentials {
   throw new ProviderError('FORBIDDEN', message);
 }
 
-/** Weighted and other routed sets stand several times under one name: to orion they are one. */
+/** Weighted and other routed sets appear several times under one name; orion treats them as one. */
 function merged(sets: readonly RecordSet[]): readonly RecordSet[] {
   const byKey = new Map<string, RecordSet>();
   for (const set of sets) {

@@ -1,4 +1,4 @@
-// Providers for which each record is a row of its own: what they have in common.
+// The shared code of providers that store each record as a separate row.
 
 import type { ProviderLink } from './provider-link.ts';
 import type { DnsProvider, RecordSet, RecordType } from './provider.ts';

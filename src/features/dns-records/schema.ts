@@ -1,4 +1,4 @@
-// The setting `orion-dns`: zones whose records the cluster keeps, and the provider of each.
+// The setting `orion-dns`: the zones whose records the cluster manages, and their providers.
 
 import { z } from 'zod';
 import { parseYamlSetting } from '../../model/documents/yaml-setting.ts';
@@ -68,7 +68,7 @@ const zoneSchema = z.discriminatedUnion(
 
 export type DnsZone = z.infer<typeof zoneSchema>;
 
-/** Whether nobody on the way to `url` can read what is sent. */
+/** Whether requests to `url` are safe from eavesdropping. */
 const isPrivate = (url: string | undefined): boolean =>
   url === undefined ||
   url.startsWith('https:') ||
@@ -92,7 +92,7 @@ const zonesSchema = z.array(zoneSchema).superRefine((zones, context) => {
 export const parseDnsZones = (text: string): readonly DnsZone[] =>
   parseYamlSetting(dnsSetting, zonesSchema, text);
 
-/** Those that the name servers of the nodes serve. None in a text that was written before it was checked, and is wrong. */
+/** The zones that the nodes' DNS servers serve. Empty for an invalid setting that predates validation. */
 export function localZones(text: string): readonly DnsZone[] {
   try {
     return parseDnsZones(text).filter(({ provider }) => provider === 'local');

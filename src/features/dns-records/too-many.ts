@@ -1,4 +1,4 @@
-// A zone that is too large to be looked through again and again.
+// The error for a zone that is too large to scan repeatedly.
 
 import { dnsRecordLimits } from './limits.ts';
 import { ProviderError } from './provider.ts';

@@ -1,4 +1,4 @@
-// A program of the user that keeps the records: docs/guides/network.md, "DNS records", describes what it is asked.
+// A provider that calls a user's program; docs/guides/network.md, "DNS records", describes the requests.
 
 import { z } from 'zod';
 import { jsonOf, type ProviderLink } from './provider-link.ts';
@@ -59,7 +59,7 @@ export class Webhook implements DnsProvider {
   }
 
   async #ask(question: Question, name = this.#zone): Promise<string> {
-    const answer = await this.#link.ask({
+    const response = await this.#link.ask({
       method: 'POST',
       path: '',
       headers: {
@@ -69,9 +69,9 @@ export class Webhook implements DnsProvider {
       body: JSON.stringify({ zone: this.#zone, ...question }),
       isRead: question.action === 'list',
     });
-    if (answer.status >= 200 && answer.status < 300) return answer.text;
-    if (answer.status === 409) throw this.#link.conflict(name);
-    throw this.#link.failure(answer, failureSchema.safeParse(jsonOf(answer.text)).data?.message ?? '');
+    if (response.status >= 200 && response.status < 300) return response.text;
+    if (response.status === 409) throw this.#link.conflict(name);
+    throw this.#link.failure(response, failureSchema.safeParse(jsonOf(response.text)).data?.message ?? '');
   }
 }
 

@@ -15,7 +15,7 @@ import { Webhook } from './webhook.ts';
 
 export interface DnsZonesOptions {
   readonly view: Pick<View, 'settings'>;
-  /** What a secret of the cluster says; undefined: there is none, or this peer cannot open it. */
+  /** The text of a secret; undefined if it is missing or this peer cannot decrypt it. */
   readonly secret: (name: string) => string | undefined;
   readonly clock: Clock;
 }
@@ -31,7 +31,7 @@ export class DnsZones {
     this.#options = options;
   }
 
-  /** Throws MALFORMED or INVALID for a setting that was written before it was checked. */
+  /** Throws MALFORMED or INVALID for a setting that predates validation. */
   get all(): readonly DnsZone[] {
     const text = this.#options.view.settings.get(dnsSetting)?.spec.data ?? '[]';
     if (text !== this.#read.text) this.#read = { text, zones: parseDnsZones(text) };
@@ -83,7 +83,7 @@ export class DnsZones {
 
   /**
    * For `host`, which may begin with `*.`; to be used on the leader. Throws NOT_FOUND when no zone of the setting holds it or the secret
-   * is missing, and INVALID when its provider has no TXT records, each with the remedy.
+   * is missing, and INVALID when its provider has no TXT records, each with a hint.
    */
   challengeRecords(host: string, leading: Leading): ChallengeRecords {
     const zone = zoneOf(this.all, host);
@@ -108,7 +108,7 @@ export class DnsZones {
   }
 }
 
-/** How often a set is read again that somebody else changes at the same time: several challenges of one name may be set at once. */
+/** Retries after a concurrent change of a set: several challenges for one name may be set at once. */
 const triesMax = 5;
 
 function challengesAt(

@@ -1,4 +1,4 @@
-// The plugins of cluster.toml, which run on the leader alone. Owns: which of them run, and their Plugin objects.
+// Runs the plugins of cluster.toml on the leader. Owns: which of them run, and their Plugin objects.
 //
 // G1. A plugin starts once its object exists, at the cursor of that object. So a new leader continues where the last one saved.
 // G2. An object is written only if it differs, and at most once each `pluginLimits.reportMs`. An idle plugin writes nothing.

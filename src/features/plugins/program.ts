@@ -14,7 +14,7 @@ export interface Program {
 export interface Surroundings {
   readonly cluster: string;
   readonly peer: string;
-  /** The folder of cluster.toml. */
+  /** The directory of cluster.toml. */
   readonly directory: string;
   readonly lookUp: (kind: 'setting' | 'secret', name: string) => string | undefined;
 }

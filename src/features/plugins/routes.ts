@@ -1,4 +1,4 @@
-// The routes of plugins, beside those that read every kind.
+// The route that deletes a plugin.
 
 import type { FastifyInstance } from 'fastify';
 import type { ApiContext } from '../../server/api/context.ts';

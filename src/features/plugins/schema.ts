@@ -21,7 +21,7 @@ const pluginStatusSchema = z.strictObject({
 });
 
 const pluginSchema = z.strictObject({
-  kind: z.literal('Plugin').describe('What sort of object it is.'),
+  kind: z.literal('Plugin').describe('The kind of the object.'),
   metadata: metadataSchema.describe('`name` is that of its [[plugin]] in cluster.toml.'),
   spec: pluginSpecSchema.describe('Its permissions, from the cluster.toml of the leader.'),
   status: pluginStatusSchema.describe('Its state on the leader.'),

@@ -2,7 +2,8 @@
 //
 // B1. One batch is in flight. Steps that arrive meanwhile go into the next one, in their order.
 // B2. A lone client never waits. With concurrent clients, the batcher pauses after each batch unless the next one is full.
-// B3. A step ends within `limits.requestMs`. One that finds no room, or has no time left to commit, is BUSY and was not applied.
+// B3. A step ends within `limits.requestMs`. If the queue of steps is full or no time is left to commit, it is BUSY and was not
+//     applied.
 
 import { assert, present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';

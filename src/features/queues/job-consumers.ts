@@ -1,4 +1,4 @@
-// Feeds jobs from their queues. The leader only notices that a job has room and a ready message; apply chooses the messages.
+// Feeds jobs from their queues. The leader only detects that a job has capacity and a ready message; apply chooses the messages.
 // A job has one command in flight. After a failed one, the job waits for the next tick.
 
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';

@@ -2,7 +2,7 @@
 //
 // P1. Waiting writes nothing. The peer wakes one consumer for each ready message in its own state, the longest waiting first.
 // P2. The log decides between peers that saw the same message. The consumer that lost waits again.
-// P3. "No message" is linearizable: a peer that is cut off answers with an error instead.
+// P3. "No message" is linearizable: a partitioned peer returns an error instead.
 // P4. A message whose consumer has disconnected meanwhile returns at once, and keeps its retries.
 
 import type { Clock } from '../../lib/clock.ts';

@@ -36,10 +36,10 @@ const list = {
     consistency,
     {
       name: 'limit',
-      description: `how many at most; absent: ${queueLimits.listed}`,
+      description: `maximum number of messages; default: ${queueLimits.listed}`,
       schema: { type: 'integer', minimum: 1, maximum: queueLimits.listedMax },
     },
-    countParameter('offset', 'how many to skip', queueLimits.queueMax.messages),
+    countParameter('offset', 'number of messages to skip', queueLimits.queueMax.messages),
   ],
   responses: { 200: fresh(jsonResponse('MessageList', 'the messages')) },
 };
@@ -71,7 +71,7 @@ export const queueSpec: readonly Route[] = [
     ...push,
     path: `${queue}/messages`,
     summary: 'Push a message',
-    description: 'A full queue answers 409.',
+    description: 'Returns 409 if the queue is full.',
     body: { schema: 'PushBody', required: true },
     responses: { 201: jsonResponse('Pushed', 'a majority of the peers has stored the message') },
   },
@@ -89,10 +89,10 @@ export const queueSpec: readonly Route[] = [
     summary: 'Take the next message',
     description: 'The message is delivered again unless the consumer deletes it within `hideSeconds`.',
     query: [
-      countParameter('waitSeconds', 'how long to wait for a message; absent: 0', queueLimits.waitSecondsMax),
+      countParameter('waitSeconds', 'how long to wait for a message; default: 0', queueLimits.waitSecondsMax),
       {
         name: 'hideSeconds',
-        description: `the visibility timeout; absent: ${queueLimits.hideSeconds}`,
+        description: `the visibility timeout; default: ${queueLimits.hideSeconds}`,
         schema: { type: 'integer', minimum: 1, maximum: queueLimits.timerSecondsMax },
       },
     ],

@@ -1,9 +1,9 @@
-// `POST /hooks/NAME`: starts a run for a caller that proves the hook's secret.
+// `POST /hooks/NAME`: starts a run for a caller that authenticates with the webhook's secret.
 //
-// W1. The id of the operation follows from the identity of the delivery. Operations are replicated, so a delivery starts one run,
-//     through whichever peers and leaders it arrives.
+// W1. The operation id is derived from the identity of the delivery. Operations are replicated, so a delivery starts one run,
+//     whichever peers and leaders it reaches.
 // W2. A delivery that started no run can be sent again.
-// W3. A wrong proof and a known replay write nothing.
+// W3. A failed authentication and a known replay write nothing.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { assert } from '../../lib/assert.ts';
@@ -62,7 +62,7 @@ async function startRun(
   const { hook } = command;
   const operation = freeOperation(controlPlane.view, `hook\n${hook}\n${identity}`);
   accepted((await controlPlane.dryRun(command)).result);
-  // With a random digest, apply tells this request from a replay that reaches another peer at the same time.
+  // The random digest lets apply distinguish this request from a replay that reaches another peer at the same time.
   const origin = {
     ...originOf(request),
     actor: `hook/${hook}`,
@@ -104,7 +104,7 @@ function inputOf(body: Buffer): HookCommand['input'] {
 const unproven = (): OrionError =>
   new OrionError(
     'UNAUTHENTICATED',
-    'The request does not prove the secret of this hook. Send `Authorization: Bearer SECRET`, or enter the same secret at GitHub, GitLab or Gitea.',
+    'The request has no valid secret or signature for this webhook. Send `Authorization: Bearer SECRET`, or enter the same secret at GitHub, GitLab or Gitea.',
   );
 
 const replayed = (run?: string): OrionError =>

@@ -1,4 +1,4 @@
-// How the sender of a webhook proves that it knows the secret, and what identifies its delivery.
+// Authenticates the sender of a webhook, and identifies its delivery.
 //
 // The identity comes only from data that the proof covers. GitHub and Gitea sign the body but not their delivery header, so a captured
 // request could be replayed under a new id: there, the signature of the body is the identity.

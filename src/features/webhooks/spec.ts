@@ -1,4 +1,4 @@
-// The route of webhooks.
+// The OpenAPI entry of the webhook route.
 
 import {
   type Answer,
@@ -32,9 +32,9 @@ export const webhookSpec: readonly Route[] = [
     path: '/hooks/{name}',
     access: 'public',
     tag: 'hooks',
-    summary: 'Start the job that has this hook',
+    summary: 'Start the job that has this webhook',
     description:
-      'The caller proves the secret of the hook. The body becomes the standard input of the run. A replay answers 409.',
+      'The caller authenticates with the secret of the webhook. The body becomes the standard input of the run. A replay returns 409.',
     headers: [
       header('X-Orion-Secret', 'the secret; `Authorization: Bearer SECRET` works too'),
       header('X-Hub-Signature-256', 'GitHub: `sha256=` and the HMAC of the body, in hex'),
@@ -46,7 +46,7 @@ export const webhookSpec: readonly Route[] = [
     anyHost: true,
     binaryBody: '*/*',
     responses: {
-      200: names('the event `ping`: the secret is right, and nothing runs', ['job']),
+      200: names('the event `ping`: the secret is valid, and no run starts', ['job']),
       201: names('the run was created', ['job', 'run']),
     },
     errors: ['UNAUTHENTICATED', 'NOT_FOUND', 'CONFLICT', ...writing],

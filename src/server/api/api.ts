@@ -1,9 +1,9 @@
-// The HTTP API of one peer: docs/reference/http-api.md, served from a control plane.
-// Owns: routes, what is refused before them, and the form of every error. Does not own: the server's lifetime.
+// The HTTP API of one peer (docs/reference/http-api.md).
+// Owns: the routes, the guards before them, and the format of errors. Does not own: the server's lifetime.
 //
-// H1. Whatever is sent, the answer is one of the table in errors.ts; 500 means a bug of ours.
-// H2. In an open cluster no request is served that calls this peer by a name it does not have, or that comes from a foreign page.
-//     Webhooks are exempt: they bring their own proof, and often arrive through a reverse proxy.
+// H1. Every error response comes from the table in errors.ts; 500 means a bug in orion.
+// H2. An insecure cluster rejects requests with an unknown Host, or from a foreign page. Routes with `anyHost` are exempt: webhooks
+//     authenticate their callers, and often arrive through a reverse proxy.
 // H3. A known path with another method is 405 with Allow; an unknown path is 404, unless the dashboard has it.
 
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';

@@ -27,7 +27,7 @@ export class PluginRequests {
   ): Promise<PluginResponse> {
     const remoteAddress = `plugin/${plugin.name}`;
     this.#roles.set(remoteAddress, plugin.role);
-    const answer = await this.#app.inject({
+    const response = await this.#app.inject({
       method,
       url: path,
       remoteAddress,
@@ -38,7 +38,7 @@ export class PluginRequests {
       },
       ...(body !== undefined && { payload: JSON.stringify(body) }),
     });
-    return { status: answer.statusCode, body: answer.body === '' ? null : answer.json() };
+    return { status: response.statusCode, body: response.body === '' ? null : response.json() };
   }
 
   isPlugin({ remoteAddress = '' }: ClientSocket): boolean {

@@ -35,13 +35,13 @@ export function webhookChannel(config: WebhookConfig, cluster: string): Channel 
     pauseMs: 1_000,
     send: async (notices) => {
       const body = templates[config.template](cluster, notices);
-      let answer = await post(config, body);
-      const waitMs = Number(answer.headers.get('retry-after') ?? 1) * 1_000;
-      if (answer.status === 429 && waitMs <= pluginLimits.notifyMs) {
+      let response = await post(config, body);
+      const waitMs = Number(response.headers.get('retry-after') ?? 1) * 1_000;
+      if (response.status === 429 && waitMs <= pluginLimits.notifyMs) {
         await sleep(waitMs);
-        answer = await post(config, body);
+        response = await post(config, body);
       }
-      if (!answer.ok) throw new Error(`the webhook answered with status ${answer.status}`);
+      if (!response.ok) throw new Error(`the webhook answered with status ${response.status}`);
     },
   };
 }
@@ -51,15 +51,15 @@ async function post({ url, headers }: WebhookConfig, body: object | string): Pro
   try {
     const all = new Headers(headers);
     if (!isText && !all.has('content-type')) all.set('content-type', 'application/json');
-    const answer = await fetch(url, {
+    const response = await fetch(url, {
       method: 'POST',
       headers: all,
       body: isText ? body : JSON.stringify(body),
       redirect: 'manual',
       signal: AbortSignal.timeout(pluginLimits.notifyMs),
     });
-    await answer.body?.cancel();
-    return answer;
+    await response.body?.cancel();
+    return response;
   } catch (error) {
     throw new Error(`the webhook cannot be called: ${reasonOf(error)}`, { cause: error });
   }
