@@ -48,26 +48,26 @@ export interface ControlOptions {
   readonly soon: (callback: () => void) => void;
   /** A bug in a controller or in apply. The service concerned is retried with backoff. */
   readonly onError: (error: unknown) => void;
-  /** Default: `placement.plugin` has no effect. */
+  /** Without it, `placement.plugin` has no effect. */
   readonly scores?: PluginScores;
 }
 
 /** The state of one term of control; each term starts empty (K1). */
 interface Run {
   readonly term: number;
-  /** When it began, in milliseconds since 1970. */
+  /** Start time, in milliseconds since 1970. */
   readonly wallMs: number;
   readonly liveness: Liveness;
   readonly queue: Set<string>;
   /** Services whose priority is not the default (K8). */
   readonly ranked: Set<string>;
-  /** The creations of each service whose commands have not settled (K2). */
+  /** Placements whose commands have not settled, by service (K2). */
   readonly inFlight: Map<string, readonly Reservation[]>;
   commandsInFlight: number;
   readonly nodesInFlight: Set<string>;
   /** Services whose plan failed: the number of consecutive failures, and the time of the retry. */
   readonly retries: Map<string, { readonly attempt: number; readonly dueMs: number | undefined }>;
-  /** When time alone may change the plan of a service (K9), by the monotonic clock. */
+  /** Requeue time of each service (K9), on the monotonic clock. */
   readonly dueMs: Map<string, number>;
   /** Services with a replica that fits no node. */
   readonly unplaced: Set<string>;
@@ -84,7 +84,7 @@ interface Run {
   hasLostNode: boolean;
   readonly standings: Standings;
   readonly jobs: JobReconciler;
-  /** The wall clock minus the monotonic one, when all jobs were planned last (K10). */
+  /** Wall clock minus monotonic clock at the time all jobs were last planned (K10). */
   clockOffsetMs: number;
   resyncedMs: number;
   isAwake: boolean;
@@ -293,7 +293,7 @@ export class Control {
   }
 
   #work(run: Run): void {
-    if (run.commandsInFlight > controlLimits.controlCommandsMax / 2) return; // K4: the next that settles wakes it
+    if (run.commandsInFlight > controlLimits.controlCommandsMax / 2) return; // K4: resumes when a command settles
     const names = this.#byPriority(run);
     const endMs = this.#options.nowMs() + controlLimits.controlTurnMs;
     const pass = this.#schedulingPass(run);
@@ -309,7 +309,10 @@ export class Control {
     }
   }
 
-  /** K5. Planning that a change has woken runs early in a turn of the event loop, and one `soon` would continue it in the same turn. */
+  /**
+   * K5. Planning triggered by a change runs early in an event loop iteration, so a single `soon` would resume
+   *     it in the same iteration.
+   */
   #afterTurn(work: () => void): void {
     const { soon } = this.#options;
     soon(() => soon(work));
@@ -337,7 +340,7 @@ export class Control {
   #plan(run: Run, name: string, pass: SchedulingPass): readonly ControlCommand[] {
     const service = this.#options.view.services.get(name);
     if (service !== undefined && this.#options.scores?.prepare(service) === false) {
-      run.dueMs.set(name, 0); // with the next tick
+      run.dueMs.set(name, 0); // on the next tick
       return [];
     }
     try {
@@ -383,13 +386,13 @@ export class Control {
   async #changeNode(run: Run, node: string, command: ControlCommand): Promise<void> {
     run.nodesInFlight.add(node);
     await this.#propose(run, command);
-    run.nodesInFlight.delete(node); // a refused one is due again with the next tick
+    run.nodesInFlight.delete(node); // a refused command is retried on the next tick
   }
 
   /** True if it was applied, false if it should be planned again. Never throws. */
   async #propose(run: Run, command: ControlCommand): Promise<boolean> {
     try {
-      const fenced = Object.assign({}, command, { fence: { term: run.term } }); // a spread takes six times as long
+      const fenced = Object.assign({}, command, { fence: { term: run.term } }); // a spread is six times slower
       const { result } = await this.#options.propose(run.term, fenced);
       if (result.kind !== 'refused') return true;
       if (result.code !== 'STALE') this.#options.onError(new OrionError(result.code, result.message));

@@ -71,7 +71,7 @@ function conditionOf(
 /** Why a replica does not move; undefined while it is moving or queued. */
 function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining): string | undefined {
   const { spec } = assignment;
-  if (!isLive(assignment) || spec.evicted === true) return undefined; // it is being stopped
+  if (!isLive(assignment) || spec.evicted === true) return undefined; // already stopping
   if (spec.workload.restart === 'never') return 'it runs only once, and the drain waits for its end';
   const service = view.services.get(spec.service);
   if (service === undefined) return undefined;

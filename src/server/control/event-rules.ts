@@ -16,7 +16,7 @@ import { eventsOfJob, eventsOfRun } from './jobs/job-events.ts';
 
 export type EventSpec = Event['spec'];
 
-/** `before` and `after` of one object of a kind; not both are absent. */
+/** An object before and after a change. At least one side is defined. */
 interface Change<T> {
   readonly before: T | undefined;
   readonly after: T | undefined;
@@ -250,7 +250,7 @@ function ofMaintenance(before: Node, after: Node): readonly EventSpec[] {
   }
 }
 
-/** A member of the cluster, as its configuration has it. */
+/** A member as listed in the cluster configuration. */
 export interface MemberFact {
   readonly id: string;
   readonly voter: boolean;
@@ -285,7 +285,7 @@ export const leaderElected = (id: string): EventSpec => normal(aboutPeer(id), 'L
 
 const aboutPeer = (id: string): About => ({ regarding: { kind: 'Peer', name: id, uid: '' }, source: 'peer' });
 
-/** Without the lines of its log that an agent adds. */
+/** Strips the log lines that an agent appends. */
 function firstSentence(message: string): string {
   return message.split(/[;\n]/, 1)[0] ?? '';
 }

@@ -1,10 +1,9 @@
-// The event recorder: the leader collects events during its term and writes them to the state in batches.
-// Owns: events that are not written yet. Does not own: which changes cause events (event-rules.ts), how many are kept (apply).
-//
-// R1. The recorder sends at most one command each `eventLimits.everyMs`, with at most `eventLimits.pendingMax` events, and waits for
-//     its result. Without events it sends nothing.
-// R2. Events have the lowest priority: the recorder drops and counts them when too many are pending, when the peer is under load, and
-//     when a command fails. It never repeats a command.
+// Collects events on the leader and writes them to the state in batches.
+// Owns: unwritten events. Does not own: which changes cause events (event-rules.ts) or retention (apply).
+// R1. The recorder sends at most one command per `eventLimits.everyMs`, with at most `eventLimits.pendingMax`
+//     events, and waits for its result. Without events it sends nothing.
+// R2. Events have the lowest priority: the recorder drops and counts them when too many are pending, when the
+//     peer is under load, and when a command fails. It never retries a command.
 // R3. Events of one term are not written in another.
 
 import { isOrionError } from '../../lib/errors.ts';
@@ -28,13 +27,13 @@ export interface EventRecorderOptions {
   readonly isUnderLoad: () => boolean;
   /** Called after the next successful command if events were dropped. */
   readonly onDropped: (count: number) => void;
-  /** A bug of this recorder, or of apply. */
+  /** Reports a bug in the recorder or in apply. */
   readonly onError: (error: unknown) => void;
 }
 
 interface Run {
   readonly term: number;
-  /** By content. */
+  /** Keyed by content. */
   pending: Map<string, SeenEvent>;
   isSending: boolean;
   sentMs: number;
@@ -54,7 +53,7 @@ export class EventRecorder {
     this.#options = options;
   }
 
-  /** This peer leads, and records from here on. */
+  /** Starts recording when this peer becomes the leader. */
   start(term: number): void {
     const nowMs = this.#options.nowMs();
     const members = this.#options.members();
@@ -68,7 +67,7 @@ export class EventRecorder {
     this.#run = undefined;
   }
 
-  /** Adds an event that no change of an object causes. */
+  /** Records an event that is not derived from an object change. */
   record(event: EventSpec): void {
     this.#add(event);
   }
@@ -78,7 +77,7 @@ export class EventRecorder {
     for (const change of changes) for (const event of eventsOf(change)) this.#add(event);
   }
 
-  /** To be called several times a second. */
+  /** Call several times a second. */
   tick(): void {
     const run = this.#run;
     if (run === undefined) return;

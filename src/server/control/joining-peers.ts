@@ -27,7 +27,7 @@ type Step =
   | { readonly kind: 'change'; readonly request: MemberRequest }
   | { readonly kind: 'write'; readonly body: CommandBody };
 
-/** Voters beyond this number add nothing but work. */
+/** More voters than this only add overhead. */
 const votersMax = 5;
 
 export class JoiningPeers extends LeaderLoop {
@@ -58,7 +58,7 @@ export class JoiningPeers extends LeaderLoop {
       this.#problem = '';
     } catch (error) {
       const isRemoved = step.kind === 'change' && isOrionError(error, 'REMOVED');
-      if (isRemoved) await propose(term, removal(step.request.id)).catch(() => undefined); // tried again
+      if (isRemoved) await propose(term, removal(step.request.id)).catch(() => undefined); // retried later
       const problem = messageOf(error);
       if (problem !== this.#problem) report({ problem }, 'a peer that joined waits to become a member');
       this.#problem = problem;

@@ -1,10 +1,10 @@
-// Work that only the leader does: the interface of a controller, a base class for it, and the connection to a peer.
+// Leader-only work: the controller interface, a base class for it, and the wiring to a peer.
 
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
 import type { RowChange } from '../state/view.ts';
 
 export interface Controller {
-  /** This peer may control the cluster in `term`. */
+  /** Called when this peer takes control of the cluster in `term`. */
   start(term: number): void;
   stop(): void;
   /** Called for each applied entry, also on followers. */
@@ -62,7 +62,10 @@ export interface Leadership {
   onChanges(listener: (index: number, changes: readonly RowChange[]) => void): () => void;
 }
 
-/** Runs `controllers` exactly while the peer may control, until the returned function is called. `startTicks` returns its cancellation. */
+/**
+ * Runs `controllers` whenever the peer has control, until the returned function is called. `startTicks`
+ * returns a cancel function.
+ */
 export function runWhileLeading(
   peer: Leadership,
   controllers: readonly Controller[],

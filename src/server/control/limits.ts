@@ -1,17 +1,20 @@
-// Bounds of the controllers and the scheduler, each named with its unit.
+// Limits of the controllers and the scheduler.
 
 export const controlLimits = {
-  /** Replicas that one dry run plans. */
+  /** Maximum number of replicas that one dry run plans. */
   dryRunReplicasMax: 1_000,
-  /** Planned commands that may wait for their commit, one for each new replica. A peer may apply all of them in one turn. */
+  /**
+   * Maximum number of uncommitted commands, counting one per new replica. A peer may apply all of them in one
+   * event loop iteration.
+   */
   controlCommandsMax: 128,
-  /** New replicas that share one entry of the log. */
+  /** Maximum number of new replicas in one log entry. */
   controlBatchMax: 16,
   /** Interval at which every service is reconciled, whether or not it changed, in milliseconds. */
   controlResyncMs: 5_000,
-  /** The first wait before a service whose command was refused is planned again, in milliseconds. */
+  /** Initial backoff before a service whose command was refused is planned again. */
   controlRetryMs: 50,
-  /** The longest such wait, in milliseconds. */
+  /** Upper bound of that backoff. */
   controlRetryMaxMs: 2_000,
   /** How long the controllers plan before they yield, in milliseconds; the last service may exceed it. */
   controlTurnMs: 3,

@@ -37,7 +37,7 @@ export class Liveness {
   readonly #parted = new Set<string>();
   readonly #silences = new Map<string, Silence>();
   readonly #startMs: number;
-  /** The same moment by the wall clock. */
+  /** `#startMs` on the wall clock. */
   readonly #startWallMs: number;
   #tickedMs: number;
 

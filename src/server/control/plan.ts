@@ -1,4 +1,4 @@
-// The commands of controllers, without their fence: Control adds it when it sends them.
+// Controller commands without their fence, which Control adds when it proposes them.
 
 import { type CommandBody, commandLevels, type NewReplica, type PlannedOn } from '../../model/command.ts';
 import type { JobControlCommand } from '../../model/jobs/job-commands.ts';
@@ -36,7 +36,7 @@ export type ControlCommand =
   | RolloutCommand
   | HookCommand;
 
-/** A replica of the current revision of `service` for `node`. */
+/** Creates a replica of the current revision of `service` on `node`. */
 export function creation(service: Service, index: number, node: string): CreateCommand {
   return { kind: 'assignment.create', ...rolloutKey(service), index, node };
 }
@@ -62,7 +62,7 @@ export function batched(commands: readonly ControlCommand[], level: number): rea
   return result;
 }
 
-/** What a command about the rollout of `service` was planned on. */
+/** The version of `service` that a rollout command was planned against. */
 export function rolloutKey({ metadata, status }: Service): PlannedOn {
   const { name, uid, generation } = metadata;
   return { service: name, serviceUid: uid, generation, revision: status.revision };
@@ -72,7 +72,7 @@ export function releasing({ metadata }: Assignment, service: Service): ReleaseCo
   return { kind: 'assignment.release', ...rolloutKey(service), assignmentId: metadata.name };
 }
 
-/** `service`: the one of the assignment's service name, as it was planned on. */
+/** `service`: the service that had the assignment's service name at planning time. */
 export function stopping(assignment: Assignment, service: Service | undefined): StopCommand {
   const { name, resourceVersion } = assignment.metadata;
   const generation = service?.metadata.generation ?? 0;

@@ -5,19 +5,21 @@ import { byCodeUnits } from './row.ts';
 
 export type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;
 
-/** `conditions` with `updates` replaced or added by type; a status that stays keeps its `lastTransitionTime`. */
+/**
+ * `conditions` with `updates` replaced or added by type. An unchanged status keeps its `lastTransitionTime`.
+ */
 export function withConditions(
   conditions: Condition[],
   updates: readonly ConditionUpdate[],
   time: string,
 ): Condition[] {
-  // Versions of an object share what has not changed: the window keeps thousands of them.
+  // Share the unchanged array between versions of an object: the change window keeps thousands of them.
   if (updates.every((update) => conditions.some((one) => says(one, update)))) return conditions;
   const byType = new Map(conditions.map((condition) => [condition.type, condition]));
   for (const { type, status, reason, message } of updates) {
     const before = byType.get(type);
     const lastTransitionTime = before?.status === status ? before.lastTransitionTime : time;
-    // Not a spread with a further key: V8 would make a hidden class for each condition.
+    // Avoid a spread with an extra key, for which V8 would create a hidden class per condition.
     byType.set(type, { type, status, reason, message, lastTransitionTime });
   }
   return [...byType.values()].sort((a, b) => byCodeUnits(a.type, b.type));

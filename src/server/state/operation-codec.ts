@@ -10,7 +10,10 @@ const columns = ['time', 'actor', 'method', 'path', 'from', 'agent', 'code', 'st
 
 type More = Omit<OperationRow, 'kind' | 'index' | 'id' | (typeof columns)[number]>;
 
-/** `before`: the one before it in the same bundle. Fields are named one by one, which is twice as fast as a loop over their keys. */
+/**
+ * `before`: the previous record in the same bundle. Listing the fields is twice as fast as a loop over their
+ * keys.
+ */
 export function recordOf(row: OperationRow, before: OperationRow | undefined): string {
   const record: unknown[] = [
     row.index,
@@ -35,7 +38,7 @@ export function recordOf(row: OperationRow, before: OperationRow | undefined): s
 
 const told = <Value>(value: Value, before: Value | undefined): Value | 0 => (value === before ? 0 : value);
 
-/** A bundle with `row` alone. */
+/** A bundle that contains only `row`. */
 export function operationBundle(row: OperationRow): BundleRow {
   const head = { kind: 'Operations', first: row.index, count: 1 } as const;
   return { ...head, text: bundleText(head, recordOf(row, undefined)) };

@@ -1,4 +1,5 @@
-// The queues as one command sees them: reads go through to the stored messages, and writes stay here until the entry is kept.
+// The queues as one command sees them: reads fall through to the stored messages, and writes are buffered
+// until the entry is stored.
 
 import { queueLimits } from '../../features/queues/limits.ts';
 import { hash128 } from '../../lib/hash.ts';
@@ -11,7 +12,7 @@ export class QueueOverlay {
   readonly #writes = new Map<RowKey, RowWrite & MessageWrite>();
   /** Stored rows that this command has replaced or deleted. */
   readonly #outdated = new Set<MessageRow>();
-  /** Of the queues that this command has written. */
+  /** Sizes of the queues that this command has written. */
   readonly #sizes = new Map<string, QueueSize>();
   #totalSize: QueueSize;
   #queueCount: number;
@@ -81,7 +82,7 @@ export class QueueOverlay {
     this.#write(row, row);
   }
 
-  /** Leaves a tombstone, which displaces the oldest one at the bound. `index`: of this entry. */
+  /** Leaves a tombstone, which evicts the oldest one at the limit. `index`: the log index of this entry. */
   delete(row: MessageRow, index: number): void {
     const { reason: _reason, ...kept } = row;
     const status = { state: 'deleted', digest: hash128(row.json) } as const;

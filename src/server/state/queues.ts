@@ -104,7 +104,7 @@ export class Queues implements QueuesView {
     yield* this.#tombstones;
   }
 
-  /** Keeps the writes of the entry at `index`. */
+  /** Stores the writes of the entry at `index`. */
   commit(index: number, writes: readonly MessageWrite[]): void {
     if (writes.length > 0) this.changedAt = index;
     for (const { before } of writes) if (before !== undefined) this.#remove(before);

@@ -7,7 +7,7 @@ import type { Run } from '../../model/objects.ts';
 type Status = Run['status'];
 type Result = Pick<Status, 'state' | 'exitCode' | 'reason' | 'message'>;
 
-/** `time`: of the entry. */
+/** `time`: the entry's time. */
 export function withRunStatus(run: Run, time: string): Run {
   const { history, lastLines } = run.status;
   const result = resultOf(run);

@@ -91,7 +91,7 @@ export class JobReconciler {
       commands.push(...plan.commands);
       unplaced ||= plan.unplaced;
     }
-    // Last: a run that expires now does not make the tick overlap.
+    // The tick goes last, so that a run that expires now does not count as an overlap.
     if (tick !== undefined) commands.push(tick);
     return { commands, unplaced, lookAgainMs: lookAgainMs === Infinity ? undefined : lookAgainMs };
   }
@@ -153,7 +153,7 @@ function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: Sc
 function place(job: Service, { metadata, spec, status }: Run, task: number, pass: SchedulingPass): Placement {
   if (bindingOf(job, task) !== undefined) return pass.place(job, task);
   const turn = spec.number - 1 + task; // `roundRobin` continues from run to run.
-  // The scheduler would take the binding of the task with that number.
+  // Hide the bindings, or the scheduler would use the binding of the task with that number.
   const service =
     job.status.bindings === undefined ? job : { ...job, status: { ...job.status, bindings: [] } };
   const avoided = status.history

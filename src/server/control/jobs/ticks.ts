@@ -28,7 +28,9 @@ interface Advance extends Pick<TickCommand, 'due' | 'missed'> {
   readonly settles: Span;
 }
 
-/** A command, or the time at which the next one is due; neither for a job without a schedule. */
+/**
+ * Returns a command, or the time at which the next one is due. Returns neither for a job without a schedule.
+ */
 export function planTicks(
   job: Job,
   wallMs: number,
@@ -84,7 +86,7 @@ function advanceOf(
   return { settles: { from, to: latest }, missed, ...(!isLate(latest) && { due: iso(latest) }) };
 }
 
-/** The first tick after the current period that no later period holds (S1). */
+/** The first tick after the current period that is not inside a later period (S1). */
 function nextTick(spec: JobSpec, spans: readonly Span[], wallMs: number): number | undefined {
   const after = (fromMs: number): number | undefined => ticksBetween(spec, { fromMs, toMs: Infinity }, 1)[0];
   let tick = after(spans.findLast(({ from }) => from <= wallMs)?.to ?? wallMs);
@@ -92,7 +94,7 @@ function nextTick(spec: JobSpec, spans: readonly Span[], wallMs: number): number
   return tick;
 }
 
-/** In order, without overlaps, and at most `periodsMax`. */
+/** Adds a span. The result is sorted, has no overlaps, and has at most `periodsMax` spans. */
 function joined(spans: readonly Span[], added: Span): readonly Span[] {
   const all: Span[] = [];
   for (const span of [...spans, added].sort((a, b) => a.from - b.from)) {
@@ -101,7 +103,7 @@ function joined(spans: readonly Span[], added: Span): readonly Span[] {
     else all[all.length - 1] = { from: last.from, to: Math.max(last.to, span.to) };
   }
   if (all.length <= jobLimits.periodsMax) return all;
-  // The true time is most likely next to the period that was added: the shortest of the other gaps is closed.
+  // The true time is most likely next to the added period, so close the shortest of the other gaps.
   const gaps = all.slice(1).map((span, at) => ({ from: all[at]?.to ?? span.from, to: span.from }));
   const others = gaps.filter(({ from, to }) => to !== added.from && from !== added.to);
   return joined(

@@ -37,7 +37,7 @@ export class Candidates {
     return position === undefined ? undefined : this.at(position);
   }
 
-  /** One for each replica of `service` that this pass has placed. */
+  /** One candidate per replica of `service` placed in this pass. */
   placedFor(service: string): readonly Candidate[] {
     return this.#placed.get(service) ?? [];
   }

@@ -21,8 +21,8 @@ import { type Placement, SchedulingPass, type SchedulingView } from './scheduler
 const stepNodes = 1_000;
 
 /**
- * `liveNodes`: names of nodes with a session. Undefined on a peer that does not lead, which knows no sessions: there all ready nodes
- * count as live. `wallMs`: milliseconds since 1970.
+ * `liveNodes`: names of nodes with a session. Undefined on a follower, which has no sessions and treats all
+ * ready nodes as live. `wallMs`: milliseconds since 1970.
  */
 export function* planDryRun(
   view: View,
@@ -130,7 +130,7 @@ function readyNodes(view: View): ReadonlySet<string> {
   return new Set(ready.map(({ metadata }) => metadata.name));
 }
 
-/** The rows as `changes` leave them. They place no replica: no assignment is new. */
+/** The view with `changes` applied. A request never creates assignments, so none are added. */
 function afterwards(view: View, changes: readonly RowChange[]): SchedulingView {
   const services = new Map<string, Service | undefined>();
   const assignments = new Map<string, Assignment | undefined>();

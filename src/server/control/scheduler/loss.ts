@@ -22,7 +22,7 @@ interface Homeless {
   readonly assignment: Assignment;
 }
 
-/** As for a dry run: `liveNodes` is undefined on a peer that does not lead, and there all ready nodes count. */
+/** As in a dry run, `liveNodes` is undefined on a follower, which treats all ready nodes as live. */
 export function* planLoss(
   view: View,
   node: string,
@@ -70,9 +70,9 @@ export function* planLoss(
   return planned;
 }
 
-/** Those of `assignments` that would be placed elsewhere. */
+/** The `assignments` that would be rescheduled. */
 function homelessOf(assignments: readonly Assignment[], { services }: View): Homeless[] {
-  const seen = new Set<string>(); // a rollout has two replicas of one index
+  const seen = new Set<string>(); // an index can have two replicas during a rollout
   return assignments
     .flatMap((assignment) => {
       const { spec } = assignment;
@@ -96,7 +96,7 @@ function reservation({ service, assignment }: Homeless, node: string): Reservati
   return { service: metadata.name, serviceUid: metadata.uid, revision: status.revision, index, node };
 }
 
-/** `view` without `node`, and without the assignments that are in `gone` at each moment. */
+/** `view` without `node` and without the assignments in `gone`, including those added to it later. */
 function without(view: View, node: string, gone: ReadonlySet<Assignment>): SchedulingView {
   const left = (rows: readonly Assignment[]): readonly Assignment[] => rows.filter((row) => !gone.has(row));
   return {

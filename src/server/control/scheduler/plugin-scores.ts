@@ -16,14 +16,17 @@ import type { EventSpec } from '../event-rules.ts';
 
 export interface PluginScoresOptions {
   readonly view: Pick<View, 'nodes'>;
-  /** Rejects with the reason if the plugin gives no scores in time. */
+  /** Rejects with the reason if the plugin returns no scores in time. */
   readonly ask: (plugin: string, question: ScoreQuestion) => Promise<NodeScores>;
   readonly onEvent: (event: EventSpec) => void;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
 }
 
-/** The score of `node` for one more replica, when it has `replicas` of the workload already. The highest wins. */
+/**
+ * The score of `node` for one more replica, given that it already has `replicas` of the workload. The highest
+ * wins.
+ */
 export type Score = (node: string, replicas: number) => number;
 
 interface Entry {

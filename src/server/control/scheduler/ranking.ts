@@ -6,12 +6,12 @@ import type { Service } from '../../../model/objects.ts';
 import type { Score } from './plugin-scores.ts';
 import { byUse, putInOrder, type Rank, type Standing, type Use } from './standings.ts';
 
-/** A node, as far as its rank for one service depends on it. */
+/** The properties of a node that determine its rank for one service. */
 export interface Ranked {
   readonly candidate: { readonly standing: Standing; readonly use: Use };
   /** Replicas of the service on this node. */
   readonly own: number;
-  /** Nodes with the same value of `spreadBy` share it. */
+  /** Shared by all nodes with the same value of `spreadBy`. */
   readonly value: { readonly own: number };
 }
 
@@ -53,10 +53,10 @@ export const byScore =
     a.value.own - b.value.own ||
     score(b.candidate.standing.name, b.own) - score(a.candidate.standing.name, a.own);
 
-/** By replicas of the service: for the same value of `spreadBy`, then on the node. */
+/** Orders by replica count of the service: first per value of `spreadBy`, then per node. */
 export const bySpread = (a: Ranked, b: Ranked): number => a.value.own - b.value.own || a.own - b.own;
 
-/** The first by `order`. Sorting all of them for one costs several times as much. */
+/** The minimum by `order`. Sorting would be several times slower. */
 function first<T>(places: readonly T[], order: (a: T, b: T) => number): T | undefined {
   let best = places[0];
   for (const place of places) if (best !== undefined && order(place, best) < 0) best = place;
@@ -64,12 +64,12 @@ function first<T>(places: readonly T[], order: (a: T, b: T) => number): T | unde
 }
 
 interface Ranking<T> {
-  /** All nodes, as they were when the pass began. */
+  /** All nodes, ordered by their use at the start of the pass. */
   readonly byUse: readonly Rank[];
-  /** Of all nodes. */
+  /** The `spreadBy` counters of all nodes. */
   readonly values: readonly Ranked['value'][];
   readonly placeAt: (position: number) => T;
-  /** Once false for a node, it stays so. */
+  /** Once false for a node, it stays false. */
   readonly fits: (place: T) => boolean;
 }
 
@@ -80,9 +80,9 @@ interface Ranking<T> {
  */
 export class LeastUsed<T extends Ranked> {
   readonly #ranking: Ranking<T>;
-  /** Without the nodes that were found not to fit. */
+  /** Excludes nodes that are known not to fit. */
   readonly #ranks: Rank[];
-  /** At least those of `#ranks`. */
+  /** A superset of the values of `#ranks`. */
   #values: readonly Ranked['value'][];
 
   constructor(ranking: Ranking<T>) {
@@ -115,7 +115,7 @@ export class LeastUsed<T extends Ranked> {
     return best;
   }
 
-  /** The node that belongs at `at`, if all before it are up to date. */
+  /** The node that belongs at `at`, provided that all earlier ranks are up to date. */
   #upToDate(at: number): T {
     const ranks = this.#ranks;
     for (;;) {

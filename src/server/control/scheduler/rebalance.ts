@@ -27,7 +27,7 @@ interface Place {
 /** How full a node is for a service, the most important measure first (B1). */
 type Fullness = readonly [value: number, own: number, total: number];
 
-/** `liveNodes`: undefined on a peer that does not lead, and there all ready nodes count. */
+/** `liveNodes` is undefined on a follower, which treats all ready nodes as live. */
 export function* planRebalance(
   view: View,
   { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },

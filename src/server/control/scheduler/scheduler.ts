@@ -56,13 +56,13 @@ interface Unplaced {
   readonly explanation: string;
   /** Some node would fit if other replicas released capacity. */
   readonly lacksRoom: boolean;
-  /** The agent of some ready node may connect any moment: a new leader has no sessions yet. */
+  /** Some ready node has no session but may connect at any moment, such as after a leader change. */
   readonly isProvisional: boolean;
   /** Such a node will take the replica (D9), so no capacity has to be freed. */
   readonly isDeferred?: true;
 }
 
-/** A replica that was planned, and whose command has not settled. */
+/** A planned replica whose command has not settled. */
 export interface Reservation {
   readonly service: string;
   readonly serviceUid: string;
@@ -78,7 +78,7 @@ const hasStarted: Reason = {
   explain: (count) => `${count} node(s) could not start it`,
 };
 
-/** As much of the state as a pass reads. */
+/** The part of the state that a pass reads. */
 export interface SchedulingView extends Pick<View, 'nodes' | 'assignmentsOfNode' | 'assignmentsOfService'> {
   readonly services: Pick<View['services'], 'get'>;
 }
@@ -101,7 +101,7 @@ export interface SchedulingOptions {
   /** Names of the nodes with a live session. The set never changes. */
   readonly liveNodes: ReadonlySet<string>;
   readonly reservations: readonly Reservation[];
-  /** By the name of the service that claims; may change during the pass. */
+  /** By claiming service. May change during the pass. */
   readonly claims?: ReadonlyMap<string, Claim>;
   /** Milliseconds since 1970. */
   readonly wallMs: number;
@@ -116,7 +116,7 @@ export class SchedulingPass {
   #candidates: Candidates | undefined;
   /** By the service's requirements (D6). */
   readonly #searches = new Map<string, Search>();
-  /** The last one that was used, and whose replicas it counts. */
+  /** The most recent search, and the service whose replicas it counts. */
   #last: { readonly service: Service; readonly search: Search } | undefined;
   readonly #troubled = new Map<Service, ReadonlySet<string>>();
   #leaving: ReadonlyMap<string, readonly Assignment[]> | undefined;
@@ -295,7 +295,7 @@ export class SchedulingPass {
     return this.#commonMisfit(service, candidate, room) ?? this.#barrier(service, candidate, room);
   }
 
-  /** The same for all services that share a search. */
+  /** The checks that give the same result for all services that share a search. */
   #commonMisfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
     const { metadata, status } = candidate.standing.node;
     if (status.state === 'ready' && !this.#options.liveNodes.has(metadata.name)) return hasSession; // D3
@@ -344,7 +344,7 @@ export class SchedulingPass {
       if (candidate === undefined || service === undefined) continue;
       const ofNode = view.assignmentsOfNode(reservation.node);
       const ofService = view.assignmentsOfService(reservation.service);
-      const rows = ofService.length < ofNode.length ? ofService : ofNode; // both have it once it is applied
+      const rows = ofService.length < ofNode.length ? ofService : ofNode; // once applied, it is in both
       if (!rows.some((row) => fulfils(row, reservation))) candidates.add(candidate, service); // D1
     }
     this.#candidates = candidates;
@@ -388,7 +388,7 @@ interface Wanted {
   readonly replaced: readonly Assignment[];
 }
 
-/** Why a bound replica cannot start on its node, as the end of a sentence about that node. */
+/** Why a bound replica cannot start on its node, as a predicate that follows the node's name. */
 function stateOfBoundNode(
   service: Service,
   { standing, room }: Candidate,

@@ -16,7 +16,7 @@ export interface Place extends Ranked {
   readonly value: { own: number };
   /** The free capacity at its last evaluation. */
   evaluated: Room | undefined;
-  /** Why no such service fits. */
+  /** Why no service with these requirements fits. */
   misfit: Reason | undefined;
   /** Why this service may not use a node that others may. */
   barrier: Reason | undefined;
@@ -25,7 +25,7 @@ export interface Place extends Ranked {
 export interface SearchOptions {
   readonly candidates: Candidates;
   readonly spreadBy: string | undefined;
-  /** Why no such service fits a node as it is now. */
+  /** Why no service with these requirements fits the node in its current state. */
   readonly misfit: (candidate: Candidate) => Reason | undefined;
   /** Nodes that would fit if their agents were connected. */
   readonly awaited: readonly Candidate[];
@@ -61,18 +61,18 @@ export class Search {
     return position === undefined ? undefined : this.#placeAt(position);
   }
 
-  /** In the order of names. */
+  /** Sorted by name. */
   get all(): readonly Place[] {
     this.#all ??= this.#options.candidates.now.byName.map(({ position }) => this.#placeAt(position));
     return this.#all;
   }
 
-  /** Those that may take a replica of the service, in the order of names. */
+  /** The places that can take a replica of the service, sorted by name. */
   usable(): readonly Place[] {
     return this.all.filter((place) => isOpen(place) && this.#fits(place));
   }
 
-  /** The best of them by the strategy `spread`. */
+  /** The best usable place under the `spread` strategy. */
   leastUsed(): Place | undefined {
     this.#leastUsed ??= new LeastUsed({
       byUse: this.#options.candidates.now.byUse,
@@ -111,7 +111,7 @@ export class Search {
     this.#barred.push(place);
   }
 
-  /** Forgets the replicas and barriers of the service, for the next one. */
+  /** Resets replica counts and barriers for the next service. */
   clear(): void {
     for (const place of this.#counted) addReplicas(place, -1);
     for (const place of this.#barred) place.barrier = undefined;

@@ -10,7 +10,7 @@ import { milli, type Room, roomBeside, roomOf } from '../../../model/scheduling/
 import { isLive } from '../../../model/services/replica.ts';
 import type { RowChange, View } from '../../state/view.ts';
 
-/** The cpu and memory that the replicas of a node reserve, and their number. */
+/** The CPU and memory reserved by a node's replicas, and their number. */
 export interface Use {
   readonly milliCpu: number;
   readonly memory: number;
@@ -20,9 +20,9 @@ export interface Use {
 export const byUse = (a: Use, b: Use): number =>
   a.milliCpu - b.milliCpu || a.memory - b.memory || a.replicas - b.replicas;
 
-/** What orders a node among the others: its use, then its name. */
+/** The sort key of a node: its use, then its name. */
 export interface Rank {
-  /** In the order of names. */
+  /** Index in the list of nodes sorted by name. */
   readonly position: number;
   readonly use: Use;
 }
@@ -50,16 +50,16 @@ export interface Standing extends Rank {
   readonly room: Room;
 }
 
-/** All nodes at one moment. */
+/** A snapshot of all nodes. */
 export interface StandingsNow {
   readonly byName: readonly Standing[];
   /** The least used first. */
   readonly byUse: readonly Standing[];
   /** The position of each name. */
   readonly positions: ReadonlyMap<string, number>;
-  /** The values that nodes have for a label; undefined stands for those without it. */
+  /** The distinct values of a label. Undefined represents nodes without it. */
   readonly valuesOf: (label: string) => ReadonlySet<string | undefined>;
-  /** Positions of the nodes that are not among `names`, a set that never changes. */
+  /** Positions of the nodes that are not in `names`, which must be immutable. */
   readonly outside: (names: ReadonlySet<string>) => readonly number[];
 }
 

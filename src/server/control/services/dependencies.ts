@@ -5,10 +5,10 @@ import type { Service } from '../../../model/objects.ts';
 import { progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import type { View } from '../../state/view.ts';
 
-/** Reason of the condition Progressing of a service that waits. */
+/** Reason of the Progressing condition while a service waits for a dependency. */
 export const dependencyMissing = 'DependencyMissing';
 
-/** The first service for which `service` waits; undefined if it may start, or has started before. */
+/** The first dependency that `service` waits for. Undefined if it may start or has started before. */
 export function awaited(service: Service, view: View): string | undefined {
   const { dependsOn = [] } = service.spec;
   if (dependsOn.length === 0 || hasStarted(service, view)) return undefined;
@@ -17,7 +17,7 @@ export function awaited(service: Service, view: View): string | undefined {
 
 function hasStarted({ metadata: { name, uid }, status }: Service, view: View): boolean {
   if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return true;
-  // One that was stopped starts like a new one, and waits again.
+  // A stopped service starts like a new one, so it waits again.
   const said = status.conditions.find(({ type }) => type === progressingType);
   if (said?.reason === stoppedReason || said?.reason === dependencyMissing) return false;
   return view.revisionsOf(name).some((row) => row.serviceUid === uid && row.result === 'complete');

@@ -16,7 +16,9 @@ import type { View } from '../../state/view.ts';
 import { type ControlCommand, type CreateCommand, creation, releasing, stopping } from '../plan.ts';
 import type { Slot } from './slots.ts';
 
-/** H1, H5: the creation of a held successor of `old` on `node`, or undefined if `old` just stops. */
+/**
+ * H1, H5: the command that creates a held successor of `old` on `node`, or undefined if `old` simply stops.
+ */
 export function heldCreation(
   service: Service,
   {

@@ -11,7 +11,7 @@ import type { HookCommand } from '../plan.ts';
 
 export interface HookSteps {
   readonly commands: readonly HookCommand[];
-  /** Whether a run waits, and for what; undefined if none does, and none did. */
+  /** The HooksStarted condition. Undefined if no run has ever had to wait. */
   readonly started: Omit<Condition, 'lastTransitionTime'> | undefined;
 }
 
@@ -38,7 +38,7 @@ export function hookSteps(service: Service, view: View): HookSteps {
 const isGone = ({ node = '' }: HookRun, view: View): boolean =>
   (view.nodes.get(node)?.status.state ?? 'down') === 'down';
 
-/** The replica that runs a hook, or what has to happen before there is one. */
+/** The replica that should run a hook, or the reason why there is none. */
 function runnerOf({ metadata, status }: Service, view: View): Assignment | string {
   const there = view
     .assignmentsOfService(metadata.name)

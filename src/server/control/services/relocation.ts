@@ -35,7 +35,7 @@ export function isMisplaced(service: Service, current: Assignment, view: Pick<Vi
   return isDrained || !meetsPlacement(service.spec, node) || isBoundElsewhere(service, current.spec);
 }
 
-/** As the end of a sentence about the node. */
+/** A relative clause that follows the node's name. */
 export function reasonToLeave(service: Service, { spec }: Assignment, node: Node | undefined): string {
   if (node?.spec.drain !== undefined) return 'which is drained';
   return isBoundElsewhere(service, spec) ? 'to which it is not bound' : 'which its placement does not permit';
@@ -56,7 +56,7 @@ export const replacedOf = (slots: readonly Slot[]): readonly Assignment[] =>
 
 interface Relocating {
   readonly service: Service;
-  /** In the order of indexes. */
+  /** Sorted by index. */
   readonly misplaced: readonly Assignment[];
   readonly view: View;
   readonly pass: SchedulingPass;
@@ -89,7 +89,7 @@ export function relocate({ service, misplaced, view, pass }: Relocating): {
   return { commands, obstacle: undefined };
 }
 
-/** Indexes that no ready replica on a ready node serves. */
+/** The number of indexes without a ready replica on a ready node. */
 function missingOf({ metadata, spec }: Service, view: View): number {
   const serving = view
     .assignmentsOfService(metadata.name)

@@ -26,18 +26,18 @@ import { currentOf, isSettled, type Slot } from './slots.ts';
 
 export interface RolloutProgress {
   readonly rules: RolloutRules;
-  /** Of the current revision; undefined in a state from before revisions were kept. */
+  /** The row of the current revision. Undefined in a state that predates stored revisions. */
   readonly revision: RevisionRow | undefined;
   /** The current revision has completed once: later changes of its replicas do not concern the rollout. */
   readonly isOver: boolean;
   readonly isHealthy: (replica: Assignment) => boolean;
   /** The canary has not passed yet: only its number of replicas is replaced. */
   readonly isCanary: boolean;
-  /** Why no further replica is replaced. `proven`: the canary was ready for long enough. */
+  /** Why no further replica is replaced. `proven`: the canary has been ready for long enough. */
   readonly hold: 'paused' | 'canary' | 'proven' | undefined;
   /** Why it is late, in one sentence, with a replica's own message. */
   readonly delay: string | undefined;
-  /** When time alone may change any of this, in milliseconds since 1970. */
+  /** When to evaluate again even if the state is unchanged, in milliseconds since 1970. */
   readonly lookAgainMs: number | undefined;
 }
 
@@ -51,10 +51,13 @@ interface ProgressInput {
   readonly ledSinceMs: number;
 }
 
-/** In milliseconds since 1970 (P5); 0 for a replica that was ready before readiness was recorded. */
+/**
+ * Parses a timestamp to milliseconds since 1970 (P5). Returns 0 for a replica that was ready before readiness
+ * was recorded.
+ */
 type TimeOf = (text: string | undefined) => number;
 
-/** Replicas that one entry has placed share their time. */
+/** Cached, because replicas placed by one entry share their timestamp. */
 const parseTime = rememberLast(Date.parse);
 
 export function progressOf({ service, slots, view, wallMs, ledSinceMs }: ProgressInput): RolloutProgress {
@@ -117,7 +120,7 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Progres
 const hasImageCheck = ({ spec, status }: Assignment): boolean =>
   status.image?.hasCheck === true && (spec.health?.ready ?? spec.health?.live) === undefined;
 
-/** P1. It became ready so late only because its port stays closed. */
+/** P1. Whether the replica became ready only by timeout, because its port stayed closed. */
 function hasClosedPort(one: Assignment): boolean {
   const { metadata, spec, status } = one;
   if (spec.health?.ready !== undefined || hasImageCheck(one) || spec.workload.ports.length === 0)

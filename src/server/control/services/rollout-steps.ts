@@ -63,12 +63,12 @@ const none: Step = { commands: [] };
 export function stepsFor(planning: Planning): Steps {
   const { service, slots, rollout } = planning;
   const commands: ControlCommand[] = [];
-  /** Indexes between their old replica and a healthy new one. */
+  /** Indexes in transition from their old replica to a healthy new one. */
   const moving = new Set<number>();
   const isEveryNode = service.spec.everyNode === true; // a full node blocks no other
   const obstacles: Obstacle[] = [];
   let isWaiting = false;
-  /** A replica found no node, so the next ones would not either. */
+  /** A replica fit no node, so the following ones would not either. */
   let isFull = false;
   const take = (step: Step): void => {
     commands.push(...step.commands);
@@ -76,7 +76,7 @@ export function stepsFor(planning: Planning): Steps {
     isWaiting ||= step.isWaiting === true;
   };
   for (const slot of slots) {
-    if (commands.length >= controlLimits.controlCommandsMax) break; // the rest when these have settled
+    if (commands.length >= controlLimits.controlCommandsMax) break; // the rest follow once these settle
     if (slot.current !== undefined) {
       if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
       else if (rollout.hold !== 'paused' && !isAstray(slot, service)) take(stops(slot.old, service)); // S2
@@ -108,7 +108,10 @@ export function stepsFor(planning: Planning): Steps {
   return { commands, obstacles, isWaiting, isSteady };
 }
 
-/** The new replica started on another node before the old one was bound, as when level 3 begins during a rollout. */
+/**
+ * The new replica started on another node before the old one was bound, such as when level 3 is activated
+ * during a rollout.
+ */
 const isAstray = ({ current, old }: Slot, service: Service): boolean =>
   current !== undefined &&
   isBoundElsewhere(service, current.spec) &&
@@ -138,7 +141,7 @@ function fill(slot: Slot, planning: Planning): Step {
   return { commands: [], obstacle: { index, ...placement } };
 }
 
-/** S2: as many of the indexes `left` as may be replaced now; they are added to `moving`. */
+/** S2: replaces as many of the slots `left` as allowed, and adds their indexes to `moving`. */
 function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Planning): Step {
   const { slots, rollout, view } = planning;
   const { surge, unavailable, canary } = rollout.rules;
@@ -158,7 +161,7 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
     if (commands.length >= controlLimits.controlCommandsMax) break;
     const mayStop = !isServed(slot) || missing < unavailable;
     const step = replace(slot, planning, { mayStart: beside < surge, mayStop, isFirst: moving.size === 0 });
-    if (step === none) continue; // one whose old replica serves nothing may still go
+    if (step === none) continue; // a later slot that is not serving may still be replaced
     if (step.commands.length === 0) return { ...step, commands };
     if (step.commands.some((one) => one.kind === 'assignment.create' && !isHeldCreation(one))) beside += 1;
     else if (isServed(slot)) missing += 1;
@@ -203,7 +206,7 @@ function clear(left: readonly Slot[], planning: Planning): Step {
   return planning.slots.some(hasHeld) ? { ...step, commands: step.commands.filter(isHeldCreation) } : step;
 }
 
-/** Prepares the successor in `slot`, or stops `live`, if the successor has a place without them. */
+/** If the successor in `slot` would fit without `live`, prepares it or stops `live`. */
 function makeRoom(slot: Slot, live: readonly Assignment[], planning: Planning): Step {
   const { service, view, pass } = planning;
   const { index } = slot;

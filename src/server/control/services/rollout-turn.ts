@@ -19,7 +19,7 @@ interface Turning {
   readonly view: Pick<View, 'revisionsOf' | 'table'>;
 }
 
-/** Undefined for a rollout that keeps its direction. */
+/** Undefined if the rollout needs neither a revert nor a promotion. */
 export function turnOf({ service, rollout, failed, view }: Turning): RolloutCommand | undefined {
   const { rules, revision, isOver, hold, delay } = rollout;
   const [first] = failed;
@@ -37,7 +37,7 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
   return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
 }
 
-/** Why the rollout failed that the current revision of `service` reverts; empty if it reverts none. */
+/** The failure that the current revision reverts. Empty if it is not a revert. */
 export function failureBefore(
   { metadata }: Service,
   { revision }: RolloutProgress,

@@ -1,5 +1,6 @@
-// The conditions that the reconciler sets on a service: Placed, Progressing, and NodesUsable while the service avoids nodes.
-// It writes them only if they change: an idle cluster writes nothing.
+// The conditions that the reconciler sets on a service: Placed, Progressing, and NodesUsable while the
+// service avoids nodes.
+// They are written only when they change, so an idle cluster writes nothing.
 
 import type { Condition } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
@@ -33,7 +34,7 @@ type Statement = Omit<Condition, 'lastTransitionTime'>;
 /** The reconciler's findings, in addition to the slots. */
 export interface Findings {
   readonly obstacle: Obstacle | undefined;
-  /** Replicas that are to leave their nodes. */
+  /** Replicas that have to leave their nodes. */
   readonly misplaced: readonly Assignment[];
   readonly nodes: View['nodes'];
   /** Replicas that failed because of their nodes, and are tried on others. */
@@ -43,11 +44,11 @@ export interface Findings {
   /** The condition about waiting hooks. */
   readonly started: Statement | undefined;
   readonly rollout: RolloutProgress;
-  /** Why the rollout failed that the current revision reverts; empty if it reverts none. */
+  /** The failure that the current revision reverts. Empty if it is not a revert. */
   readonly revertedFor: string;
 }
 
-/** The command that brings the conditions up to date; none when they are. */
+/** The command that updates the conditions, or none if they are up to date. */
 export function reportOn(service: Service, slots: readonly Slot[], findings: Findings): ConditionsCommand[] {
   const how = progressing(service, slots, findings);
   const conditions = [placed(service, findings.obstacle), asRevert(how, findings)];
@@ -56,7 +57,7 @@ export function reportOn(service: Service, slots: readonly Slot[], findings: Fin
   return conditionsCommand(service, conditions);
 }
 
-/** The same while the first replicas wait for the service `dependency`. */
+/** Like `reportOn`, while the first replicas wait for the service `dependency`. */
 export function reportWait(service: Service, dependency: string): ConditionsCommand[] {
   const message = `the first replicas wait for the service ${dependency}`;
   return conditionsCommand(service, [
@@ -64,7 +65,7 @@ export function reportWait(service: Service, dependency: string): ConditionsComm
   ]);
 }
 
-/** The same of a service that is stopped. */
+/** Like `reportOn`, for a stopped service. */
 export const reportStop = (service: Service): ConditionsCommand[] =>
   conditionsCommand(service, [stoppedAs(service.metadata.name)]);
 

@@ -43,7 +43,7 @@ export interface ServicePlan {
   readonly unplaced: boolean;
   /** Capacity that a replica waits for. */
   readonly claim?: Claim | undefined;
-  /** When time alone may change the plan, in milliseconds since 1970. */
+  /** When to plan again even if the state is unchanged, in milliseconds since 1970. */
   readonly lookAgainMs?: number | undefined;
 }
 
@@ -69,7 +69,7 @@ export function reconcileService(
   }
   const dependency = awaited(service, view); // V8
   if (dependency !== undefined) return { commands: reportWait(service, dependency), unplaced: true };
-  const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of sleeper.ts
+  const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of scale-to-zero.ts
   const slots = slotsOf(service, assignments);
   const current = currentOf(slots);
   const retried = retriesElsewhere(service, current.filter(isFaultOfNode), pass);
@@ -166,7 +166,9 @@ function replacedIn(slots: readonly Slot[], index: number): readonly Assignment[
   return [...(slot?.current === undefined ? [] : [slot.current]), ...(slot?.old ?? [])].filter(isLive);
 }
 
-/** Replicas that are not asked for any more, and held ones that a later revision has overtaken; the highest index first. */
+/**
+ * Replicas beyond the desired ones, and held ones that a later revision has overtaken, highest index first.
+ */
 function excessOf(service: Service, assignments: readonly Assignment[]): Assignment[] {
   const { revision } = service.status;
   return assignments
@@ -175,7 +177,7 @@ function excessOf(service: Service, assignments: readonly Assignment[]): Assignm
     .sort((a, b) => b.spec.index - a.spec.index);
 }
 
-/** V5: failed replicas for which there is another node. */
+/** V5: the failed replicas that fit another node. */
 function retriesElsewhere(
   service: Service,
   failed: readonly Assignment[],

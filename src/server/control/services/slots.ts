@@ -8,15 +8,21 @@ import { hasFailed } from '../../../model/services/rollout.ts';
 
 export interface Slot {
   readonly index: number;
-  /** The live assignment of the current revision that holds the slot, or one that runs at most once and may have run. */
+  /** The live assignment of the current revision, or an at-most-once assignment that may have run. */
   readonly current: Assignment | undefined;
-  /** Of earlier revisions, live or lost, or replaced by `current` on another node; not yet asked to stop, and not held. */
+  /**
+   * Assignments of earlier revisions (live or lost), or replaced by `current` on another node. Excludes
+   * stopping and held ones.
+   */
   readonly old: readonly Assignment[];
   /** Whether an assignment is being stopped. */
   readonly isVacating: boolean;
 }
 
-/** One slot for each replica that `service` asks for, in order; `assignments` are all that bear its name. */
+/**
+ * One slot per desired replica of `service`, in order. `assignments` are all assignments with its service
+ * name.
+ */
 export function slotsOf(service: Service, assignments: readonly Assignment[]): Slot[] {
   const { revision } = service.status;
   const byIndex = new Map<number, Assignment[]>();
@@ -41,7 +47,7 @@ export function slotsOf(service: Service, assignments: readonly Assignment[]): S
   });
 }
 
-/** The replicas that hold `slots`. Plans avoid `flatMap` over all slots, which takes several times as long as this. */
+/** The current replicas of `slots`. Avoids `flatMap`, which is several times slower. */
 export const currentOf = (slots: readonly Slot[]): readonly Assignment[] =>
   slots.map(({ current }) => current).filter((one) => one !== undefined);
 

@@ -19,7 +19,7 @@ interface Blocked {
   readonly service: Service;
   readonly index: number;
   readonly old: readonly Assignment[];
-  /** Names of the services whose replicas are in its way. */
+  /** Names of the services whose replicas block it. */
   readonly blockers: readonly string[];
 }
 

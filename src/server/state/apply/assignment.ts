@@ -56,7 +56,10 @@ export function createAssignment(overlay: Overlay, command: CommandOf<'assignmen
   return { kind: 'object', created: true, object: placeReplica(overlay, service, command) };
 }
 
-/** Skips replicas that do not fit: the scheduler underrates the size of settings, and would plan a refused batch again. */
+/**
+ * Skips replicas that do not fit: the scheduler underestimates the size of settings, and would plan a refused
+ * batch again.
+ */
 export function createAssignments(
   overlay: Overlay,
   command: CommandOf<'assignment.createSome'>,
@@ -140,7 +143,7 @@ export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignme
   return { kind: 'done' };
 }
 
-/** The first that are free. */
+/** Allocates the first free GPUs. */
 function gpusFor(overlay: Overlay, name: string, { gpus }: Placement): Pick<Assignment['spec'], 'gpus'> {
   const node = overlay.get('node', name);
   if (gpus === undefined || node === undefined) return {};
@@ -219,7 +222,7 @@ const slotOf = ({ metadata, status }: Service, index: number): SlotKey => ({
   revision: status.revision,
 });
 
-/** The live assignment of a slot; without a `revision`, of that index in any. */
+/** The live assignment of a slot. Without `revision`, any revision matches. */
 export function slotHolder(overlay: Overlay, slot: SlotKey): Assignment | undefined {
   return overlay
     .assignmentsOfService(slot.service)
@@ -288,7 +291,7 @@ export function askToStop(overlay: Overlay, assignment: Assignment): void {
   }
 }
 
-/** A3. Its agent may have started it since its last report. */
+/** A3. Whether the agent may have started the replica since its last report. */
 export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
   overlay.level >= 2 && isReserving(assignment);
 
@@ -301,7 +304,7 @@ const careOf = ({
   ...(onIsolation !== undefined && { onIsolation }),
 });
 
-/** A5. `service` as it was put. */
+/** A5. `service` must be the row that was just written. */
 export function changeCare(overlay: Overlay, { metadata, spec, status }: Service): void {
   for (const assignment of overlay.assignmentsOfService(metadata.name)) {
     const { health: _health, onIsolation: _onIsolation, ...rest } = assignment.spec;

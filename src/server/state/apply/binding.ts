@@ -32,7 +32,7 @@ import { type CommandOf, notFound, refused, unmetPrecondition } from './validate
 
 type LeftData = NonNullable<Node['status']['leftData']>;
 
-/** `name`: of a service, or `job/NAME`. */
+/** `name`: a service name or `job/NAME`. */
 function rowOf(overlay: Overlay, name: string): Service | Job | undefined {
   const jobName = jobNameOf(name);
   return jobName === undefined ? overlay.get('service', name) : overlay.get('job', jobName);
@@ -99,7 +99,7 @@ const assumedData = ({ spec }: Assignment): ReplicaData => ({
   imageVolumes: [],
 });
 
-/** D1. `replica` has the report as its status. */
+/** D1. The status of `replica` already includes the report. */
 export function bindReported(overlay: Overlay, replica: Assignment): void {
   const { data } = replica.status;
   if (data !== undefined) bind(overlay, replica, data, true);
@@ -113,11 +113,11 @@ export function bindAssumed(overlay: Overlay, replica: Assignment): void {
   if (data.mounts.length > 0) bind(overlay, replica, data, hasStarted(replica));
 }
 
-/** Of several replicas with one index, the one that serves has the data; otherwise the oldest revision. */
+/** Among replicas with the same index, the serving one owns the data, or else the oldest revision. */
 const byClaim = (a: Assignment, b: Assignment): number =>
   Number(isReady(b)) - Number(isReady(a)) || a.spec.revision - b.spec.revision;
 
-/** D3. `service` as it was put. */
+/** D3. `service` must be the row that was just written. */
 export function bindRunning(overlay: Overlay, service: Service): void {
   const sources = dataMountsOf(service.spec);
   if (overlay.level < 3 || sources.length === 0) return;
@@ -132,7 +132,7 @@ export function bindRunning(overlay: Overlay, service: Service): void {
   }
 }
 
-/** In the entry that begins level 3: binds services where they run, and jobs where they last succeeded. */
+/** Runs when level 3 is activated: binds services where they run, and jobs where they last succeeded. */
 export function beginBindings(overlay: Overlay): void {
   for (const { metadata } of overlay.services()) {
     for (const replica of overlay.assignmentsOfService(metadata.name).toSorted(byClaim)) {
@@ -140,7 +140,8 @@ export function beginBindings(overlay: Overlay): void {
       if ((mounts ?? image) === undefined) continue;
       const data = assumedData(replica);
       if (data.mounts.length > 0) bind(overlay, replica, data, hasStarted(replica));
-      // Its agent repeats its last report in the next session, and apply then takes the data in it.
+      // Reset the sequence, so that apply accepts the report that the agent repeats in its next session, with
+      // its data.
       overlay.put('assignment', { ...replica, status: { ...replica.status, sequence: 0 } });
     }
   }
@@ -156,7 +157,7 @@ export function beginBindings(overlay: Overlay): void {
   }
 }
 
-/** What the agent must find on `node` before it starts replica `index`. */
+/** The data that the agent must find on `node` before it starts replica `index`. */
 export function knownDataFor(
   service: Service,
   { index, node }: Pick<Binding, 'index' | 'node'>,
@@ -198,7 +199,7 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
 }
 
-/** Of the replicas whose node is gone, down or drained. */
+/** Indexes of the replicas whose node is gone, down or drained. */
 function strandedIndexes(overlay: Overlay, owner: Service): readonly number[] {
   const isStranded = ({ index, node: name }: Binding): boolean => {
     const node = overlay.get('node', name);

@@ -1,4 +1,4 @@
-// The end of a delivery, shared by consumers of queues and by runs of jobs.
+// Settles a message delivery. Shared by queue consumers and job runs.
 
 import type { MessageRow, MessageStatus } from '../../../model/jobs/queue-records.ts';
 import type { Overlay } from '../overlay.ts';

@@ -6,7 +6,7 @@ import type { Manifest } from '../../../model/command.ts';
 import type { ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 
-/** `rootOf`: how the path of an issue begins for the manifest of a number. */
+/** `rootOf`: the issue path prefix of the manifest with the given number. */
 export function dependencyIssues(
   overlay: Overlay,
   manifests: readonly Manifest[],

@@ -23,7 +23,7 @@ export function recordEvent(overlay: Overlay, event: Event['spec']): void {
   forgetOldest(overlay);
 }
 
-/** `service` gets `replicas` replicas, for the reason `why`. */
+/** Records that `service` is scaled to `replicas` for the reason `why`. */
 export function recordScaling(overlay: Overlay, service: Service, replicas: number, why: string): void {
   const { name, uid } = service.metadata;
   recordEvent(overlay, {

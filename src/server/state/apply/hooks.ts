@@ -46,7 +46,7 @@ function withRuns(service: Service, runs: readonly HookRun[]): Service {
   return { ...service, status: { ...status, ...(runs.length > 0 && { hooks: [...runs] }) } };
 }
 
-/** H2: the leader chose where it runs. */
+/** H2: assigns the run to the replica that the leader chose. */
 export function giveHook(overlay: Overlay, command: CommandOf<'hook.give'>): CommandResult {
   const service = overlay.get('service', command.service);
   const run = service?.status.hooks?.find(({ id }) => id === command.run);
@@ -104,7 +104,7 @@ export function loseHook(overlay: Overlay, command: CommandOf<'hook.lose'>): Com
   return { kind: 'done' };
 }
 
-/** `after`: undefined for a run that is over. */
+/** `after`: undefined removes the run. */
 function replaceRun(overlay: Overlay, service: Service, before: HookRun, after: HookRun | undefined): void {
   const runs = (service.status.hooks ?? []).flatMap((run) => (run === before ? (after ?? []) : run));
   overlay.put('service', withRuns(service, runs));

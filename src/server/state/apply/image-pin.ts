@@ -1,9 +1,9 @@
 // Pins revisions to images, from level 3 on.
-//
-// I1. The first image that a replica reports is that of its revision. Later replicas get it as their pin.
-// I2. A revision that repeats another one inherits its pin. A restart does not inherit an image that has never completed a rollout: a
-//     corrected image may have its tag by now.
-// I3. A revision from below level 3 only records its latest image, for an undo or a revert. `pull: always` records none.
+// I1. The first image that a replica reports becomes the pin of its revision, and later replicas use it.
+// I2. A revision that repeats another one inherits its pin. A restart does not inherit an image that never
+//     completed a rollout, because the tag may point to a fixed image by now.
+// I3. A revision from below level 3 only records its latest image, for an undo or a revert. `pull: always`
+//     records none.
 
 import type { Assignment } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
@@ -22,7 +22,7 @@ export function recordImage(overlay: Overlay, { spec }: Assignment, { id, digest
   overlay.putRevision({ ...row, image: { ...(pinned ?? { id, digests }), nodes } });
 }
 
-/** For a replica of `row` on `node`. */
+/** The pin for a replica of revision `row` on `node`. */
 export function pinFor(
   row: RevisionRow | undefined,
   node: string,

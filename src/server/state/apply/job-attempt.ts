@@ -89,7 +89,9 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
   return { kind: 'done' };
 }
 
-/** The job as it is now. The variables of a run are literal: they cannot name settings or secrets. */
+/**
+ * Uses the job's current spec. The variables of a run are literal and cannot refer to settings or secrets.
+ */
 function workloadOf(overlay: Overlay, job: Job, run: Run, attempt: number): Workload {
   const { usedSecrets, ...workload } = workloadNow(overlay, serviceSpecOf(job.spec));
   const { env = {}, args = [], input, tick, tasks } = run.spec;
@@ -171,7 +173,7 @@ function endState({ spec }: Run, reason: string): Attempt['state'] {
   return reason === 'STOPPED' && spec.cancelledBy !== undefined ? 'cancelled' : 'failed';
 }
 
-/** T3: its node is down. */
+/** T3: the attempt's node is down. */
 export function loseAttempt(overlay: Overlay, assignment: Assignment): void {
   const found = find(overlay, assignment);
   if (found === undefined) return overlay.delete(assignment);
@@ -187,7 +189,10 @@ export function loseAttempt(overlay: Overlay, assignment: Assignment): void {
   });
 }
 
-/** T3: its node registers. An attempt that has started and does not run is stopped, too: an agent that lost its files would repeat it. */
+/**
+ * T3: the attempt's node registers. A started attempt that is not running is also stopped, because an agent
+ * that lost its files would repeat it.
+ */
 export function resumeAttempt(overlay: Overlay, assignment: Assignment, stillRuns: boolean): void {
   const isLost = assignment.status.state === 'lost';
   const found = find(overlay, assignment);

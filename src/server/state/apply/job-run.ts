@@ -147,7 +147,7 @@ function onRunEnded(overlay: Overlay, run: Run): void {
   if (run.status.state === 'succeeded') startFollowers(overlay, run);
 }
 
-/** `after`. */
+/** Starts the jobs whose `after` list is now satisfied. */
 function startFollowers(overlay: Overlay, { metadata, spec }: Run): void {
   for (const job of overlay.jobs()) {
     const { after = [] } = job.spec;

@@ -1,9 +1,9 @@
-// Jobs: applied with manifests, deleted, and moved on by the ticks of their schedules.
-//
-// J1. A job belongs to the owner that applied it first. Its settings and secrets exist, as do the jobs in `after`, without a cycle.
-// J2. A tick is settled in the entry that creates its run or reports it as missed. A second command for it, of this leader or the next,
-//     was planned on other settled periods and is refused.
-// J3. A change of a job leaves its attempts alone; later ones run the new spec.
+// Job commands: apply from a manifest, delete, and schedule ticks.
+// J1. A job belongs to the owner that applied it first. Its settings, secrets and `after` jobs exist, and
+//     `after` has no cycle.
+// J2. A tick is settled in the entry that creates its run or reports it as missed. A duplicate command, from
+//     any leader, was planned against other settled periods and is refused.
+// J3. Changing a job does not affect its existing attempts; later ones run the new spec.
 
 import { present } from '../../../lib/assert.ts';
 import type { Issue } from '../../../lib/errors.ts';
@@ -85,7 +85,7 @@ export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }
   if (same(existing.spec, spec) && same(existing.metadata.labels, labels))
     return { kind: 'Job', name, action: 'unchanged' };
   if (same(existing.spec, withoutStopMark(spec)) && same(existing.metadata.labels, labels)) {
-    overlay.put('job', { ...existing, spec }); // A released build may have stored this very manifest (stop-signal.ts).
+    overlay.put('job', { ...existing, spec }); // A released build may have stored the same manifest (stop-signal.ts).
     return { kind: 'Job', name, action: 'unchanged' };
   }
   // Without `nextTick`, the leader restarts the schedule, and does not catch up on past ticks.

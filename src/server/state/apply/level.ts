@@ -1,4 +1,5 @@
-// The active level: raised by the leader once every member supports the higher one (src/model/level.ts).
+// Raises the active feature level. The leader proposes this once every member supports it
+// (src/model/level.ts).
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';

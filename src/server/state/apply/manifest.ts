@@ -41,7 +41,8 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   if (unmet !== undefined) return unmet;
   const unusable = findUnusable(overlay, manifests);
   if (unusable.length > 0) {
-    // Stored with the operation, so a change of these words needs a level; the issues name secrets.
+    // This message is stored with the operation, so changing it needs a new level. The issues also cover
+    // secrets.
     const message = 'A service could not run with the settings that there are: mend what is listed.';
     return refused('INVALID', message, unusable);
   }
@@ -62,7 +63,7 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
     for (const job of jobs) changes.push(applyJob(overlay, owner, job));
   }
   if (prune) changes.push(...pruneOwners(overlay, manifests));
-  // After the pruning: a renamed service finds the data of its former self.
+  // After pruning, so that a renamed service finds the data left under its old name.
   for (const { kind, name, action } of changes) {
     if (action === 'created' && kind !== 'Route')
       takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);

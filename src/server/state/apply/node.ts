@@ -94,7 +94,7 @@ const statusOfMachine = ({
   ...(disks.length > 0 && { disks }),
 });
 
-/** A replica of an older revision is wanted as long as no other, of any revision, stands in for it. */
+/** A replica of an older revision is wanted only while no other replica, of any revision, has its index. */
 function isWanted(overlay: Overlay, assignment: Assignment): boolean {
   const { spec } = assignment;
   const service = overlay.get('service', spec.service);
@@ -153,7 +153,7 @@ function lose(overlay: Overlay, assignment: Assignment): void {
 export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>): CommandResult {
   const node = overlay.get('node', command.name);
   if (node === undefined) {
-    // Its agent may have joined, and never connected.
+    // Its agent may have joined but never connected.
     return expelMachine(overlay, 'agent', command.name)
       ? { kind: 'deleted' }
       : notFound('Node', command.name);

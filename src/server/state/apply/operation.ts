@@ -99,7 +99,7 @@ function operationRow(
     status,
     time: timestamp(entry.time),
   };
-  // A spread in the middle of a literal would cost more than all the rest.
+  // A spread in the middle of the literal would cost more than the rest of this function.
   if (object !== undefined) row.object = object;
   if (bodyDigest !== undefined) row.bodyDigest = bodyDigest;
   if (changes !== undefined) row.changes = changes;

@@ -56,7 +56,7 @@ export function outcomeOf(
   };
 }
 
-/** With another `spec` of one service alone, whose issues have paths that start there. */
+/** The outcome of replacing one service's `spec`. Issue paths are relative to that service. */
 export function outcomeWith(overlay: Overlay, name: string, spec: ServiceSpec): Outcome {
   const there = outcomeOf(overlay, { manifests: [], prune: false });
   const others = there.services.filter((one) => one.name !== name);

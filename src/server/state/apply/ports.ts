@@ -1,4 +1,5 @@
-// Ports that every node listens on: published ones, and those of routes. No two services can have one, and no replica can listen there.
+// Detects conflicts on the ports that every node listens on: published ports and route ports. Such a port
+// cannot be shared by two services or used as a replica's fixed port.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -11,15 +12,15 @@ import type { Outcome } from './outcome.ts';
 const routePorts = { plain: 80, tls: 443 } as const;
 
 interface Claim {
-  /** `tcp/3000`. */
+  /** Such as `tcp/3000`. */
   readonly key: string;
   readonly kind: 'published' | 'fixed' | 'routes';
   readonly service: string;
-  /** In the request. Absent: it is not part of that. */
+  /** Path in the request. Undefined for an existing object. */
   readonly path: string | undefined;
 }
 
-/** Ports that the services or routes of a request cannot have. */
+/** The port conflicts of the services and routes in a request. */
 export function portIssues({ services, routes }: Outcome): readonly Issue[] {
   const byKey = new Map<string, Claim>();
   const issues: Issue[] = [];
@@ -83,7 +84,7 @@ function messageFor(one: Claim, other: Claim): string {
   return `the service "${other.service}" ${verb} ${port}: ${remedy}`;
 }
 
-/** `earlier`, which `service` is to run again, with ports published as they are now. */
+/** The spec `earlier`, which `service` returns to, with the ports that are currently published. */
 export function withPublished(overlay: Overlay, service: Service, earlier: ServiceSpec): ServiceSpec {
   const { publish: before, ...rest } = earlier;
   if (before === undefined && service.spec.publish === undefined) return earlier;

@@ -16,7 +16,7 @@ import {
 import type { MountRules } from '../../../model/services/container-schema.ts';
 import type { Overlay } from '../overlay.ts';
 
-/** For a new replica of `owner`. */
+/** The mount rules for a new replica of `owner`. */
 export function mountRulesFor(overlay: Overlay, owner: Service | Job): { readonly mountRules?: MountRules } {
   if (overlay.level < 3 || owner.spec.mounts === undefined || overlay.security.cluster?.mode !== 'locked')
     return {};
@@ -24,7 +24,7 @@ export function mountRulesFor(overlay: Overlay, owner: Service | Job): { readonl
   return mountRules === undefined ? {} : { mountRules };
 }
 
-/** When level 3 begins in a secure cluster: developers keep what they had. */
+/** Runs when level 3 is activated in a secure cluster, so that developers keep their existing access. */
 export function inheritAtUpgrade(overlay: Overlay): void {
   if (overlay.security.cluster?.mode !== 'locked') return;
   inheritMounts(overlay, ['/']);
@@ -37,7 +37,10 @@ export function inheritAtUpgrade(overlay: Overlay): void {
   }
 }
 
-/** When a cluster becomes secure: it had no developers, but mounts through existing links must keep working. */
+/**
+ * Runs when a cluster becomes secure. It had no developers, but mounts through existing links must keep
+ * working.
+ */
 export function inheritAtLock(overlay: Overlay): void {
   if (overlay.level >= 3) inheritMounts(overlay, directoriesIn(overlay));
 }

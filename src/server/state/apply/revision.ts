@@ -30,8 +30,9 @@ import { provenImageOf } from './image-pin.ts';
 import { workloadNow } from './uses.ts';
 
 /**
- * Puts `service` as its revision `revision`, which begins here. `repeats`: the earlier one whose workload it runs again. `reverts`: the
- * one whose rollout failed. `level`: the feature level whose defaults apply. `image`: the pin that it inherits.
+ * Writes `service` and begins its revision `revision`. `repeats`: the earlier revision whose workload it runs
+ * again. `reverts`: the revision whose rollout failed. `level`: the feature level whose defaults apply.
+ * `image`: the pin that it inherits.
  */
 export function beginRevision(
   overlay: Overlay,
@@ -83,7 +84,7 @@ export function beginRevision(
   });
 }
 
-/** `spec` without what an undo leaves as it is anyway (S1 of stopping.ts). */
+/** `spec` without `stopped`, which an undo never changes (S1 of stopping.ts). */
 function lasting({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpec {
   return spec;
 }
@@ -118,8 +119,9 @@ export const withStopMark = (spec: ServiceSpec, row: RevisionRow | undefined): S
   row?.overridesImageSignal === true ? { ...spec, stop: { ...spec.stop, overridesImage: true } } : spec;
 
 /**
- * `spec` as the current revision of `service` would hold it. One from below level 3 sends SIGTERM in any case, so that the mark of
- * stop-signal.ts is no change to it. Its row keeps the mark for the revisions that repeat it.
+ * `spec` as the current revision of `service` would store it. A revision from below level 3 always sends
+ * SIGTERM, so the mark of stop-signal.ts does not count as a change. Its row keeps the mark for the revisions
+ * that repeat it.
  */
 export function absorbStopMark(overlay: Overlay, service: Service, spec: ServiceSpec): ServiceSpec {
   const row = currentOf(overlay, service);
@@ -138,7 +140,7 @@ export function absorbStopMark(overlay: Overlay, service: Service, spec: Service
 export const hasSameRevision = (before: ServiceSpec, after: ServiceSpec): boolean =>
   before.placement.gpus === after.placement.gpus && same(workloadOf(before), workloadOf(after));
 
-/** The revision that an undo of `service` goes back to; undefined when none is kept. */
+/** The target of an undo of `service`. Undefined if no earlier revision is kept. */
 export function revisionBefore(overlay: Overlay, service: Service): RevisionRow | undefined {
   const origin = originOf(overlay, service);
   return overlay.revisionsOf(service.metadata.name).findLast(({ revision }) => revision < origin);
@@ -149,7 +151,7 @@ function originOf(overlay: Overlay, service: Service): number {
   return currentOf(overlay, service)?.repeats ?? service.status.revision;
 }
 
-/** R4; `service` as it was put. */
+/** R4. `service` must be the row that was just written. */
 export function keepAsked(overlay: Overlay, service: Service): void {
   const row = currentOf(overlay, service);
   if (row !== undefined)
@@ -157,7 +159,7 @@ export function keepAsked(overlay: Overlay, service: Service): void {
   acceptRevert(overlay, service);
 }
 
-/** R6; `service` as it was put. */
+/** R6. `service` must be the row that was just written. */
 export function acceptRevert(overlay: Overlay, service: Service): void {
   const row = currentOf(overlay, service);
   if (row?.reverts === undefined) return;
@@ -171,7 +173,7 @@ export function acceptRevert(overlay: Overlay, service: Service): void {
   overlay.put('service', { ...service, status: { ...service.status, conditions } });
 }
 
-/** R3; `service` with its conditions as they were put. */
+/** R3. `service` must be the row that was just written, with its new conditions. */
 export function keepResult(overlay: Overlay, service: Service): void {
   const row = currentOf(overlay, service);
   const result = resultOf(service.status.conditions);
@@ -190,13 +192,13 @@ export function dropRevisions(overlay: Overlay, service: Service): void {
   for (const row of overlay.revisionsOf(service.metadata.name)) overlay.deleteRevision(row);
 }
 
-/** What replicas of the current revision of `service` run. */
+/** The workload of the current revision of `service`. */
 export function currentWorkload(overlay: Overlay, service: Service): Workload {
   const level = currentOf(overlay, service)?.level;
   return { ...workloadNow(overlay, service.spec), ...(level !== undefined && { level }) };
 }
 
-/** Absent in a state that was restored from before revisions were kept. */
+/** Undefined in a restored state that predates stored revisions. */
 export function currentOf(overlay: Overlay, { metadata, status }: Service): RevisionRow | undefined {
   return overlay.revisionsOf(metadata.name).find(({ revision }) => revision === status.revision);
 }

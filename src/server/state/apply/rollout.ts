@@ -85,7 +85,7 @@ function abort(overlay: Overlay, service: Service, row: RevisionRow): CommandRes
   return revert(overlay, service, { target, message: 'it was aborted by a user' });
 }
 
-/** The canary of a rollout was ready for long enough. */
+/** Promotes a canary that has been ready for long enough. */
 export function promoteRollout(overlay: Overlay, command: CommandOf<'rollout.promote'>): CommandResult {
   const service = plannedFor(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);

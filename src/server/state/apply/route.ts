@@ -17,7 +17,7 @@ import { type CommandOf, notFound, refused, unmetPrecondition } from './validate
 
 type Planned = Outcome['routes'][number];
 
-/** Why the routes of a request cannot be applied; undefined when they can. */
+/** The refusal for the routes of a request, or undefined if they can be applied. */
 export function refusedRoutes(overlay: Overlay, outcome: Outcome): CommandResult | undefined {
   const { routes } = outcome;
   if (!routes.some(({ path }) => path !== undefined)) return undefined;

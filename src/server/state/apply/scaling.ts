@@ -1,4 +1,4 @@
-// The number of replicas of services whose load decides it (src/features/autoscaling/autoscaler.ts).
+// Applies the replica counts of autoscaled services (src/features/autoscaling/autoscaler.ts).
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';

@@ -1,4 +1,5 @@
-// Ends a session of the dashboard, or uses up a login link (src/model/security/sessions.ts). Of two requests with one link, one succeeds.
+// Ends a dashboard session or consumes a login link (src/model/security/sessions.ts). Only one request per
+// link succeeds.
 
 import type { CommandResult } from '../../../model/command.ts';
 import { hasEnded } from '../../../model/security/sessions.ts';

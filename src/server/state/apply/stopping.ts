@@ -9,7 +9,7 @@ import type { Overlay } from '../overlay.ts';
 import { currentOf } from './revision.ts';
 import { type CommandOf, notFound, unmetPrecondition } from './validate.ts';
 
-/** S1: `wanted`, as it is applied to a service that asks for `before`. */
+/** S1: `wanted` with the `stopped` flag of `before`. */
 export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined): ServiceSpec {
   return before?.stopped === true ? { ...wanted, stopped: true } : wanted;
 }

@@ -57,8 +57,9 @@ export function revokeMachineTokens(overlay: Overlay, machine: string): void {
 }
 
 /**
- * Runs in the entry of a change of members that a caller asked for. Why not when a peer's credentials end: that also happens to all
- * lost peers after a restore or recovery, when their tokens may be the only ones that the administrator has.
+ * Runs in the entry of a membership change that a caller requested. It is not tied to the removal of a peer's
+ * credentials, because that also happens to all lost peers after a restore or recovery, when their tokens may
+ * be the only ones that the administrator has.
  */
 export function revokeTokensOfRemoved(
   overlay: Overlay,
@@ -70,7 +71,10 @@ export function revokeTokensOfRemoved(
   }
 }
 
-/** When level 3 begins: labels the machine tokens of earlier levels, which did not record their machine. */
+/**
+ * Runs when level 3 is activated: labels the machine tokens of earlier levels, which did not record their
+ * machine.
+ */
 export function labelMachineTokens(overlay: Overlay): void {
   const peers = overlay.security
     .credentials()
@@ -78,7 +82,8 @@ export function labelMachineTokens(overlay: Overlay): void {
     .toSorted((a, b) => b.length - a.length); // root-pi-1 belongs to pi-1, not to 1
   for (const token of overlay.tokens()) {
     const { metadata, spec } = token;
-    // A machine creates its token under that token's own name. If the audit has forgotten the creation, the name alone decides.
+    // A machine creates its token with that token's name as the actor. If the audit record has expired, the
+    // name alone decides.
     const creator = overlay.operationAt(Number(metadata.resourceVersion))?.actor ?? metadata.name;
     if (spec.role !== 'admin' || spec.expiresAt !== undefined || creator !== metadata.name) continue;
     const machine = peers.find((peer) => isNamedAfter(metadata.name, peer));
