@@ -209,7 +209,7 @@ const fitFilters: readonly FitFilter[] = [
 ];
 
 /** Whether a node lacks something that other replicas on it may give back. */
-export const isDiskFull = (filter: object): boolean => wantsOfRoom.has(filter);
+export const isCapacityFilter = (filter: object): boolean => wantsOfRoom.has(filter);
 
 const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, hasGpus, canBeTold]);
 

@@ -76,7 +76,7 @@ interface Run {
   /**
    * Whether those were retried since the last tick, and whether nodes or capacity have changed since (K6).
    */
-  newRoom: 'unseen' | 'seen' | 'due';
+  newCapacity: 'unseen' | 'seen' | 'due';
   /**
    * A node is no longer ready: replicas that waited for it (D9 of scheduler.ts) are placed elsewhere at the
    * next tick.
@@ -87,11 +87,11 @@ interface Run {
   /** Wall clock minus monotonic clock at the time all jobs were last planned (K10). */
   clockOffsetMs: number;
   resyncedMs: number;
-  isAwake: boolean;
+  isScheduled: boolean;
 }
 
 /** A replica has ended: its ports, CPU and memory are free. */
-function givesRoomBack({ before, after }: RowChange): boolean {
+function releasesCapacity({ before, after }: RowChange): boolean {
   if (before?.kind !== 'Assignment' || !isReserving(before)) return false;
   return after?.kind !== 'Assignment' || !isReserving(after);
 }
@@ -144,13 +144,13 @@ export class Control {
       dueMs: new Map(),
       unplaced: new Set(),
       claims: new Map(),
-      newRoom: 'unseen',
+      newCapacity: 'unseen',
       hasLostNode: false,
       standings: new Standings(),
       jobs: new JobReconciler(this.#options.view, this.#options.scores),
       clockOffsetMs: wallMs - nowMs,
       resyncedMs: nowMs,
-      isAwake: false,
+      isScheduled: false,
     };
     this.#enqueueAll(this.#run);
   }
@@ -194,7 +194,7 @@ export class Control {
       // A node is unusable until its session is open, which is reported separately.
       const isUsable = row?.kind === 'Node' && run.liveness.sessions.has(row.metadata.name);
       if (after?.kind === 'Node' && after.status.state !== 'ready') run.hasLostNode = true;
-      if (isUsable || givesRoomBack({ before, after })) this.#onNewCapacity(run);
+      if (isUsable || releasesCapacity({ before, after })) this.#onNewCapacity(run);
     }
   }
 
@@ -235,9 +235,9 @@ export class Control {
     }
     if (Math.abs(this.#options.wallMs() - nowMs - run.clockOffsetMs) > limits.controlTickMs)
       this.#enqueueJobs(run); // K10
-    const isRoomDue = run.newRoom === 'due';
-    run.newRoom = 'unseen';
-    if (isRoomDue) this.#onNewCapacity(run);
+    const isRetryDue = run.newCapacity === 'due';
+    run.newCapacity = 'unseen';
+    if (isRetryDue) this.#onNewCapacity(run);
     if (run.hasLostNode) this.#enqueue(run, run.unplaced);
     run.hasLostNode = false;
     if (nowMs - run.resyncedMs >= controlLimits.controlResyncMs) {
@@ -260,8 +260,8 @@ export class Control {
   /** K6. */
   #onNewCapacity(run: Run): void {
     if (run.unplaced.size === 0) return;
-    if (run.newRoom === 'unseen') this.#enqueue(run, run.unplaced);
-    run.newRoom = run.newRoom === 'unseen' ? 'seen' : 'due';
+    if (run.newCapacity === 'unseen') this.#enqueue(run, run.unplaced);
+    run.newCapacity = run.newCapacity === 'unseen' ? 'seen' : 'due';
   }
 
   #enqueueAll(run: Run): void {
@@ -284,10 +284,10 @@ export class Control {
 
   /** K3. */
   #wake(run: Run, later: (callback: () => void) => void = queueMicrotask): void {
-    if (run.isAwake || run.queue.size === 0) return;
-    run.isAwake = true;
+    if (run.isScheduled || run.queue.size === 0) return;
+    run.isScheduled = true;
     later(() => {
-      run.isAwake = false;
+      run.isScheduled = false;
       if (this.#run === run) this.#work(run); // K1
     });
   }
@@ -298,12 +298,12 @@ export class Control {
     const endMs = this.#options.nowMs() + controlLimits.controlTurnMs;
     const pass = this.#schedulingPass(run);
     for (const name of names) {
-      const room = controlLimits.controlCommandsMax - run.commandsInFlight; // K4
-      if (room === 0) return;
+      const budget = controlLimits.controlCommandsMax - run.commandsInFlight; // K4
+      if (budget === 0) return;
       if (this.#options.nowMs() >= endMs) return this.#wake(run, (work) => this.#afterTurn(work)); // K5
       if (run.inFlight.has(name) || run.retries.get(name)?.dueMs !== undefined) continue; // K2
       run.queue.delete(name);
-      const commands = this.#plan(run, name, pass).slice(0, room);
+      const commands = this.#plan(run, name, pass).slice(0, budget);
       if (commands.length > 0) void this.#execute(run, name, commands);
       else if (run.retries.get(name)?.dueMs === undefined) run.retries.delete(name);
     }
@@ -345,7 +345,7 @@ export class Control {
     }
     try {
       const job = jobNameOf(name);
-      const { commands, unplaced, claim, lookAgainMs } =
+      const { commands, unplaced, claim, requeueAtMs } =
         job !== undefined
           ? run.jobs.reconcile(job, pass, this.#options.nowMs())
           : reconcileService(name, {
@@ -353,8 +353,8 @@ export class Control {
               pass,
               ledSinceMs: run.wallMs,
             });
-      if (lookAgainMs === undefined) run.dueMs.delete(name);
-      else run.dueMs.set(name, this.#options.nowMs() + Math.max(0, lookAgainMs - pass.wallMs)); // K9
+      if (requeueAtMs === undefined) run.dueMs.delete(name);
+      else run.dueMs.set(name, this.#options.nowMs() + Math.max(0, requeueAtMs - pass.wallMs)); // K9
       if (claim === undefined) run.claims.delete(name);
       else run.claims.set(name, claim);
       if (unplaced) run.unplaced.add(name);

@@ -40,8 +40,8 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
     return { kind: 'node.evict', node: name, cause: 'deadline' }; // D2
   }
   const condition = conditionOf(left, node, draining);
-  const said = node.status.conditions.find(({ type }) => type === drainedType);
-  if (said?.status === condition.status && said.message === condition.message) return undefined; // D3
+  const existing = node.status.conditions.find(({ type }) => type === drainedType);
+  if (existing?.status === condition.status && existing.message === condition.message) return undefined; // D3
   return { kind: 'node.drained', node: name, resourceVersion, condition };
 }
 

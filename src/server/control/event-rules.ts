@@ -99,11 +99,11 @@ function ofService({ before, after }: Change<Service>): readonly EventSpec[] {
 
 function ofConditions({ before, after }: { before: Service; after: Service }): readonly EventSpec[] {
   const events: EventSpec[] = [];
-  const placed = turned('Placed', before, after);
+  const placed = changedCondition('Placed', before, after);
   if (placed?.status === 'False') {
     events.push(warning(about(after, 'scheduler'), 'Unplaced', firstSentence(placed.message)));
   }
-  const progress = turned(progressingType, before, after);
+  const progress = changedCondition(progressingType, before, after);
   if (progress !== undefined && isRevert(progress)) {
     events.push(
       warning(about(after, 'rollout'), `Rollout${progress.reason}`, firstSentence(progress.message)),
@@ -117,15 +117,15 @@ function ofConditions({ before, after }: { before: Service; after: Service }): r
 }
 
 /** The condition `type` if it has changed, ignoring any log lines in its message. */
-function turned(type: string, before: Service, after: Service): Condition | undefined {
+function changedCondition(type: string, before: Service, after: Service): Condition | undefined {
   const find = ({ status }: Service): Condition | undefined =>
     status.conditions.find((condition) => condition.type === type);
   const now = find(after);
   const then = find(before);
-  const sayings = [now, then].map(
-    (said) => said && [said.status, said.reason, firstSentence(said.message)].join(),
+  const summaries = [now, then].map(
+    (one) => one && [one.status, one.reason, firstSentence(one.message)].join(),
   );
-  return sayings[0] === sayings[1] ? undefined : now;
+  return summaries[0] === summaries[1] ? undefined : now;
 }
 
 function ofAssignment({ before, after }: Change<Assignment>): readonly EventSpec[] {
@@ -138,8 +138,8 @@ function ofAssignment({ before, after }: Change<Assignment>): readonly EventSpec
     const message = `replica ${index} of ${service} was placed on ${node}`;
     return [normal(about(after, 'scheduler'), 'Placed', message)];
   }
-  const isAgain = after.status.restarts > before.status.restarts;
-  if (after.status.state === before.status.state && !isAgain) return ofReadiness({ before, after });
+  const hasRestarted = after.status.restarts > before.status.restarts;
+  if (after.status.state === before.status.state && !hasRestarted) return ofReadiness({ before, after });
   return ofState(after);
 }
 

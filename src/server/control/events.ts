@@ -104,13 +104,13 @@ export class EventRecorder {
   #add(event: EventSpec): void {
     const run = this.#run;
     if (run === undefined) return;
-    const said = { ...event, message: event.message.slice(0, eventLimits.messageChars) };
-    const key = JSON.stringify(said);
+    const truncated = { ...event, message: event.message.slice(0, eventLimits.messageChars) };
+    const key = JSON.stringify(truncated);
     const lastSeen = new Date(this.#options.wallMs()).toISOString();
     const known = run.pending.get(key);
     if (known !== undefined) run.pending.set(key, { ...known, count: known.count + 1, lastSeen });
     else if (run.pending.size >= eventLimits.pendingMax) this.#dropped += 1; // R2
-    else run.pending.set(key, { ...said, count: 1, firstSeen: lastSeen, lastSeen });
+    else run.pending.set(key, { ...truncated, count: 1, firstSeen: lastSeen, lastSeen });
   }
 
   async #send(run: Run, events: readonly SeenEvent[]): Promise<void> {

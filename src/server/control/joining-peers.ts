@@ -32,7 +32,7 @@ const votersMax = 5;
 
 export class JoiningPeers extends LeaderLoop {
   readonly #options: JoiningPeersOptions;
-  #lookedMs = Number.NEGATIVE_INFINITY;
+  #polledMs = Number.NEGATIVE_INFINITY;
   /** The last problem, so that it is logged once. */
   #problem = '';
 
@@ -43,9 +43,9 @@ export class JoiningPeers extends LeaderLoop {
 
   protected next(term: number): (() => Promise<void>) | undefined {
     const { view, cluster, nowMs } = this.#options;
-    const isEarly = nowMs() - this.#lookedMs < limits.joinRetryMs;
+    const isEarly = nowMs() - this.#polledMs < limits.joinRetryMs;
     if (isEarly || view.security.cluster === undefined) return undefined;
-    this.#lookedMs = nowMs();
+    this.#polledMs = nowMs();
     const step = nextStep(term, view.security.credentials(), cluster().peers);
     return step && (() => this.#take(term, step));
   }
@@ -88,7 +88,7 @@ export function nextStep(
       return { kind: 'write', body: { kind: 'machine.progress', fence, name, state } }; // V1
     }
     const isReplacing = members.some(({ storeId }) => storeId === joins.replaces);
-    if (!isReplacing && isHeard(member)) waiting.push(name);
+    if (!isReplacing && isReachable(member)) waiting.push(name);
   }
   const voters = members.filter(({ voter }) => voter).length;
   const needed = voters % 2 === 0 ? 1 : 2;
@@ -97,7 +97,7 @@ export function nextStep(
   return { kind: 'change', request: { kind: 'promote', id } };
 }
 
-const isHeard = ({ lastContactMs }: PeerView): boolean =>
+const isReachable = ({ lastContactMs }: PeerView): boolean =>
   lastContactMs !== null && lastContactMs < limits.nodeUnknownMs;
 
 const removal = (name: string): CommandBody => ({ kind: 'machine.remove', role: 'peer', name });

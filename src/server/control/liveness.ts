@@ -21,20 +21,20 @@ interface Silence {
   /** The start of the silence. */
   sinceMs: number;
   /** `sinceMs` is the time of a heartbeat, not the start of a grace period. */
-  isHeard: boolean;
+  isContact: boolean;
   /** It has had its grace period after a pause (L2). */
-  isExcused: boolean;
+  hadPauseGrace: boolean;
 }
 
 /** A longer gap between ticks is a pause of this process. */
-const sleepMs = limits.nodeUnknownMs / 2;
+const pauseThresholdMs = limits.nodeUnknownMs / 2;
 
 export class Liveness {
   readonly #sessions = new Set<string>();
   /** A copy, made on the first read after a change. */
   #sessionsNow: ReadonlySet<string> | undefined;
   /** Nodes whose agents sent goodbye and have not reconnected. */
-  readonly #parted = new Set<string>();
+  readonly #departed = new Set<string>();
   readonly #silences = new Map<string, Silence>();
   readonly #startMs: number;
   /** `#startMs` on the wall clock. */
@@ -56,7 +56,7 @@ export class Liveness {
   sessionOpened(node: string, nowMs: number): void {
     this.#sessions.add(node);
     this.#sessionsNow = undefined;
-    this.#parted.delete(node);
+    this.#departed.delete(node);
     this.#recordHeartbeat(node, nowMs);
   }
 
@@ -64,7 +64,7 @@ export class Liveness {
   sessionClosed(node: string, isGoodbye = false): void {
     this.#sessions.delete(node);
     this.#sessionsNow = undefined;
-    if (isGoodbye) this.#parted.add(node);
+    if (isGoodbye) this.#departed.add(node);
   }
 
   heartbeat(node: string, nowMs: number): void {
@@ -74,7 +74,7 @@ export class Liveness {
   /** The state changes by `nowMs`: at most one command per node. `nodes` must be all nodes. */
   tick(nowMs: number, nodes: Iterable<Node>): NodeStateCommand[] {
     const elapsedMs = nowMs - this.#tickedMs;
-    if (elapsedMs > sleepMs) this.#excuse(nowMs, elapsedMs);
+    if (elapsedMs > pauseThresholdMs) this.#grantPauseGrace(nowMs, elapsedMs);
     this.#tickedMs = nowMs;
     const commands: NodeStateCommand[] = [];
     const known = new Set<string>();
@@ -94,20 +94,20 @@ export class Liveness {
     for (const node of this.#silences.keys()) {
       if (!known.has(node) && !this.#sessions.has(node)) this.#silences.delete(node);
     }
-    for (const node of this.#parted) if (!known.has(node)) this.#parted.delete(node);
+    for (const node of this.#departed) if (!known.has(node)) this.#departed.delete(node);
     return commands;
   }
 
   #recordHeartbeat(node: string, nowMs: number): void {
-    this.#silences.set(node, { sinceMs: nowMs, isHeard: true, isExcused: false });
+    this.#silences.set(node, { sinceMs: nowMs, isContact: true, hadPauseGrace: false });
   }
 
   /** L2. */
-  #excuse(nowMs: number, sleptMs: number): void {
+  #grantPauseGrace(nowMs: number, pausedMs: number): void {
     for (const silence of this.#silences.values()) {
-      silence.sinceMs = silence.isExcused ? Math.min(nowMs, silence.sinceMs + sleptMs) : nowMs;
-      silence.isHeard = false;
-      silence.isExcused = true;
+      silence.sinceMs = silence.hadPauseGrace ? Math.min(nowMs, silence.sinceMs + pausedMs) : nowMs;
+      silence.isContact = false;
+      silence.hadPauseGrace = true;
     }
   }
 
@@ -117,22 +117,26 @@ export class Liveness {
     if (state === 'down') return 'down'; // L4
     let silence = this.#silences.get(name);
     if (silence === undefined) {
-      silence = { sinceMs: this.#startMs - this.#silentBeforeMs(node), isHeard: false, isExcused: false };
+      silence = {
+        sinceMs: this.#startMs - this.#silentBeforeMs(node),
+        isContact: false,
+        hadPauseGrace: false,
+      };
       this.#silences.set(name, silence);
     }
-    if (node.status.leaving === true && this.#parted.has(name)) return 'down'; // L5
+    if (node.status.leaving === true && this.#departed.has(name)) return 'down'; // L5
     const silentMs = nowMs - silence.sinceMs;
     if (silentMs > limits.nodeDownMs) return 'down';
     if (silentMs > limits.nodeUnknownMs) return 'unknown';
-    return this.#sessions.has(name) && silence.isHeard ? 'ready' : state;
+    return this.#sessions.has(name) && silence.isContact ? 'ready' : state;
   }
 
   /** L3: the silence before this leader's start that counts against a node. */
   #silentBeforeMs({ status }: Node): number {
     if (status.state !== 'unknown') return 0;
     const ready = status.conditions.find(({ type }) => type === 'Ready');
-    const saidMs = this.#startWallMs - Date.parse(ready?.lastTransitionTime ?? '');
-    const silentMs = limits.nodeUnknownMs + (saidMs > 0 ? saidMs : 0);
+    const unknownForMs = this.#startWallMs - Date.parse(ready?.lastTransitionTime ?? '');
+    const silentMs = limits.nodeUnknownMs + (unknownForMs > 0 ? unknownForMs : 0);
     return Math.min(silentMs, limits.nodeDownMs - limits.nodeUnknownMs);
   }
 }

@@ -55,7 +55,7 @@ export class JobReconciler {
     const attempts = this.#view.assignmentsOfService(service.metadata.name);
     const { command: tick, nextMs = Infinity } = this.#planTicks(job, pass.wallMs);
     const commands: ControlCommand[] = [];
-    let lookAgainMs = nextMs;
+    let requeueAtMs = nextMs;
     let unplaced = false;
     for (const run of runs) {
       const deadlineMs = (run.status.attempts === 0 ? startDeadlineMs(job, run) : undefined) ?? Infinity;
@@ -63,7 +63,7 @@ export class JobReconciler {
         commands.push({ kind: 'run.expire', ...versionOf(run) });
         continue;
       }
-      lookAgainMs = Math.min(lookAgainMs, deadlineMs);
+      requeueAtMs = Math.min(requeueAtMs, deadlineMs);
       if (blockingRun(job, run.spec.number, { runs, attempts }) !== undefined) {
         commands.push(...waiting(run, 'OVERLAP', 'it waits for an earlier run to end'));
         continue;
@@ -75,7 +75,7 @@ export class JobReconciler {
         const leftMs = last === undefined ? 0 : backOffLeftMs(last);
         const earlier = last && blockingAttempt(job, { run, task: index }, attempts);
         if (earlier !== undefined) blocker = earlier;
-        else if (leftMs > 0) lookAgainMs = Math.min(lookAgainMs, pass.wallMs + leftMs);
+        else if (leftMs > 0) requeueAtMs = Math.min(requeueAtMs, pass.wallMs + leftMs);
         else due.push({ index, revision: (last?.number ?? 0) + 1 });
       }
       if (due.length === 0) {
@@ -84,7 +84,7 @@ export class JobReconciler {
         continue;
       }
       if (this.#scores?.prepare(service) === false) {
-        lookAgainMs = pass.wallMs; // B4
+        requeueAtMs = pass.wallMs; // B4
         continue;
       }
       const plan = placeTasks(service, run, due, pass);
@@ -93,7 +93,7 @@ export class JobReconciler {
     }
     // The tick goes last, so that a run that expires now does not count as an overlap.
     if (tick !== undefined) commands.push(tick);
-    return { commands, unplaced, lookAgainMs: lookAgainMs === Infinity ? undefined : lookAgainMs };
+    return { commands, unplaced, requeueAtMs: requeueAtMs === Infinity ? undefined : requeueAtMs };
   }
 
   #planTicks(job: Job, wallMs: number): ReturnType<typeof planTicks> {
@@ -145,8 +145,8 @@ function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: Sc
     });
   }
   if (first === undefined) return { commands, unplaced: false };
-  const isNews = commands.length === 0 && !first.isProvisional;
-  return { commands: isNews ? waiting(run, 'UNPLACED', first.explanation) : commands, unplaced: true };
+  const shouldReport = commands.length === 0 && !first.isProvisional;
+  return { commands: shouldReport ? waiting(run, 'UNPLACED', first.explanation) : commands, unplaced: true };
 }
 
 /** B2. */

@@ -29,7 +29,7 @@ export function* planDryRun(
   changes: readonly RowChange[],
   { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },
 ): Generator<void, DryRunPlan> {
-  const hypothetical = afterwards(view, changes);
+  const hypothetical = withChanges(view, changes);
   const pass = new SchedulingPass({
     view: hypothetical,
     liveNodes: liveNodes ?? readyNodes(view),
@@ -38,16 +38,16 @@ export function* planDryRun(
   });
   const placement: PlannedReplica[] = [];
   const warnings: string[] = [];
-  let looked = 0;
+  let evaluated = 0;
   for (const { before, after } of changes) {
     if (after?.kind === 'Service') {
       const slots = slotsOf(after, hypothetical.assignmentsOfService(after.metadata.name));
       const planned: PlannedReplica[] = [];
       for (const slot of slots.slice(0, controlLimits.dryRunReplicasMax - placement.length)) {
         planned.push(planSlot(after, slot, { view: hypothetical, pass }));
-        looked += hypothetical.nodes.size;
-        if (looked < stepNodes) continue;
-        looked = 0;
+        evaluated += hypothetical.nodes.size;
+        if (evaluated < stepNodes) continue;
+        evaluated = 0;
         yield; // Y3
       }
       placement.push(...planned);
@@ -131,7 +131,7 @@ function readyNodes(view: View): ReadonlySet<string> {
 }
 
 /** The view with `changes` applied. A request never creates assignments, so none are added. */
-function afterwards(view: View, changes: readonly RowChange[]): SchedulingView {
+function withChanges(view: View, changes: readonly RowChange[]): SchedulingView {
   const services = new Map<string, Service | undefined>();
   const assignments = new Map<string, Assignment | undefined>();
   for (const { before, after } of changes) {

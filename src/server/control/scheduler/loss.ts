@@ -17,7 +17,7 @@ import { type Reservation, SchedulingPass, type SchedulingView } from './schedul
 /** Node evaluations per step. */
 const stepNodes = 1_000;
 
-interface Homeless {
+interface Displaced {
   readonly service: Service;
   readonly assignment: Assignment;
 }
@@ -37,13 +37,13 @@ export function* planLoss(
     new SchedulingPass({ view: left, liveNodes: live, reservations: placed, wallMs });
   const planned: PlannedReplica[] = [];
   let pass = newPass();
-  let looked = 0;
-  const queue = homelessOf([...gone], view);
+  let evaluated = 0;
+  const queue = displacedOf([...gone], view);
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     if (planned.length >= controlLimits.dryRunReplicasMax) break; // L2
-    looked += live.size;
-    if (looked >= stepNodes) yield; // L3
-    if (looked >= stepNodes) looked = 0;
+    evaluated += live.size;
+    if (evaluated >= stepNodes) yield; // L3
+    if (evaluated >= stepNodes) evaluated = 0;
     const { service } = next;
     const { index } = next.assignment.spec;
     const replica = { service: service.metadata.name, index };
@@ -61,7 +61,7 @@ export function* planLoss(
     const ids = new Set(preemption.commands.map(({ assignmentId }) => assignmentId));
     const victims = view.assignmentsOfNode(preemption.node).filter(({ metadata }) => ids.has(metadata.name));
     for (const victim of victims) gone.add(victim);
-    queue.push(...homelessOf(victims, view));
+    queue.push(...displacedOf(victims, view));
     queue.sort(byPriority); // L1
     placed.push(reservation(next, preemption.node));
     planned.push({ ...replica, node: preemption.node });
@@ -71,7 +71,7 @@ export function* planLoss(
 }
 
 /** The `assignments` that would be rescheduled. */
-function homelessOf(assignments: readonly Assignment[], { services }: View): Homeless[] {
+function displacedOf(assignments: readonly Assignment[], { services }: View): Displaced[] {
   const seen = new Set<string>(); // an index can have two replicas during a rollout
   return assignments
     .flatMap((assignment) => {
@@ -88,9 +88,9 @@ function homelessOf(assignments: readonly Assignment[], { services }: View): Hom
     .sort(byPriority);
 }
 
-const byPriority = (a: Homeless, b: Homeless): number => priorityOf(b.service) - priorityOf(a.service);
+const byPriority = (a: Displaced, b: Displaced): number => priorityOf(b.service) - priorityOf(a.service);
 
-function reservation({ service, assignment }: Homeless, node: string): Reservation {
+function reservation({ service, assignment }: Displaced, node: string): Reservation {
   const { metadata, status } = service;
   const { index } = assignment.spec;
   return { service: metadata.name, serviceUid: metadata.uid, revision: status.revision, index, node };

@@ -31,7 +31,7 @@ import { nodeOfIndex } from '../../../model/scheduling/every-node.ts';
 import {
   commonFilters,
   fitKey,
-  isDiskFull,
+  isCapacityFilter,
   misfit,
   ownFilters,
   type Room,
@@ -170,7 +170,7 @@ export class SchedulingPass {
   fullNodes(service: Service, index: number): readonly FullNode[] {
     return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
       const reason = this.#misfit(service, candidate, candidate.room);
-      if (reason === undefined || !isDiskFull(reason)) return [];
+      if (reason === undefined || !isCapacityFilter(reason)) return [];
       const { name } = candidate.standing;
       return { node: name, room: candidate.room, assignments: this.#options.view.assignmentsOfNode(name) };
     });
@@ -369,7 +369,7 @@ function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unpla
   return {
     kind: 'unplaced',
     explanation: lines.join(', ') || 'there is no node',
-    lacksRoom: [...reasons.keys()].some(isDiskFull),
+    lacksRoom: [...reasons.keys()].some(isCapacityFilter),
     isProvisional: reasons.has(hasSession),
   };
 }

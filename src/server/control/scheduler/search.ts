@@ -101,9 +101,9 @@ export class Search {
   /** While `evaluate` runs, one replica on each of `places` does not count. */
   without<T>(places: readonly Place[], evaluate: () => T): T {
     for (const place of places) addReplicas(place, -1);
-    const verdict = evaluate();
+    const result = evaluate();
     for (const place of places) addReplicas(place, 1);
-    return verdict;
+    return result;
   }
 
   bar(place: Place, barrier: Reason): void {

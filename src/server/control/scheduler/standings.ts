@@ -101,7 +101,7 @@ export class Standings {
     let isRelabelled = false;
     for (const [position, added] of this.#stale) {
       const before = present(byName[position], 'a position has a standing');
-      const node = present(view.nodes.get(before.name), 'the deletion of a node is told');
+      const node = present(view.nodes.get(before.name), 'node deletions reach onChanges');
       const { room, use } = before;
       const standing =
         added === undefined || node.status.capacity !== before.node.status.capacity

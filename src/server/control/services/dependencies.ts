@@ -18,8 +18,8 @@ export function awaited(service: Service, view: View): string | undefined {
 function hasStarted({ metadata: { name, uid }, status }: Service, view: View): boolean {
   if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return true;
   // A stopped service starts like a new one, so it waits again.
-  const said = status.conditions.find(({ type }) => type === progressingType);
-  if (said?.reason === stoppedReason || said?.reason === dependencyMissing) return false;
+  const existing = status.conditions.find(({ type }) => type === progressingType);
+  if (existing?.reason === stoppedReason || existing?.reason === dependencyMissing) return false;
   return view.revisionsOf(name).some((row) => row.serviceUid === uid && row.result === 'complete');
 }
 

@@ -40,18 +40,18 @@ const isGone = ({ node = '' }: HookRun, view: View): boolean =>
 
 /** The replica that should run a hook, or the reason why there is none. */
 function runnerOf({ metadata, status }: Service, view: View): Assignment | string {
-  const there = view
+  const candidates = view
     .assignmentsOfService(metadata.name)
     .filter((one) => one.spec.serviceUid === metadata.uid && isLive(one) && one.status.state !== 'pending')
     .filter(({ spec }) => view.nodes.get(spec.node)?.status.state === 'ready');
   const rank = (one: Assignment): number =>
     (isReady(one) ? 0 : 2) + (one.spec.revision === status.revision ? 0 : 1);
-  const able = there.filter(
+  const capable = candidates.filter(
     ({ spec }) => view.nodes.get(spec.node)?.status.capabilities?.includes('hooks') === true,
   );
-  const [first] = able.toSorted((a, b) => rank(a) - rank(b) || a.spec.index - b.spec.index);
+  const [first] = capable.toSorted((a, b) => rank(a) - rank(b) || a.spec.index - b.spec.index);
   if (first !== undefined) return first;
-  const nodes = [...new Set(there.map(({ spec }) => spec.node))];
+  const nodes = [...new Set(candidates.map(({ spec }) => spec.node))];
   return nodes.length === 0
     ? 'no replica is there to run it'
     : `upgrade the agent of ${nodes.join(' or ')}: it does not support hooks`;

@@ -38,7 +38,7 @@ export interface RolloutProgress {
   /** Why it is late, in one sentence, with a replica's own message. */
   readonly delay: string | undefined;
   /** When to evaluate again even if the state is unchanged, in milliseconds since 1970. */
-  readonly lookAgainMs: number | undefined;
+  readonly requeueAtMs: number | undefined;
 }
 
 interface ProgressInput {
@@ -113,8 +113,8 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Progres
     else times.push(dueMs);
   }
   const next = Math.min(...times.filter((timeMs) => timeMs > wallMs));
-  const lookAgainMs = Number.isFinite(next) ? next : undefined;
-  return { rules, revision, isOver, isHealthy, isCanary, hold, delay, lookAgainMs };
+  const requeueAtMs = Number.isFinite(next) ? next : undefined;
+  return { rules, revision, isOver, isHealthy, isCanary, hold, delay, requeueAtMs };
 }
 
 const hasImageCheck = ({ spec, status }: Assignment): boolean =>
@@ -180,9 +180,9 @@ function delayOf(
   const waiting = current.find((one) => !isSettled(one) && one.status.preparation !== 'done');
   if (waiting !== undefined) {
     const { index, node } = waiting.spec;
-    const said = [waiting.status.reason, messageOfReplica(waiting)].filter(Boolean).join(': ');
+    const detail = [waiting.status.reason, messageOfReplica(waiting)].filter(Boolean).join(': ');
     const what = `replica ${index} on ${node} was not ready within ${deadlineSeconds} s`;
-    return said === '' ? what : `${what}: ${said}`;
+    return detail === '' ? what : `${what}: ${detail}`;
   }
   const placed = status.conditions.find(({ type }) => type === 'Placed');
   return placed?.status === 'False'

@@ -27,7 +27,7 @@ import { handOver, hasHeld, heldCreation } from './handover.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
 import type { Obstacle } from './service-conditions.ts';
 import type { Slot } from './slots.ts';
-import { outlook, roomToCome } from './swap-deadlock.ts';
+import { outlook, nodeBeingFreed } from './swap-deadlock.ts';
 
 export interface Planning {
   readonly service: Service;
@@ -79,8 +79,8 @@ export function stepsFor(planning: Planning): Steps {
     if (commands.length >= controlLimits.controlCommandsMax) break; // the rest follow once these settle
     if (slot.current !== undefined) {
       if (!rollout.isHealthy(slot.current)) moving.add(slot.index);
-      else if (rollout.hold !== 'paused' && !isAstray(slot, service)) take(stops(slot.old, service)); // S2
-      if (isAstray(slot, service) && !isHeld(slot.current)) take(stops([slot.current], service));
+      else if (rollout.hold !== 'paused' && !isOnWrongNode(slot, service)) take(stops(slot.old, service)); // S2
+      if (isOnWrongNode(slot, service) && !isHeld(slot.current)) take(stops([slot.current], service));
     } else if (!slot.old.some(isLive)) {
       const isBound = boundNode(service, slot.index) !== undefined; // S7
       const step: Step = isBound || !isFull ? fill(slot, planning) : none;
@@ -112,7 +112,7 @@ export function stepsFor(planning: Planning): Steps {
  * The new replica started on another node before the old one was bound, such as when level 3 is activated
  * during a rollout.
  */
-const isAstray = ({ current, old }: Slot, service: Service): boolean =>
+const isOnWrongNode = ({ current, old }: Slot, service: Service): boolean =>
   current !== undefined &&
   isBoundElsewhere(service, current.spec) &&
   old.some((one) => isLive(one) && !isBoundElsewhere(service, one.spec));
@@ -149,7 +149,7 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
     isReady(one) && view.nodes.get(one.spec.node)?.status.state === 'ready';
   const isServed = ({ current, old }: Slot): boolean =>
     (current !== undefined && rollout.isHealthy(current)) || old.some(isServing);
-  let beside = slots.filter(
+  let surging = slots.filter(
     ({ current, old }) => current !== undefined && !isHeld(current) && old.some(isLive),
   ).length;
   let missing = slots.filter((slot) => hasHeld(slot) || !isServed(slot)).length;
@@ -160,10 +160,10 @@ function replaceSome(left: readonly Slot[], moving: Set<number>, planning: Plann
     if (untried <= 0 || moving.size >= surge + unavailable) break;
     if (commands.length >= controlLimits.controlCommandsMax) break;
     const mayStop = !isServed(slot) || missing < unavailable;
-    const step = replace(slot, planning, { mayStart: beside < surge, mayStop, isFirst: moving.size === 0 });
+    const step = replace(slot, planning, { mayStart: surging < surge, mayStop, isFirst: moving.size === 0 });
     if (step === none) continue; // a later slot that is not serving may still be replaced
     if (step.commands.length === 0) return { ...step, commands };
-    if (step.commands.some((one) => one.kind === 'assignment.create' && !isHeldCreation(one))) beside += 1;
+    if (step.commands.some((one) => one.kind === 'assignment.create' && !isHeldCreation(one))) surging += 1;
     else if (isServed(slot)) missing += 1;
     commands.push(...step.commands);
     moving.add(slot.index);
@@ -193,7 +193,7 @@ function replace(
     if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
     if (placement.isDeferred === true) return { commands: [], obstacle: { index, ...placement } };
   }
-  return mayStop || (mayStart && isFirst) ? makeRoom(slot, live, planning) : none; // S3
+  return mayStop || (mayStart && isFirst) ? stopFirst(slot, live, planning) : none; // S3
 }
 
 /** S5. */
@@ -201,13 +201,13 @@ function clear(left: readonly Slot[], planning: Planning): Step {
   const [first] = left;
   if (first === undefined) return none;
   const live = planning.slots.flatMap(({ old }) => old.filter(isLive));
-  const step = makeRoom(first, live, planning);
+  const step = stopFirst(first, live, planning);
   // Once a successor is held, the handover decides when the old replicas stop.
   return planning.slots.some(hasHeld) ? { ...step, commands: step.commands.filter(isHeldCreation) } : step;
 }
 
 /** If the successor in `slot` would fit without `live`, prepares it or stops `live`. */
-function makeRoom(slot: Slot, live: readonly Assignment[], planning: Planning): Step {
+function stopFirst(slot: Slot, live: readonly Assignment[], planning: Planning): Step {
   const { service, view, pass } = planning;
   const { index } = slot;
   const giveWay = (node: string | undefined): Step => {
@@ -221,7 +221,7 @@ function makeRoom(slot: Slot, live: readonly Assignment[], planning: Planning): 
   const chances = placement.lacksRoom ? outlook(service, slot, planning) : 'never';
   switch (chances) {
     case 'giveWay':
-      return giveWay(roomToCome(service, slot, planning));
+      return giveWay(nodeBeingFreed(service, slot, planning));
     case 'later':
       return { commands: [], isWaiting: true };
     case 'never':

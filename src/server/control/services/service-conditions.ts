@@ -29,7 +29,7 @@ export interface Obstacle {
   readonly isProvisional: boolean;
 }
 
-type Statement = Omit<Condition, 'lastTransitionTime'>;
+type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;
 
 /** The reconciler's findings, in addition to the slots. */
 export interface Findings {
@@ -40,9 +40,9 @@ export interface Findings {
   /** Replicas that failed because of their nodes, and are tried on others. */
   readonly retried: readonly Assignment[];
   /** The condition about the nodes that the service avoids. */
-  readonly usable: Statement | undefined;
+  readonly usable: ConditionUpdate | undefined;
   /** The condition about waiting hooks. */
-  readonly started: Statement | undefined;
+  readonly started: ConditionUpdate | undefined;
   readonly rollout: RolloutProgress;
   /** The failure that the current revision reverts. Empty if it is not a revert. */
   readonly revertedFor: string;
@@ -69,15 +69,15 @@ export function reportWait(service: Service, dependency: string): ConditionsComm
 export const reportStop = (service: Service): ConditionsCommand[] =>
   conditionsCommand(service, [stoppedAs(service.metadata.name)]);
 
-function conditionsCommand(service: Service, conditions: readonly Statement[]): ConditionsCommand[] {
+function conditionsCommand(service: Service, conditions: readonly ConditionUpdate[]): ConditionsCommand[] {
   const { name, uid, generation } = service.metadata;
   const { revision } = service.status;
-  const isKnown = conditions.every((condition) => stands(service, condition));
+  const isKnown = conditions.every((condition) => isUpToDate(service, condition));
   if (isKnown && service.status.observedGeneration === generation) return [];
   return [{ kind: 'service.conditions', service: name, serviceUid: uid, generation, revision, conditions }];
 }
 
-function stands({ status }: Service, { type, status: value, reason, message }: Statement): boolean {
+function isUpToDate({ status }: Service, { type, status: value, reason, message }: ConditionUpdate): boolean {
   return status.conditions.some(
     (condition) =>
       condition.type === type &&
@@ -87,13 +87,18 @@ function stands({ status }: Service, { type, status: value, reason, message }: S
   );
 }
 
-function placed({ status }: Service, obstacle: Obstacle | undefined): Statement {
+function placed({ status }: Service, obstacle: Obstacle | undefined): ConditionUpdate {
   if (obstacle === undefined) {
     return { type: 'Placed', status: 'True', reason: 'NodesFound', message: 'every replica has a node' };
   }
-  const said = status.conditions.find(({ type }) => type === 'Placed');
-  if (obstacle.isProvisional && said !== undefined) {
-    return { type: said.type, status: said.status, reason: said.reason, message: said.message };
+  const reported = status.conditions.find(({ type }) => type === 'Placed');
+  if (obstacle.isProvisional && reported !== undefined) {
+    return {
+      type: reported.type,
+      status: reported.status,
+      reason: reported.reason,
+      message: reported.message,
+    };
   }
   const message = `replica ${obstacle.index} fits no node: ${obstacle.explanation}`;
   return { type: 'Placed', status: 'False', reason: 'NoNodeFits', message };
@@ -103,7 +108,7 @@ function progressing(
   service: Service,
   slots: readonly Slot[],
   { misplaced, nodes, retried, usable, rollout }: Findings,
-): Statement {
+): ConditionUpdate {
   const type = progressingType;
   const current = currentOf(slots);
   const failed = current.find((one) => hasFailed(one) && !retried.includes(one));
@@ -118,22 +123,22 @@ function progressing(
   if (rollout.delay !== undefined) {
     return { type, status: 'False', reason: 'DeadlineExceeded', message: rollout.delay };
   }
-  const said = service.status.conditions.find((condition) => condition.type === type);
+  const reported = service.status.conditions.find((condition) => condition.type === type);
   // The pause between two attempts of a crash loop, or between two nodes, is no progress: the condition stays
   // until the replica runs.
   const isBetweenNodes = usable?.status === 'False' && current.length < slots.length;
   if (
-    said?.status === 'False' &&
-    !isRevert(said) &&
+    reported?.status === 'False' &&
+    !isRevert(reported) &&
     (current.some(isRetrying) || retried.length > 0 || isBetweenNodes)
   ) {
-    return { type, status: said.status, reason: said.reason, message: said.message };
+    return { type, status: reported.status, reason: reported.reason, message: reported.message };
   }
   const { revision } = service.status;
-  const [astray] = misplaced;
-  if (astray !== undefined) {
-    const { index, node } = astray.spec;
-    const message = `replica ${index} is to leave ${node}, ${reasonToLeave(service, astray, nodes.get(node))}`;
+  const [firstMisplaced] = misplaced;
+  if (firstMisplaced !== undefined) {
+    const { index, node } = firstMisplaced.spec;
+    const message = `replica ${index} is to leave ${node}, ${reasonToLeave(service, firstMisplaced, nodes.get(node))}`;
     return { ...rollingOut(revision), message };
   }
   if (slots.every(({ current, old }) => current && rollout.isHealthy(current) && !old.some(isLive))) {
@@ -147,9 +152,9 @@ function progressing(
 }
 
 /** A revert reports the failure that caused it, unless it fails itself. */
-function asRevert(statement: Statement, { rollout, revertedFor }: Findings): Statement {
-  if (rollout.revision?.reverts === undefined || statement.status === 'False') return statement;
-  const isComplete = statement.reason === rolledOut(rollout.revision.revision).reason;
+function asRevert(update: ConditionUpdate, { rollout, revertedFor }: Findings): ConditionUpdate {
+  if (rollout.revision?.reverts === undefined || update.status === 'False') return update;
+  const isComplete = update.reason === rolledOut(rollout.revision.revision).reason;
   return revertOf(rollout.revision, { isComplete, why: revertedFor });
 }
 
@@ -157,7 +162,7 @@ function isRetrying({ status }: Assignment): boolean {
   return status.state === 'starting' && status.restarts > 0;
 }
 
-function held({ metadata, status }: Service, { hold, rules }: RolloutProgress): Statement {
+function held({ metadata, status }: Service, { hold, rules }: RolloutProgress): ConditionUpdate {
   const { revision } = status;
   const { name } = metadata;
   if (hold === 'paused') {
@@ -184,8 +189,8 @@ export function failureText(assignment: Assignment): string {
 /** One sentence; the last log lines stay in the replica's status. */
 function failureOf(assignment: Assignment, what: string): string {
   const { spec, status } = assignment;
-  const said = messageOfReplica(assignment);
-  const how = said.split('\n')[0]?.replace(/; it wrote last:$/, '');
+  const reported = messageOfReplica(assignment);
+  const how = reported.split('\n')[0]?.replace(/; it wrote last:$/, '');
   const parts = [status.reason, how || (status.exitCode && `exit code ${status.exitCode}`)];
   return [`replica ${spec.index} ${what} on ${spec.node}`, ...parts.filter(Boolean)].join(': ');
 }

@@ -35,7 +35,7 @@ import { type Steps, stepsFor } from './rollout-steps.ts';
 import { failureBefore, turnOf } from './rollout-turn.ts';
 import { type Findings, reportOn, reportStop, reportWait } from './service-conditions.ts';
 import { currentOf, type Slot, slotsOf } from './slots.ts';
-import { roomToCome } from './swap-deadlock.ts';
+import { nodeBeingFreed } from './swap-deadlock.ts';
 
 export interface ServicePlan {
   readonly commands: readonly ControlCommand[];
@@ -44,7 +44,7 @@ export interface ServicePlan {
   /** Capacity that a replica waits for. */
   readonly claim?: Claim | undefined;
   /** When to plan again even if the state is unchanged, in milliseconds since 1970. */
-  readonly lookAgainMs?: number | undefined;
+  readonly requeueAtMs?: number | undefined;
 }
 
 /**
@@ -75,10 +75,10 @@ export function reconcileService(
   const retried = retriesElsewhere(service, current.filter(isFaultOfNode), pass);
   const changing = slots.filter(({ old }) => old.length > 0);
   const rollout = progressOf({ service, slots, view, wallMs: pass.wallMs, ledSinceMs });
-  const { lookAgainMs } = rollout;
+  const { requeueAtMs } = rollout;
   const failed = current.filter((one) => hasFailed(one) && !retried.includes(one));
   const turn = turnOf({ service, rollout, failed, view });
-  if (turn !== undefined) return { commands: [turn], unplaced: false, lookAgainMs };
+  if (turn !== undefined) return { commands: [turn], unplaced: false, requeueAtMs };
   const crowded = crowdedOf(service, current);
   const misplaced = current.filter(
     (one) => !retried.includes(one) && (crowded.includes(one) || isMisplaced(service, one, view)),
@@ -109,7 +109,7 @@ export function reconcileService(
   return {
     commands: [...commands, ...hooks.commands],
     unplaced: steps.obstacles.length > 0 || steps.isWaiting,
-    lookAgainMs,
+    requeueAtMs,
     claim: steps.claim ?? (steps.isWaiting ? claimOf(service, slots, { view, pass }) : undefined),
   };
 }
@@ -156,7 +156,7 @@ function claimOf(
   planning: { readonly view: View; readonly pass: SchedulingPass },
 ): Claim | undefined {
   const slot = slots.find(({ current }) => current === undefined);
-  const node = slot === undefined ? undefined : roomToCome(service, slot, planning);
+  const node = slot === undefined ? undefined : nodeBeingFreed(service, slot, planning);
   return node === undefined ? undefined : { service, node };
 }
 

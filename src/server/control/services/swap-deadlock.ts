@@ -35,9 +35,9 @@ interface Planning {
  */
 export function outlook(service: Service, slot: Slot, planning: Planning): 'never' | 'later' | 'giveWay' {
   const { name } = service.metadata;
-  if (roomToCome(service, slot, planning) === undefined) return 'never';
+  if (nodeBeingFreed(service, slot, planning) === undefined) return 'never';
   if (!slot.old.some(isLive)) return 'later';
-  const { names, blocked } = queueOf(name, evaluator(planning));
+  const { names, blocked } = waitGraphOf(name, evaluator(planning));
   if (blocked.size < names.size) return 'later'; // X1
   const { pass } = planning;
   const cycle = [...blocked.keys()].filter((other) => reaches(blocked, other, name)).sort();
@@ -49,7 +49,11 @@ export function outlook(service: Service, slot: Slot, planning: Planning): 'neve
  * The node on which others will release capacity for the replica in `slot`. Stopping replicas come before
  * those that may be replaced.
  */
-export function roomToCome(service: Service, { index, old }: Slot, planning: Planning): string | undefined {
+export function nodeBeingFreed(
+  service: Service,
+  { index, old }: Slot,
+  planning: Planning,
+): string | undefined {
   const { pass } = planning;
   const nodeWithout = (freed: readonly Assignment[]): string | undefined => {
     const placement = pass.wouldPlace(service, index, freed);
@@ -82,7 +86,7 @@ function evaluator({ view, pass }: Planning): Evaluate {
 /**
  * The service `name` and all that it waits for, transitively. `blocked`: those of them that cannot proceed.
  */
-function queueOf(
+function waitGraphOf(
   name: string,
   evaluate: Evaluate,
 ): { readonly names: ReadonlySet<string>; readonly blocked: ReadonlyMap<string, Blocked> } {
@@ -105,7 +109,7 @@ function mayWaitFor(
 ): boolean {
   if (other === service.metadata.name) return false;
   if (priorityOf(view.services.get(other)) < priorityOf(service)) return false;
-  const { names, blocked } = queueOf(other, evaluate);
+  const { names, blocked } = waitGraphOf(other, evaluate);
   return blocked.size < names.size || [...names].some((name) => reaches(blocked, name, name));
 }
 

@@ -106,7 +106,7 @@ function placeReplica(
       desired: 'running',
       workload: currentWorkload(overlay, service),
       ...pinFor(currentOf(overlay, service), node),
-      ...careOf(spec),
+      ...supervisionOf(spec),
       ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
       ...(replaces !== undefined && { replaces }),
       ...(held === true ? { held } : gpusFor(overlay, node, spec.placement)),
@@ -256,11 +256,11 @@ export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignme
     return stale(`assignment "${command.assignmentId}" has changed`);
   }
   const { service: name, serviceUid, index, node } = assignment.spec;
-  const taker = overlay.get('service', command.service);
-  if (taker?.metadata.generation !== command.generation) {
+  const preemptor = overlay.get('service', command.service);
+  if (preemptor?.metadata.generation !== command.generation) {
     return stale(`service "${command.service}" has changed`);
   }
-  const priority = priorityOf(taker);
+  const priority = priorityOf(preemptor);
   if (priority <= priorityOf(overlay.get('service', name))) {
     return stale(`service "${name}" has as high a priority`);
   }
@@ -296,7 +296,7 @@ export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =
   overlay.level >= 2 && isReserving(assignment);
 
 /** What agents need in addition to the workload. */
-const careOf = ({
+const supervisionOf = ({
   health,
   onIsolation,
 }: Service['spec']): Pick<Assignment['spec'], 'health' | 'onIsolation'> => ({
@@ -305,11 +305,11 @@ const careOf = ({
 });
 
 /** A5. `service` must be the row that was just written. */
-export function changeCare(overlay: Overlay, { metadata, spec, status }: Service): void {
+export function updateSupervision(overlay: Overlay, { metadata, spec, status }: Service): void {
   for (const assignment of overlay.assignmentsOfService(metadata.name)) {
     const { health: _health, onIsolation: _onIsolation, ...rest } = assignment.spec;
     if (rest.serviceUid !== metadata.uid || rest.revision !== status.revision) continue;
-    overlay.put('assignment', { ...assignment, spec: { ...rest, ...careOf(spec) } });
+    overlay.put('assignment', { ...assignment, spec: { ...rest, ...supervisionOf(spec) } });
   }
 }
 
@@ -349,10 +349,10 @@ function withReport(assignment: Assignment, report: AssignmentReport, { level, t
   const reported = { ...assignment, status: { ...statusOf(report), ...added } };
   if (level < 2) return reported;
   const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
-  const said = { ...reported, status: { ...reported.status, ...ready } };
-  if (!isReady(said)) return said;
+  const updated = { ...reported, status: { ...reported.status, ...ready } };
+  if (!isReady(updated)) return updated;
   const readySince = (isReady(assignment) ? assignment.status.readySince : undefined) ?? time;
-  return { ...said, status: { ...said.status, readySince } };
+  return { ...updated, status: { ...updated.status, readySince } };
 }
 
 function sinceLevel3(

@@ -13,14 +13,14 @@ import type { CommandOf } from './validate.ts';
 
 export function recordEvents(overlay: Overlay, command: CommandOf<'event.record'>): CommandResult {
   for (const seen of command.events) record(overlay, seen);
-  forgetOldest(overlay);
+  evictOldest(overlay);
   return { kind: 'done' };
 }
 
 /** Records an event that apply itself causes. */
 export function recordEvent(overlay: Overlay, event: Event['spec']): void {
   record(overlay, { ...event, count: 1, firstSeen: overlay.time, lastSeen: overlay.time });
-  forgetOldest(overlay);
+  evictOldest(overlay);
 }
 
 /** Records that `service` is scaled to `replicas` for the reason `why`. */
@@ -55,13 +55,13 @@ function record(overlay: Overlay, seen: SeenEvent): void {
 
 /** A DNS label: the object's name as far as it fits, and a digest of the event's content. */
 function nameOf({ regarding, type, reason, message, source }: Event['spec']): string {
-  const said = [regarding.kind, regarding.name, regarding.uid, type, reason, message, source];
-  const digest = digest128(JSON.stringify(said)).toString(16).padStart(32, '0');
+  const content = [regarding.kind, regarding.name, regarding.uid, type, reason, message, source];
+  const digest = digest128(JSON.stringify(content)).toString(16).padStart(32, '0');
   return `${regarding.name.slice(0, 40)}-${digest.slice(0, 16)}`;
 }
 
 // E2
-function forgetOldest(overlay: Overlay): void {
+function evictOldest(overlay: Overlay): void {
   const events = overlay.events();
   const excess = events.length - eventLimits.keptMax;
   if (excess <= 0) return;

@@ -25,7 +25,7 @@ export function settleRevision(overlay: Overlay, service: Service, row: Revision
   const { revision, message } = row;
   const id = `${service.metadata.uid}.${revision}.${hook}`;
   const run = { id, hook, revision, ...(hook === 'onFailure' && { reason: message ?? '' }), actions };
-  return withRuns(service, [...makeRoom(service.status.hooks ?? []), run]);
+  return withRuns(service, [...evictIfFull(service.status.hooks ?? []), run]);
 }
 
 // H1
@@ -35,7 +35,7 @@ function hookAfter({ result, reverts, isFailureTold }: RevisionRow): HookRun['ho
 }
 
 // H3
-function makeRoom(runs: readonly HookRun[]): readonly HookRun[] {
+function evictIfFull(runs: readonly HookRun[]): readonly HookRun[] {
   if (runs.length < stateLimits.hookRunsMax) return runs;
   const last = runs.find(({ isUnknown }) => isUnknown === true) ?? runs[0];
   return runs.filter((run) => run !== last);
@@ -99,8 +99,8 @@ export function loseHook(overlay: Overlay, command: CommandOf<'hook.lose'>): Com
   const about = { hook: run.hook, subject: `revision ${run.revision}`, node };
   const event = hookEvent(service.metadata, about, { kind: 'unknown', words: 'the node is down' });
   if (event !== undefined) recordEvent(overlay, event);
-  const isThere = overlay.get('node', node) !== undefined;
-  replaceRun(overlay, service, run, isThere ? { ...run, isUnknown: true } : undefined);
+  const nodeExists = overlay.get('node', node) !== undefined;
+  replaceRun(overlay, service, run, nodeExists ? { ...run, isUnknown: true } : undefined);
   return { kind: 'done' };
 }
 

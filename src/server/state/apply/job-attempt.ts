@@ -151,11 +151,11 @@ function recordEnd(overlay: Overlay, found: Found, report: AssignmentReport): vo
   // The output of a failed task is more useful than that of the others, or than a late report of an earlier
   // attempt.
   const last = lastAttempts(run);
-  const isTelling =
+  const keepsOutput =
     last.includes(attempt) && (state === 'failed' || !last.some((one) => one?.state === 'failed'));
   record(
     overlay,
-    isTelling ? { attempt, run: { ...run, status: { ...run.status, lastLines: output } } } : found,
+    keepsOutput ? { attempt, run: { ...run, status: { ...run.status, lastLines: output } } } : found,
     {
       state,
       reason,
@@ -201,13 +201,13 @@ export function resumeAttempt(overlay: Overlay, assignment: Assignment, stillRun
     ...assignment,
     status: { state: 'starting', sequence: 0, ports: {}, restarts: 0 },
   };
-  const goesOn =
+  const continues =
     stillRuns &&
     found !== undefined &&
     assignment.spec.desired === 'running' &&
     lastAttempts(found.run).includes(found.attempt);
-  overlay.put('assignment', goesOn ? awaited : stopping(awaited));
-  if (goesOn) record(overlay, found, { state: 'running' });
+  overlay.put('assignment', continues ? awaited : stopping(awaited));
+  if (continues) record(overlay, found, { state: 'running' });
 }
 
 interface Found {

@@ -26,7 +26,7 @@ export function beginMaintenance(overlay: Overlay): void {
   }
 }
 
-type Asked = CommandOf<'node.schedule' | 'node.drain' | 'node.label'>;
+type MaintenanceCommand = CommandOf<'node.schedule' | 'node.drain' | 'node.label'>;
 
 export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): CommandResult {
   return change(overlay, command, (node) => {
@@ -58,12 +58,12 @@ export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): C
 /** M2. */
 export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): CommandResult {
   return change(overlay, command, (node) => {
-    const ofAgent = node.status.labels ?? node.metadata.labels;
+    const agentLabels = node.status.labels ?? node.metadata.labels;
     const labels = new Map(Object.entries(node.spec.labels ?? {}));
     for (const [key, value] of Object.entries(command.labels)) {
       if (value !== null) labels.set(key, value);
-      else if (!labels.delete(key) && Object.hasOwn(ofAgent, key)) {
-        const message = `The label ${key}=${ofAgent[key]} of "${command.name}" comes from its agent: start that without \`--label ${key}=${ofAgent[key]}\`, or give the label another value.`;
+      else if (!labels.delete(key) && Object.hasOwn(agentLabels, key)) {
+        const message = `The label ${key}=${agentLabels[key]} of "${command.name}" comes from its agent: start that without \`--label ${key}=${agentLabels[key]}\`, or give the label another value.`;
         return refused('CONFLICT', message);
       }
     }
@@ -71,14 +71,18 @@ export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): C
     const own = Object.fromEntries(labels);
     return {
       ...node,
-      metadata: { ...node.metadata, labels: { ...ofAgent, ...own } },
+      metadata: { ...node.metadata, labels: { ...agentLabels, ...own } },
       spec: { ...rest, ...(labels.size > 0 && { labels: own }) },
-      status: { ...node.status, labels: ofAgent },
+      status: { ...node.status, labels: agentLabels },
     };
   });
 }
 
-function change(overlay: Overlay, command: Asked, to: (node: Node) => Node | CommandResult): CommandResult {
+function change(
+  overlay: Overlay,
+  command: MaintenanceCommand,
+  to: (node: Node) => Node | CommandResult,
+): CommandResult {
   const node = overlay.get('node', command.name);
   if (node === undefined) return notFound('Node', command.name);
   const unmet = unmetPrecondition(command, node);

@@ -12,14 +12,20 @@ import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
-import { changeCare } from './assignment.ts';
+import { updateSupervision } from './assignment.ts';
 import { takeLeftData } from './binding.ts';
 import { dependencyIssues } from './dependencies.ts';
 import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
 import { sectionAppliers } from './registry.ts';
-import { absorbStopMark, acceptRevert, beginRevision, hasSameRevision, keepAsked } from './revision.ts';
+import {
+  absorbStopMark,
+  acceptRevert,
+  beginRevision,
+  hasSameRevision,
+  syncCurrentRevision,
+} from './revision.ts';
 import { applyRoute, refusedRoutes } from './route.ts';
 import { keepScale } from './scaling.ts';
 import { removeService } from './service.ts';
@@ -78,14 +84,14 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
 
 /** Checks ports and routes. Most requests have neither, and skip the comparison with all other services. */
 function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
-  if (!command.manifests.some(asksForPlaces)) return undefined;
+  if (!command.manifests.some(hasPortsOrRoutes)) return undefined;
   const outcome = outcomeOf(overlay, command);
-  const closed = portIssues(outcome);
-  if (closed.length === 0) return refusedRoutes(overlay, outcome);
-  return refused('INVALID', 'A port is taken on every node: mend what is listed.', closed);
+  const conflicts = portIssues(outcome);
+  if (conflicts.length === 0) return refusedRoutes(overlay, outcome);
+  return refused('INVALID', 'A port is taken on every node: mend what is listed.', conflicts);
 }
 
-const asksForPlaces = ({ services, routes }: Manifest): boolean =>
+const hasPortsOrRoutes = ({ services, routes }: Manifest): boolean =>
   routes !== undefined ||
   services.some(
     ({ spec }) => spec.publish !== undefined || spec.ports.some(({ port }) => port !== undefined),
@@ -167,19 +173,19 @@ function applyService(overlay: Overlay, owner: string, written: ManifestService)
     acceptRevert(overlay, existing);
     return 'unchanged';
   }
-  const asked: Service = {
+  const updated: Service = {
     ...existing,
     metadata: { ...existing.metadata, labels: wanted.labels },
     spec: wanted.spec,
   };
   if (hasSameRevision(existing.spec, wanted.spec)) {
-    overlay.put('service', asked);
-    keepAsked(overlay, asked);
+    overlay.put('service', updated);
+    syncCurrentRevision(overlay, updated);
     const { health, onIsolation } = wanted.spec;
     if (!same(existing.spec.health, health) || existing.spec.onIsolation !== onIsolation)
-      changeCare(overlay, asked);
+      updateSupervision(overlay, updated);
   } else {
-    beginRevision(overlay, asked, { revision: existing.status.revision + 1 });
+    beginRevision(overlay, updated, { revision: existing.status.revision + 1 });
   }
   return 'updated';
 }

@@ -77,7 +77,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
         overlay.put('assignment', { ...rest, spec: { ...spec, evicted: true } }); // N4
       } else overlay.delete(assignment);
     } else if (assignment.spec.desired === 'stopped' && !stillRuns) {
-      if (mayRunAgain(overlay, assignment)) overlay.put('assignment', beforeNews(assignment)); // N7
+      if (mayRunAgain(overlay, assignment)) overlay.put('assignment', withSequenceReset(assignment)); // N7
       else overlay.delete(assignment);
     }
   }
@@ -117,10 +117,10 @@ function revive(overlay: Overlay, assignment: Assignment): void {
     readySince: _since,
     ...status
   } = assignment.status;
-  overlay.put('assignment', beforeNews({ ...assignment, status: { ...status, state: 'starting' } }));
+  overlay.put('assignment', withSequenceReset({ ...assignment, status: { ...status, state: 'starting' } }));
 }
 
-const beforeNews = (assignment: Assignment): Assignment => ({
+const withSequenceReset = (assignment: Assignment): Assignment => ({
   ...assignment,
   status: { ...assignment.status, sequence: 0 },
 });

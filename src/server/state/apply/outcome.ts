@@ -58,9 +58,9 @@ export function outcomeOf(
 
 /** The outcome of replacing one service's `spec`. Issue paths are relative to that service. */
 export function outcomeWith(overlay: Overlay, name: string, spec: ServiceSpec): Outcome {
-  const there = outcomeOf(overlay, { manifests: [], prune: false });
-  const others = there.services.filter((one) => one.name !== name);
-  return { ...there, services: [...others, { name, spec, path: '' }] };
+  const current = outcomeOf(overlay, { manifests: [], prune: false });
+  const others = current.services.filter((one) => one.name !== name);
+  return { ...current, services: [...others, { name, spec, path: '' }] };
 }
 
 /** The objects that the owners of `manifests` applied before and no longer list; services first. */

@@ -77,11 +77,11 @@ function messageFor(one: Claim, other: Claim): string {
     const verb = other.kind === 'fixed' ? 'has as its fixed port' : 'publishes';
     return `routes are served on port ${port}, which the service "${other.service}" ${verb}: change it there first`;
   }
-  const remedy = one.kind === 'fixed' ? 'leave port out, and the agent chooses one' : 'publish another one';
-  if (other.kind === 'routes') return `every node serves routes on port ${port}: ${remedy}`;
-  if (other.service === one.service) return `this service publishes port ${port} on every node: ${remedy}`;
+  const hint = one.kind === 'fixed' ? 'leave port out, and the agent chooses one' : 'publish another one';
+  if (other.kind === 'routes') return `every node serves routes on port ${port}: ${hint}`;
+  if (other.service === one.service) return `this service publishes port ${port} on every node: ${hint}`;
   const verb = other.kind === 'fixed' ? 'has the fixed port' : 'publishes port';
-  return `the service "${other.service}" ${verb} ${port}: ${remedy}`;
+  return `the service "${other.service}" ${verb} ${port}: ${hint}`;
 }
 
 /** The spec `earlier`, which `service` returns to, with the ports that are currently published. */

@@ -20,7 +20,7 @@ export function setProxy(overlay: Overlay, command: CommandOf<'node.proxy'>): Co
           [{ type: proxyType, status: 'False', reason: 'CannotServe', message: problems.join(' ') }],
           overlay.time,
         );
-  const isThere = Object.keys(proxy).length > 0;
-  overlay.put('node', { ...node, status: { ...status, ...(isThere && { proxy }), conditions } });
+  const hasProxy = Object.keys(proxy).length > 0;
+  overlay.put('node', { ...node, status: { ...status, ...(hasProxy && { proxy }), conditions } });
   return { kind: 'done' };
 }

@@ -61,7 +61,7 @@ export function beginRevision(
   const conditions = withConditions(status.conditions, [rollingOut(revision)], overlay.time);
   overlay.put('service', { ...service, spec, status: { ...status, revision, conditions } }); // R1
   bindRunning(overlay, service);
-  forgetOldest(overlay, metadata.name);
+  evictOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
     if (row.result === 'progressing') overlay.putRevision({ ...row, result: 'superseded' }); // R3
   }
@@ -73,7 +73,7 @@ export function beginRevision(
     index: overlay.index,
     time: overlay.time,
     actor: overlay.actor,
-    spec: lasting(spec),
+    spec: withoutStopped(spec),
     labels: metadata.labels,
     result: 'progressing',
     ...(repeats !== undefined && { repeats }),
@@ -85,12 +85,12 @@ export function beginRevision(
 }
 
 /** `spec` without `stopped`, which an undo never changes (S1 of stopping.ts). */
-function lasting({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpec {
+function withoutStopped({ stopped: _stopped, ...spec }: ServiceSpec): ServiceSpec {
   return spec;
 }
 
 /** R2, R5: leaves space for one more. */
-function forgetOldest(overlay: Overlay, service: string): void {
+function evictOldest(overlay: Overlay, service: string): void {
   const kept = overlay.revisionsOf(service);
   const spared = overlay.level >= 2 ? kept.findLast(({ result }) => result === 'complete') : undefined;
   const excess = Math.max(0, kept.length + 1 - limits.revisionsMax);
@@ -152,10 +152,10 @@ function originOf(overlay: Overlay, service: Service): number {
 }
 
 /** R4. `service` must be the row that was just written. */
-export function keepAsked(overlay: Overlay, service: Service): void {
+export function syncCurrentRevision(overlay: Overlay, service: Service): void {
   const row = currentOf(overlay, service);
   if (row !== undefined)
-    overlay.putRevision({ ...row, spec: lasting(service.spec), labels: service.metadata.labels });
+    overlay.putRevision({ ...row, spec: withoutStopped(service.spec), labels: service.metadata.labels });
   acceptRevert(overlay, service);
 }
 
@@ -174,17 +174,18 @@ export function acceptRevert(overlay: Overlay, service: Service): void {
 }
 
 /** R3. `service` must be the row that was just written, with its new conditions. */
-export function keepResult(overlay: Overlay, service: Service): void {
+export function recordRolloutResult(overlay: Overlay, service: Service): void {
   const row = currentOf(overlay, service);
   const result = resultOf(service.status.conditions);
   if (row === undefined || result === undefined || row.result === 'complete') return;
   const { message: _message, ...rest } = row;
-  const said = service.status.conditions.find(({ type }) => type === progressingType);
-  const message = overlay.level >= 2 && result === 'failed' && said !== undefined && said.message;
+  const progressing = service.status.conditions.find(({ type }) => type === progressingType);
+  const message =
+    overlay.level >= 2 && result === 'failed' && progressing !== undefined && progressing.message;
   const after = { ...rest, result, ...(message !== false && { message }) };
   if (result === row.result) return overlay.putRevision(after);
-  const asking = settleRevision(overlay, service, after);
-  if (asking !== service) overlay.put('service', asking);
+  const withHookRun = settleRevision(overlay, service, after);
+  if (withHookRun !== service) overlay.put('service', withHookRun);
 }
 
 /** R2. */

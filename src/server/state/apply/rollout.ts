@@ -16,7 +16,7 @@ import { rolloutRules } from '../../../model/services/rollout-policy.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
-import { changeCare } from './assignment.ts';
+import { updateSupervision } from './assignment.ts';
 import { settleRevision } from './hooks.ts';
 import { pinFor } from './image-pin.ts';
 import { withPublished } from './ports.ts';
@@ -24,7 +24,7 @@ import { beginRevision, currentOf, currentWorkload } from './revision.ts';
 import { keepStopped } from './stopping.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
-export function askOfRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
+export function controlRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
   const { name, action } = command;
   const service = overlay.get('service', name);
   if (service === undefined) return notFound('Service', name);
@@ -42,35 +42,39 @@ function hold(overlay: Overlay, service: Service, action: Exclude<RolloutAction,
   const unchanged: CommandResult = { kind: 'object', created: false, object: service };
   switch (action) {
     case 'pause':
-      return rollout?.paused === true ? unchanged : ask(overlay, service, { ...rollout, paused: true });
+      return rollout?.paused === true
+        ? unchanged
+        : updateRollout(overlay, service, { ...rollout, paused: true });
     case 'resume': {
       if (rollout?.paused !== true) return unchanged;
       const { paused: _paused, ...others } = rollout;
-      return ask(overlay, service, others);
+      return updateRollout(overlay, service, others);
     }
     case 'promote': {
       if (rolloutRules(service.spec, overlay.level).canary === undefined) {
         const { name } = service.metadata;
         return refused('CONFLICT', `The service "${name}" has no canary: its rollout goes on by itself.`);
       }
-      return rollout?.promoted === true ? unchanged : ask(overlay, service, { ...rollout, promoted: true });
+      return rollout?.promoted === true
+        ? unchanged
+        : updateRollout(overlay, service, { ...rollout, promoted: true });
     }
     default:
       return unreachable(action);
   }
 }
 
-function ask(
+function updateRollout(
   overlay: Overlay,
   service: Service,
   rollout: Omit<NonNullable<Service['status']['rollout']>, 'since'>,
 ): CommandResult {
-  const asked: Service = {
+  const updated: Service = {
     ...service,
     status: { ...service.status, rollout: { ...rollout, since: overlay.time } },
   };
-  overlay.put('service', asked);
-  return { kind: 'object', created: false, object: asked };
+  overlay.put('service', updated);
+  return { kind: 'object', created: false, object: updated };
 }
 
 function abort(overlay: Overlay, service: Service, row: RevisionRow): CommandResult {
@@ -89,7 +93,7 @@ function abort(overlay: Overlay, service: Service, row: RevisionRow): CommandRes
 export function promoteRollout(overlay: Overlay, command: CommandOf<'rollout.promote'>): CommandResult {
   const service = plannedFor(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
-  return ask(overlay, service, { ...service.status.rollout, promoted: true });
+  return updateRollout(overlay, service, { ...service.status.rollout, promoted: true });
 }
 
 export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.revert'>): CommandResult {
@@ -124,14 +128,14 @@ function revert(
   { target, message }: { readonly target: RevisionRow; readonly message: string },
 ): CommandResult {
   const failed = currentOf(overlay, service);
-  const asking =
+  const withHookRun =
     failed === undefined
       ? service
       : settleRevision(overlay, service, { ...failed, result: 'failed', message });
   const reverts = service.status.revision;
   const revision = reverts + 1;
   const before: Service = {
-    ...asking,
+    ...withHookRun,
     metadata: { ...service.metadata, labels: target.labels },
     spec: keepStopped(
       { ...withPublished(overlay, service, target.spec), replicas: service.spec.replicas },
@@ -147,12 +151,12 @@ function revert(
   });
   const begun = overlay.get('service', service.metadata.name) ?? before;
   const row = currentOf(overlay, begun);
-  const said = row === undefined ? [] : [revertOf(row, { isComplete: false, why: message })];
-  const conditions = withConditions(begun.status.conditions, said, overlay.time);
+  const updates = row === undefined ? [] : [revertOf(row, { isComplete: false, why: message })];
+  const conditions = withConditions(begun.status.conditions, updates, overlay.time);
   const reverted: Service = { ...begun, status: { ...begun.status, conditions } };
   overlay.put('service', reverted);
   takeOver(overlay, reverted);
-  changeCare(overlay, reverted);
+  updateSupervision(overlay, reverted);
   return { kind: 'object', created: false, object: reverted };
 }
 
@@ -165,9 +169,9 @@ function takeOver(overlay: Overlay, service: Service): void {
     const { serviceUid, index } = row.spec;
     if (serviceUid !== metadata.uid || !isLive(row) || !holdsSlot(row)) continue;
     if (!same(row.spec.workload, workload) || row.spec.gpus?.length !== spec.placement.gpus) continue;
-    const line = lineOf(overlay, row);
+    const chain = chainOf(overlay, row);
     const other = chosen.get(index);
-    if (other === undefined || (line.some(isReady) && !other.some(isReady))) chosen.set(index, line);
+    if (other === undefined || (chain.some(isReady) && !other.some(isReady))) chosen.set(index, chain);
   }
   for (const row of [...chosen.values()].flat()) {
     const pin = pinFor(currentOf(overlay, service), row.spec.node);
@@ -178,8 +182,8 @@ function takeOver(overlay: Overlay, service: Service): void {
 /**
  * `last` and the replicas that it replaces on other nodes (U1 of succession.ts), whose chain stays intact.
  */
-function lineOf(overlay: Overlay, last: Assignment): readonly Assignment[] {
+function chainOf(overlay: Overlay, last: Assignment): readonly Assignment[] {
   const { replaces } = last.spec;
   const before = replaces === undefined ? undefined : overlay.get('assignment', replaces);
-  return before === undefined ? [last] : [last, ...lineOf(overlay, before)];
+  return before === undefined ? [last] : [last, ...chainOf(overlay, before)];
 }

@@ -23,7 +23,7 @@ import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState } from './node.ts';
 import { setProxy } from './proxy.ts';
 import { applyFeatureCommand } from './registry.ts';
-import { askOfRollout, promoteRollout, revertRollout } from './rollout.ts';
+import { controlRollout, promoteRollout, revertRollout } from './rollout.ts';
 import { deleteRoute } from './route.ts';
 import { autoscaleService } from './scaling.ts';
 import { deleteSecret, keepSecret, putSecret, resealSecrets } from './secret.ts';
@@ -31,7 +31,7 @@ import {
   admitMachine,
   createInvite,
   forgetCas,
-  foundSecurity,
+  bootstrapSecurity,
   joinMachines,
   lockCluster,
   progressPeer,
@@ -68,7 +68,7 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
     case 'service.start':
       return startService(overlay, command);
     case 'service.rollout':
-      return askOfRollout(overlay, command);
+      return controlRollout(overlay, command);
     case 'service.delete':
       return deleteService(overlay, command);
     case 'route.delete':
@@ -152,7 +152,7 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
     case 'assignment.report':
       return reportAssignments(overlay, command);
     case 'security.found':
-      return foundSecurity(overlay, command);
+      return bootstrapSecurity(overlay, command);
     case 'security.lock':
       return lockCluster(overlay);
     case 'security.rotate':

@@ -33,7 +33,7 @@ const done: CommandResult = { kind: 'done' };
 /** Rotations that a token outlives. */
 const rotationsMax = limits.clusterSecretsMax - 1;
 
-export function foundSecurity(overlay: Overlay, command: CommandOf<'security.found'>): CommandResult {
+export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security.found'>): CommandResult {
   const { security } = overlay;
   if (security.cluster !== undefined) {
     return refused('CONFLICT', 'This cluster has an authority already: `orion cert status` shows it.');
@@ -56,15 +56,15 @@ export function foundSecurity(overlay: Overlay, command: CommandOf<'security.fou
 
 export function lockCluster(overlay: Overlay): CommandResult {
   const { security } = overlay;
-  if (security.cluster === undefined) return isOpen();
+  if (security.cluster === undefined) return refusedAsInsecure();
   if (security.cluster.mode !== 'locked') inheritAtLock(overlay);
   security.put({ ...security.cluster, mode: 'locked' });
   return done;
 }
 
 export function createInvite(overlay: Overlay, { invite }: CommandOf<'invite.create'>): CommandResult {
-  if (overlay.security.cluster === undefined) return isOpen();
-  forgetInvites(overlay);
+  if (overlay.security.cluster === undefined) return refusedAsInsecure();
+  deleteExpiredInvites(overlay);
   if (overlay.security.invites().length >= stateLimits.invitesMax) {
     const message = `${stateLimits.invitesMax} invitations are open: use them, or wait until they expire.`;
     return refused('CONFLICT', message);
@@ -77,20 +77,20 @@ export function createInvite(overlay: Overlay, { invite }: CommandOf<'invite.cre
 export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'>): CommandResult {
   const { security } = overlay;
   const { cluster } = security;
-  if (cluster === undefined) return isOpen();
+  if (cluster === undefined) return refusedAsInsecure();
   const { machines, sealed } = command;
   const invite = security.invite(command.invite);
-  const remedy = 'make another one with `orion cluster invite`';
+  const hint = 'make another one with `orion cluster invite`';
   if (invite === undefined) {
-    const message = `This invitation was used, has expired, or is of another cluster: ${remedy}.`;
+    const message = `This invitation was used, has expired, or is of another cluster: ${hint}.`;
     return refused('FORBIDDEN', message);
   }
   if (Date.parse(invite.expires) <= overlay.timeMs) {
-    return refused('FORBIDDEN', `This invitation has expired: ${remedy}.`);
+    return refused('FORBIDDEN', `This invitation has expired: ${hint}.`);
   }
   const keys = machines.map(({ key }) => key);
   if (invite.usedBy !== undefined && !keys.every((key) => invite.usedBy?.includes(key))) {
-    return refused('FORBIDDEN', `This invitation was used: ${remedy}.`);
+    return refused('FORBIDDEN', `This invitation was used: ${hint}.`);
   }
   if (invite.role === 'agent' && machines.some(({ role }) => role !== 'agent')) {
     const message = 'This invitation is for an agent alone: `orion cluster invite` makes one for a peer.';
@@ -116,10 +116,10 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
     sealed,
   );
   const { next } = command;
-  const unheard = next && invite.next !== undefined ? security.invite(invite.next) : undefined;
-  if (unheard !== undefined && unheard.usedBy === undefined) security.delete(unheard); // Y6
+  const unreceived = next && invite.next !== undefined ? security.invite(invite.next) : undefined;
+  if (unreceived !== undefined && unreceived.usedBy === undefined) security.delete(unreceived); // Y6
   security.put({ ...invite, usedBy: keys, ...(next !== undefined && { next: next.id }) });
-  forgetInvites(overlay);
+  deleteExpiredInvites(overlay);
   if (next !== undefined) putInvite(overlay, next);
   return done;
 }
@@ -147,7 +147,7 @@ export function restorePeer(
   overlay: Overlay,
   { machine, sealed }: CommandOf<'machine.restore'>,
 ): CommandResult {
-  if (overlay.security.cluster === undefined) return isOpen();
+  if (overlay.security.cluster === undefined) return refusedAsInsecure();
   // Peers that were about to join are none of the new cluster either: they join again.
   for (const { joins, ...settled } of overlay.security.credentials()) {
     if (joins !== undefined) overlay.security.put(settled);
@@ -223,7 +223,7 @@ export function expelMachine(overlay: Overlay, role: MachineRole, name: string):
 export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'>): CommandResult {
   const { security } = overlay;
   const { cluster } = security;
-  if (cluster === undefined) return isOpen();
+  if (cluster === undefined) return refusedAsInsecure();
   const { generation, authority, authorityKey, cross, sealed } = command;
   const peers = security.credentials().filter(({ role }) => role === 'peer');
   const isForAll = peers.every(({ name }) => sealed[recipientOf(name)] !== undefined);
@@ -261,7 +261,7 @@ function refusalForOldTokens(overlay: Overlay, { secrets }: SecurityRow): Comman
 /** Y3, Y4, Y7. */
 export function forgetCas(overlay: Overlay): CommandResult {
   const { security } = overlay;
-  if (security.cluster === undefined) return isOpen();
+  if (security.cluster === undefined) return refusedAsInsecure();
   const { formerAuthorities: _former, ...cluster } = security.cluster;
   if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
   if (overlay.level >= 3 && cluster.secrets.length > 1) {
@@ -302,7 +302,7 @@ function maybeForget(overlay: Overlay): void {
 
 const generationOf = ({ secrets }: SecurityRow): number => secrets.at(-1)?.generation ?? 0;
 
-const isOpen = (): CommandResult =>
+const refusedAsInsecure = (): CommandResult =>
   refused('CONFLICT', 'This cluster is open, and has no certificates: `orion cluster lock` protects it.');
 
 function credentialOf(
@@ -330,7 +330,7 @@ function putInvite(overlay: Overlay, { id, role, seconds }: NewInvite): void {
   overlay.security.put({ kind: 'Invite', id, role, expires });
 }
 
-function forgetInvites({ security, timeMs }: Overlay): void {
+function deleteExpiredInvites({ security, timeMs }: Overlay): void {
   for (const invite of security.invites()) {
     if (Date.parse(invite.expires) <= timeMs) security.delete(invite);
   }

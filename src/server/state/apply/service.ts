@@ -12,8 +12,8 @@ import { portIssues, withPublished } from './ports.ts';
 import {
   beginRevision,
   dropRevisions,
-  keepAsked,
-  keepResult,
+  syncCurrentRevision,
+  recordRolloutResult,
   repeatRevision,
   revisionBefore,
   withStopMark,
@@ -38,7 +38,7 @@ export function scaleService(overlay: Overlay, command: CommandOf<'service.scale
   }
   const scaled: Service = { ...service, spec: { ...service.spec, replicas: command.replicas } };
   overlay.put('service', scaled);
-  keepAsked(overlay, scaled);
+  syncCurrentRevision(overlay, scaled);
   return { kind: 'object', created: false, object: scaled };
 }
 
@@ -74,10 +74,10 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
     const message = `Revision ${target.revision} could not run with the settings that there are now.`;
     return refused('INVALID', message, issues);
   }
-  const closed = portIssues(outcomeWith(overlay, service.metadata.name, spec));
-  if (closed.length > 0) {
+  const conflicts = portIssues(outcomeWith(overlay, service.metadata.name, spec));
+  if (conflicts.length > 0) {
     const message = `Revision ${target.revision} has a port on which every node listens by now.`;
-    return refused('INVALID', message, closed);
+    return refused('INVALID', message, conflicts);
   }
   const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
   const repeats = target.repeats ?? target.revision;
@@ -144,6 +144,6 @@ export function setServiceConditions(
     status: { ...service.status, conditions, observedGeneration: command.generation },
   };
   overlay.put('service', observed);
-  keepResult(overlay, observed);
+  recordRolloutResult(overlay, observed);
   return { kind: 'done' };
 }
