@@ -2,7 +2,7 @@
 // the scheduler on the rows as the request would leave them.
 // Y1. A replica that would be kept is listed with its node; a missing or replaced one with the node that the
 //     scheduler would choose now. Nodes may change before the real request.
-// Y2. At most `limits.dryRunReplicasMax` replicas are planned; a warning is added if there are more.
+// Y2. At most `controlLimits.dryRunReplicasMax` replicas are planned; a warning is added if there are more.
 // Y3. The plan is made in steps of a millisecond or two, between which rows may change.
 
 import { asService } from '../../../model/jobs/jobs.ts';

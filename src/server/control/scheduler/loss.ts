@@ -2,7 +2,7 @@
 // runs the scheduler on the rows without that node.
 // L1. Higher priorities are placed first. Replicas that they preempt (preemption.ts) are placed after them,
 //     and also listed.
-// L2. At most `limits.dryRunReplicasMax` replicas are planned.
+// L2. At most `controlLimits.dryRunReplicasMax` replicas are planned.
 // L3. The plan is made in steps, between which rows may change.
 
 import type { Assignment, Service } from '../../../model/objects.ts';

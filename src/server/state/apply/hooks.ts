@@ -3,7 +3,7 @@
 // H1. A revision completes once, and its row records that its failure was reported, so it requests each hook
 //     once. A revert deploys nothing new, and requests no `afterDeploy`.
 // H2. A run is assigned to one node. It is taken back only if that node reports that it never started it.
-// H3. At most `limits.hookRunsMax` runs are kept per service. One whose result will never be known is dropped
+// H3. At most `stateLimits.hookRunsMax` runs are kept per service. One whose result is unknown is dropped
 //     first.
 
 import type { CommandResult } from '../../../model/command.ts';
