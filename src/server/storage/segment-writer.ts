@@ -9,7 +9,7 @@
 // Why O_DSYNC instead of a separate sync: it is equivalent, with one trip through the thread pool instead of
 // two.
 // Why growing files instead of zero-filled ones: the fill doubles the wear of an SD card and costs about 0.2
-// s of disk time per 64 MiB, while batching hides most of the gain under load (docs/internals/benchmarks.md).
+// s of disk time per 64 MiB, while batching hides most of the gain under load.
 
 import type { LogIndex } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
