@@ -206,7 +206,7 @@ class Tui {
       child.once('error', () => resolve(null));
     });
     if (hasFailed(code)) {
-      stdout.write('\nEnter brings the screen back. ');
+      stdout.write('\nPress Enter to return. ');
       await new Promise<void>((resolve) => {
         stdin.resume();
         stdin.once('data', () => resolve());

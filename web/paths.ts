@@ -1,7 +1,8 @@
 // The URLs of objects: `/SECTION/NAME/TAB`.
 
 import { collectionOf, isKind, objectKinds } from '../src/model/kinds.ts';
-import { jobOrRunOf, type Ref } from '../src/views/model/refs.ts';
+import { closest } from '../src/views/kinds/owners.ts';
+import type { Ref } from '../src/views/model/refs.ts';
 import { store } from './live/store.ts';
 
 export function sectionOf(kind: Ref['kind']): string {
@@ -12,7 +13,7 @@ export function sectionOf(kind: Ref['kind']): string {
 
 /** An attempt exists only until it ends, so it links to its run. */
 export function pathOf(ref: Ref, tab = ''): string {
-  const { kind, name } = (ref.kind === 'Assignment' && jobOrRunOf(store.world, ref)) || ref;
+  const { kind, name } = (ref.kind === 'Assignment' && closest(store.world, ref, 'Run')) || ref;
   return `/${sectionOf(kind)}/${encodeURIComponent(name)}${tab && `/${tab}`}`;
 }
 

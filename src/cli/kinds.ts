@@ -39,7 +39,7 @@ export function parseKind(text: string): Kind {
     short.length === 0 ? plural : `${plural} (${short.join(', ')})`,
   );
   const meant = didYouMean(text, kindWords) || '.';
-  throw new OrionError('USAGE', `"${text}" is no kind${meant} Kinds: ${all.join(', ')}`);
+  throw new OrionError('USAGE', `unknown kind "${text}"${meant} Kinds: ${all.join(', ')}`);
 }
 
 export interface Target {
@@ -51,14 +51,14 @@ export interface Target {
 export function parseTarget(kind: string, name: string | undefined): Target {
   const slash = kind.indexOf('/');
   if (slash < 0) {
-    if (name === '') throw new OrionError('USAGE', 'a name has at least one letter');
+    if (name === '') throw new OrionError('USAGE', 'the name must not be empty');
     return { kind: parseKind(kind), name };
   }
   if (name !== undefined)
-    throw new OrionError('USAGE', `"${kind}" holds a name already: leave "${name}" away`);
+    throw new OrionError('USAGE', `"${kind}" already includes a name: remove "${name}"`);
   const target = { kind: parseKind(kind.slice(0, slash)), name: kind.slice(slash + 1) };
   if (target.name !== '') return target;
-  throw new OrionError('USAGE', `"${kind}" lacks the name behind the slash: ${target.kind.singular}/NAME`);
+  throw new OrionError('USAGE', `"${kind}" has no name after the slash: ${target.kind.singular}/NAME`);
 }
 
 /** The name in `KIND/NAME` if that is of `kind`, in any spelling; otherwise undefined. */
@@ -72,7 +72,7 @@ export function parseName(kind: KindName, text: string): string {
   const name = nameOfKind(kind, text) ?? text;
   if (namePattern.test(name)) return name;
   const { singular, plural } = parseKind(kind);
-  throw new OrionError('USAGE', `"${text}" is no name of a ${singular}: orion get ${plural}`);
+  throw new OrionError('USAGE', `"${text}" is not a valid ${singular} name: see orion get ${plural}`);
 }
 
 /** How one object is called in a sentence: `service/hello`. */

@@ -41,10 +41,10 @@ test('a refusal is told in words of a command line, and what a later peer may sa
   const told = async (name: string): Promise<string> =>
     (await orion(['delete', 'service', name, '--peers', api.url])).stderr;
   expect(await told('a')).toBe(
-    'error: Two of three peers are missing. Nothing was applied. Who is there: orion cluster status.\n',
+    'error: Two of three peers are missing. Nothing was applied. Check the peers: orion cluster status.\n',
   );
   expect(await told('b')).toMatch(
-    /^error: Who knows\. It may have been done: .* curl PEER\/api\/operations\/7\n$/,
+    /^error: Who knows\. It may have been applied: .* curl PEER\/api\/operations\/7\n$/,
   );
   expect(await told('c')).toBe('error: No coffee. Try this.\n');
 });

@@ -34,7 +34,7 @@ test.each([
   ['service.spec.prots', 'spec has no field "prots"; did you mean "ports"? its fields are path, '],
   ['service.spec.constructor', 'spec has no field "constructor"; its fields are '],
   ['service.spec.replicas.more', 'spec.replicas has no field "more"; it has none'],
-  ['unicorn', '"unicorn" is no kind'],
+  ['unicorn', 'unknown kind "unicorn"'],
 ])('%s is a wrong command line, which is told what there is', async (path, message) => {
   const { stderr, exitCode } = await orion(['explain', path]);
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);

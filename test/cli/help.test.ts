@@ -57,7 +57,7 @@ test.each([
   [['rollout', 'status'], 'error: NAME is missing\n'],
   [['frobnicate'], '"orion frobnicate" is not a command.'],
   [['cluster'], 'orion cluster needs a subcommand'],
-  [['get', 'servces'], '"servces" is no kind; did you mean "services"?'],
+  [['get', 'servces'], 'unknown kind "servces"; did you mean "services"?'],
   [['get', 'svc', '-o', 'jsn'], 'not "jsn"; did you mean "json"?'],
   [['get', 'svc', '--no-header'], 'unknown option --no-header; did you mean "--no-headers"?'],
   [['get', 'svc', '--hlp'], 'unknown option --hlp; did you mean "--help"?'],

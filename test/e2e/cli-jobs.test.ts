@@ -104,7 +104,7 @@ test('start --every makes a job of a file, and keeps its variables and zone when
 
 test.each([
   ['run nope', 1, '"nope"'],
-  ['run service/echo', 2, 'is no name of a job'],
+  ['run service/echo', 2, 'is not a valid job name'],
   ['run echo -e WORD', 2, 'write KEY=value'],
   ['cancel slow', 1, 'orion cancel job/slow'],
   ['logs slow', 1, 'orion logs job/slow'],

@@ -125,7 +125,7 @@ test.each([
 test('describe tells of a replica what it runs and where it listens', async () => {
   const [first] = await cluster.running('web');
   const { stdout } = await shell.run('describe', `assignment/${first?.metadata.name}`);
-  expect(stdout).toMatch(/\nState: +running \(running is asked\)\n/);
+  expect(stdout).toMatch(/\nState: +running \(desired: running\)\n/);
   expect(stdout).toMatch(new RegExp(`\\nListens: +http=${first?.status.ports['http']}\\n`));
 });
 

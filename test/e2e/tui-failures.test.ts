@@ -43,7 +43,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     const leader = await cluster.leader();
     const screen = await openAt(leader);
     await leader.kill();
-    await screen.shows(new RegExp(`now with peer-\\d; ${leader.id} is gone or silent`));
+    await screen.shows(new RegExp(`switched to peer-\\d; ${leader.id} is unreachable`));
     await screen.shows(new RegExp(`leader (?!${leader.id})peer-\\d · 2/3 voters, can lose 0`));
     await screen.shows(/via peer-\d ● live/);
     expect(screen.text()).toContain('Describe node/node-1');
@@ -53,7 +53,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     const leader = await cluster.leader();
     const screen = await openAt(leader);
     leader.pause();
-    expect(await screen.shows('STALE')).toMatch(/STALE \d+ s: peer-\d says nothing/);
+    expect(await screen.shows('STALE')).toMatch(/STALE \d+ s: no data from peer-\d/);
     await screen.shows(new RegExp(`via (?!${leader.id})peer-\\d ● live`));
     await screen.hides('STALE');
     expect(screen.text()).toContain('Describe node/node-1');
@@ -74,8 +74,8 @@ describe.skipIf(!canDraw)('the screen', () => {
     const peer = present((await cluster.followers())[0], 'a follower');
     const screen = await openAt(peer);
     for (const other of others(peer)) other.pause();
-    await screen.shows(/NO LEADER: peer-\d hears none; nothing can be written|STALE \d+ s/);
-    await screen.shows(/NO LEADER: peer-\d hears none; nothing can be written/);
+    await screen.shows(/NO LEADER: peer-\d cannot reach one|STALE \d+ s/);
+    await screen.shows(/NO LEADER: peer-\d cannot reach one/);
     for (const other of others(peer)) other.resume();
     await screen.shows(/via peer-\d ● live/);
     await screen.hides('NO LEADER');
@@ -100,7 +100,7 @@ describe.skipIf(!canDraw)('the screen', () => {
       command: `node ${mainFile} tui --peers ${leader.api}; exec cat`,
       env: { XDG_STATE_HOME: join(cluster.directory, 'other') },
     });
-    await pane.shows('waiting for the first answer of a peer');
+    await pane.shows('waiting for the first response from a peer');
     await pane.shows(/NOT CONNECTED \d+ s, trying 127\.0\.0\.1:/);
     leader.resume();
     await pane.shows(/via peer-\d ● live/);

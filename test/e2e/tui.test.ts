@@ -145,7 +145,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     screen.keys('Down', 'C-d');
     await screen.shows('service/talker: 1 running replica will stop');
     screen.keys('n');
-    await screen.shows('left as it was');
+    await screen.shows('cancelled');
     expect((await service('talker')).spec.replicas).toBe(1);
     screen.keys('C-d', 'y');
     await screen.shows('delete service/talker: done');
@@ -183,7 +183,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     screen.keys('G', 'P');
     await screen.shows('voters 3 to 4, can lose 1 before, 1 after');
     screen.keys('n');
-    await screen.shows('left as it was');
+    await screen.shows('cancelled');
     screen.keys('P', 'y');
     await screen.shows(new RegExp(`promote peer/${id}: done, can lose 1`));
     await screen.shows(new RegExp(`${id} +follower +yes`));

@@ -49,7 +49,7 @@ test('a URL leads to the route with the longest path of its host', () => {
 test('it says which hosts there are, which certificate is missing, and which service publishes a port', () => {
   expect(explain('http://10.0.0.1/x')).toEqual({
     answer: 'nothing',
-    problems: ['no route fits 10.0.0.1/x: there are routes for *.example.org, shop.example.org'],
+    problems: ['no route matches 10.0.0.1/x: there are routes for *.example.org, shop.example.org'],
   });
   expect(explain('https://shop.example.org').problems).toContain(
     'the route has no certificate: it says `tls: off`',

@@ -2,36 +2,31 @@
 
 import { describe, expect, test } from 'vitest';
 import { emptyMemory, parseMemory } from '../../src/views/model/memory.ts';
-import type { Effect, Write } from '../../src/views/model/messages.ts';
+import { write } from '../../src/views/model/questions.ts';
 import { demoStats } from './demo-cluster.ts';
 import { node } from './demo.ts';
-import { Driver } from './driver.ts';
-
-const writesOf = (effects: readonly Effect[]): readonly Write[] =>
-  effects.flatMap((one) => (one.kind === 'write' ? [one.write] : []));
+import { Driver, requestsOf } from './driver.ts';
 
 describe('writes', () => {
   test('scaling up is done at once, scaling down is asked', () => {
     const driver = Driver.live();
     driver.press('1');
-    expect(writesOf(driver.press('S', 'backspace', '6', 'enter'))).toEqual([
-      { kind: 'scale', service: 'api', replicas: 6 },
-    ]);
-    expect(writesOf(driver.press('S', 'backspace', '1', 'enter'))).toEqual([]);
+    expect(requestsOf(driver.press('S', 'backspace', '6', 'enter'))).toEqual([['scale', 'api', 6]]);
+    expect(requestsOf(driver.press('S', 'backspace', '1', 'enter'))).toEqual([]);
     expect(driver.row('service/api')).toContain('4 to 1 replica; 3 processes will stop');
-    expect(writesOf(driver.press('x', 'enter', 'space'))).toEqual([]);
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'scale', service: 'api', replicas: 1 }]);
+    expect(requestsOf(driver.press('x', 'enter', 'space'))).toEqual([]);
+    expect(requestsOf(driver.press('y'))).toEqual([['scale', 'api', 1]]);
   });
 
   test.each([
     ['n', []],
     ['escape', []],
-    ['y', [{ kind: 'delete', collection: 'services', name: 'web' }]],
+    ['y', [['delete', 'services', 'web']]],
   ])('deletion answered with %s writes %j', (answer, writes) => {
     const driver = Driver.live();
     driver.press('1', 'G', 'ctrl-d');
     expect(driver.row('service/web')).toContain('3 running replicas will stop');
-    expect(writesOf(driver.press(answer))).toEqual(writes);
+    expect(requestsOf(driver.press(answer))).toEqual(writes);
   });
 
   test('act on every marked row, and the marks go', () => {
@@ -39,46 +34,44 @@ describe('writes', () => {
     driver.press('1', 'space', 'down', 'space');
     expect(driver.row('Services')).toContain('2 marked');
     driver.press('R');
-    expect(writesOf(driver.press('y'))).toEqual([
-      { kind: 'restart', service: 'api' },
-      { kind: 'restart', service: 'mail' },
+    expect(requestsOf(driver.press('y'))).toEqual([
+      ['restart', 'api'],
+      ['restart', 'mail'],
     ]);
     expect(driver.row('Services')).not.toContain('marked');
   });
 
   test('services are stopped after a question, and started at once', () => {
     const driver = Driver.live();
-    expect(writesOf(driver.press('1', 'O'))).toEqual([]);
+    expect(requestsOf(driver.press('1', 'O'))).toEqual([]);
     expect(driver.row('service/api')).toContain('will stop until it is started');
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'stop', service: 'api' }]);
-    expect(writesOf(driver.type(':start api'))).toEqual([{ kind: 'start', service: 'api' }]);
+    expect(requestsOf(driver.press('y'))).toEqual([['stop', 'api']]);
+    expect(requestsOf(driver.type(':start api'))).toEqual([['start', 'api']]);
   });
 
   test('a rollout is held, let go on and promoted at once, and aborted after a question', () => {
     const driver = Driver.live();
     driver.press('1');
-    const on = (action: string) => [{ kind: 'rollout', service: 'api', action }];
-    expect(writesOf(driver.press('H'))).toEqual(on('pause'));
-    expect(writesOf(driver.type(':resume api'))).toEqual(on('resume'));
-    expect(writesOf(driver.press('P'))).toEqual(on('promote'));
-    expect(writesOf(driver.press('A'))).toEqual([]);
-    expect(driver.row('service/api: revision 7')).toContain('is given up for the last complete one');
-    expect(writesOf(driver.press('y'))).toEqual(on('abort'));
+    const on = (action: string) => [['rollout', 'api', action]];
+    expect(requestsOf(driver.press('H'))).toEqual(on('pause'));
+    expect(requestsOf(driver.type(':resume api'))).toEqual(on('resume'));
+    expect(requestsOf(driver.press('P'))).toEqual(on('promote'));
+    expect(requestsOf(driver.press('A'))).toEqual([]);
+    expect(driver.row('service/api: revision 7')).toContain('is rolled back to the last complete one');
+    expect(requestsOf(driver.press('y'))).toEqual(on('abort'));
   });
 
   test('nodes are cordoned and labelled at once, and drained after a question', () => {
     const driver = Driver.live();
     driver.press('3');
-    expect(writesOf(driver.press('C'))).toEqual([{ kind: 'cordon', node: 'pi-1' }]);
-    expect(writesOf(driver.type(':uncordon pi-1'))).toEqual([{ kind: 'uncordon', node: 'pi-1' }]);
+    expect(requestsOf(driver.press('C'))).toEqual([['cordon', 'pi-1']]);
+    expect(requestsOf(driver.type(':uncordon pi-1'))).toEqual([['uncordon', 'pi-1']]);
     const labels = { disk: 'ssd', zone: null };
-    expect(writesOf(driver.type(':label pi-1 disk=ssd zone-'))).toEqual([
-      { kind: 'label', node: 'pi-1', labels },
-    ]);
-    expect(writesOf(driver.type(':label pi-1 disk'))).toEqual([]);
-    expect(writesOf(driver.press('D'))).toEqual([]);
+    expect(requestsOf(driver.type(':label pi-1 disk=ssd zone-'))).toEqual([['label', 'pi-1', labels]]);
+    expect(requestsOf(driver.type(':label pi-1 disk'))).toEqual([]);
+    expect(requestsOf(driver.press('D'))).toEqual([]);
     expect(driver.row('node/pi-1:')).toMatch(/\d replicas? will move/);
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'drain', node: 'pi-1' }]);
+    expect(requestsOf(driver.press('y'))).toEqual([['drain', 'pi-1', {}]]);
   });
 
   test('a drain says what fits no other node, and with a time what that means', () => {
@@ -87,7 +80,7 @@ describe('writes', () => {
     driver.type(':drain pi-1 10m');
     expect(driver.row('Replicas that are left')).toContain('after 10m will be stopped');
     expect(driver.row('mail/0:')).toContain('3 node(s) lack the labels');
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'drain', node: 'pi-1', deadlineSeconds: 600 }]);
+    expect(requestsOf(driver.press('y'))).toEqual([['drain', 'pi-1', { deadlineSeconds: 600 }]]);
     driver.type(':drain pi-1 soon');
     expect(driver.row('the deadline is a time')).toContain('"soon"');
   });
@@ -99,33 +92,29 @@ describe('writes', () => {
     driver.take({ kind: 'changes', changes, resourceVersion: '19000' });
     driver.press('3', 'e');
     expect(driver.row('Labels of pi-1')).toContain('disk=ssd rack=a');
-    expect(writesOf(driver.press('backspace', 'b', 'enter'))).toEqual([
-      { kind: 'label', node: 'pi-1', labels: { rack: 'b' } },
-    ]);
+    expect(requestsOf(driver.press('backspace', 'b', 'enter'))).toEqual([['label', 'pi-1', { rack: 'b' }]]);
     driver.press('e', ...Array.from({ length: 7 }, () => 'backspace'));
-    expect(writesOf(driver.press('enter'))).toEqual([
-      { kind: 'label', node: 'pi-1', labels: { rack: null } },
-    ]);
+    expect(requestsOf(driver.press('enter'))).toEqual([['label', 'pi-1', { rack: null }]]);
     driver.press('e');
-    expect(writesOf(driver.press('enter'))).toEqual([]);
+    expect(requestsOf(driver.press('enter'))).toEqual([]);
   });
 
   test('what touches the quorum shows what may be lost before and after', () => {
     const driver = Driver.live();
     driver.press('4', 'ctrl-d');
     expect(driver.row('voters 3')).toContain('voters 3 to 2, can lose 1 before, 0 after');
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'remove', peer: 'pi-1' }]);
+    expect(requestsOf(driver.press('y'))).toEqual([['removePeer', 'pi-1']]);
     driver.press('T');
     expect(driver.row('hands leadership')).toContain('pi-2 hands leadership to pi-1');
     expect(driver.row('voters 3')).toContain('can lose 1 before, 1 after');
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'transfer', to: 'pi-1' }]);
+    expect(requestsOf(driver.press('y'))).toEqual([['transferLeadership', 'pi-1']]);
   });
 
   test('a voter that is missing is told before another one is taken away', () => {
     const driver = Driver.live();
     driver.take({ kind: 'stats', stats: demoStats(0, { quorum: { need: 2, have: 2, voters: 3 } }) });
     driver.press('4', 'ctrl-d');
-    expect(driver.row('cannot be heard now')).toContain('1 voter of 3');
+    expect(driver.row('unreachable')).toContain('1 voter of 3');
   });
 
   test('only a node that is down can be deleted', () => {
@@ -138,7 +127,7 @@ describe('writes', () => {
       resourceVersion: '19000',
     });
     driver.press('G', 'ctrl-d');
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'delete', collection: 'nodes', name: 'pi-5' }]);
+    expect(requestsOf(driver.press('y'))).toEqual([['delete', 'nodes', 'pi-5']]);
   });
 
   test('undo goes to the selected revision, and not to the current one', () => {
@@ -146,7 +135,7 @@ describe('writes', () => {
     driver.press('1', 'v', 'U');
     expect(driver.row('current one')).toContain('revision 7');
     driver.press('down', 'U');
-    expect(writesOf(driver.press('y'))).toEqual([{ kind: 'undo', service: 'api', revision: 6 }]);
+    expect(requestsOf(driver.press('y'))).toEqual([['undo', 'api', { revision: 6 }]]);
   });
 
   test('none are made with --read-only, by key or by command', () => {
@@ -156,7 +145,7 @@ describe('writes', () => {
     driver.type(':scale web 9');
     expect(driver.row('read-only')).toBeDefined();
     driver.press('4', 'T', 'y', 'ctrl-d', 'y');
-    expect(writesOf(driver.effects)).toEqual([]);
+    expect(requestsOf(driver.effects)).toEqual([]);
     driver.type(':replicas');
     driver.press('s');
     expect(driver.effects.some((one) => one.kind === 'edit' || one.kind === 'shell')).toBe(false);
@@ -166,7 +155,7 @@ describe('writes', () => {
     const driver = Driver.live();
     driver.take({
       kind: 'written',
-      write: { kind: 'scale', service: 'web', replicas: 5 },
+      write: write('scale service/web to 5', (client) => client.scale('web', 5)),
       outcome: 'accepted',
     });
     expect(driver.row('accepted')).toContain('scale service/web to 5: accepted');
@@ -184,7 +173,7 @@ describe('commands', () => {
     ['ev', 'Events'],
     ['why mail', 'Why service/mail'],
     ['plan --lose pi-3', 'Plan without node/pi-3 [2]'],
-    ['plan', 'plan of what? :plan NODE'],
+    ['plan', 'usage: :plan NODE'],
     ['describe node/pi-3', 'Describe node/pi-3'],
     ['yaml mail/0', 'YAML assignment/mail-0-r3'],
     ['revisions api', 'Revisions service/api'],
@@ -192,7 +181,7 @@ describe('commands', () => {
     ['services -l tier=front', '[1 of 4] /-l tier=front'],
     ['nonsense', 'there is no command "nonsense"'],
     ['why nobody', 'there is no nobody'],
-    ['logs', 'logs of what?'],
+    ['logs', 'usage: :logs SERVICE'],
   ])(':%s leads to %s', (text, shown) => {
     const driver = Driver.live();
     driver.type(`:${text}`);
@@ -205,9 +194,7 @@ describe('commands', () => {
     expect(driver.canvas().texts().at(-1)).toBe(':scale');
     driver.press('space', 'w', 'tab');
     expect(driver.canvas().texts().at(-1)).toBe(':scale web');
-    expect(writesOf(driver.press('space', '9', 'enter'))).toEqual([
-      { kind: 'scale', service: 'web', replicas: 9 },
-    ]);
+    expect(requestsOf(driver.press('space', '9', 'enter'))).toEqual([['scale', 'web', 9]]);
   });
 
   test('up and down bring back old ones, which are remembered', () => {

@@ -1,5 +1,6 @@
 // A model under test: keys and data in, the screen as text out. Time stands still unless a test moves it.
 
+import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Canvas } from '../../src/views/model/canvas.ts';
@@ -107,4 +108,18 @@ export class Driver {
   #now(): { readonly wallMs: number; readonly monotonicMs: number } {
     return { wallMs: demoMs + this.#elapsedMs, monotonicMs: this.#elapsedMs };
   }
+}
+
+/** The client calls that the writes among `effects` make: each a method and its arguments. */
+export function requestsOf(effects: readonly Effect[]): readonly (readonly unknown[])[] {
+  const calls: unknown[][] = [];
+  const record =
+    (method: string | symbol) =>
+    (...args: unknown[]) => {
+      calls.push([method, ...args]);
+      return new Promise(() => undefined);
+    };
+  const client = new Proxy({}, { get: (_, method) => record(method) }) as OrionClient;
+  for (const effect of effects) if (effect.kind === 'write') void effect.write.send(client);
+  return calls;
 }

@@ -15,7 +15,7 @@ test('a refusal is told in words of the screen, and never in those that the API 
   }
   expect(
     failureText(problem('NO_QUORUM', 'Two of three are missing', 'Nothing was applied. Bring them.')),
-  ).toBe('Two of three are missing. Nothing was applied. Who is there: :raft.');
+  ).toBe('Two of three are missing. Nothing was applied. Check the peers with :raft.');
 });
 
 test('what a later peer says, or nobody did, is told as it is', () => {

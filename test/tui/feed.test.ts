@@ -5,6 +5,7 @@ import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { Feed } from '../../src/views/live/feed.ts';
 import type { Input } from '../../src/views/model/messages.ts';
+import { write } from '../../src/views/model/questions.ts';
 import { answers, type Behaviour, type FakePeer, fakePeer, stopFakePeers } from '../client/fake-peer.ts';
 import { until } from '../e2e/until.ts';
 import { demoCluster, demoStats } from './demo-cluster.ts';
@@ -94,8 +95,14 @@ test('a write is answered with what came of it, or why it failed', async () => {
     );
   });
   const { feed, inputs } = feedOf(peer);
-  feed.write({ kind: 'delete', collection: 'services', name: 'web' });
-  feed.write({ kind: 'scale', service: 'web', replicas: 3 });
+  feed.write(
+    write(
+      'delete service/web',
+      (client) => client.delete('services', 'web'),
+      () => 'done',
+    ),
+  );
+  feed.write(write('scale service/web to 3', (client) => client.scale('web', 3)));
   const written = await until('one is done', () => inputs.find((one) => one.kind === 'written'));
   expect(written).toMatchObject({ outcome: 'done' });
   const failed = await until('one has failed', () => inputs.find((one) => one.kind === 'failed'));

@@ -12,7 +12,7 @@ test('news that stay away make it stale after three seconds, and the banner coun
   expect(driver.text()).not.toContain('STALE');
   expect(driver.row('via')).toContain('● live');
   driver.pass(9_500);
-  expect(driver.row('STALE')).toContain('STALE 12 s: pi-1 says nothing');
+  expect(driver.row('STALE')).toContain('STALE 12 s: no data from pi-1');
   expect(driver.row('via')).toContain('● not live');
 });
 
@@ -27,7 +27,7 @@ test('a peer that is gone is told with the one that is tried; then it is live ag
   driver.take({ kind: 'stats', stats: demoStats() });
   expect(driver.text()).not.toContain('STALE');
   expect(driver.row('via')).toContain('via pi-3 ● live');
-  expect(driver.row('now with')).toContain('now with pi-3; pi-1 is gone or silent');
+  expect(driver.row('switched to')).toContain('switched to pi-3; pi-1 is unreachable');
   driver.pass(7_000);
   driver.take({ kind: 'stats', stats: demoStats() });
   expect(driver.text().split('\n').slice(3)).toEqual(selected);
@@ -43,7 +43,7 @@ test('a change of peers that takes no time is no reason for a banner', () => {
 test('a peer without news of its leader is as stale as those', () => {
   const driver = Driver.live();
   driver.take({ kind: 'stats', stats: { ...demoStats(), ageMs: 8_000 } });
-  expect(driver.row('STALE')).toContain('STALE 8 s: pi-1 does not hear its leader pi-2');
+  expect(driver.row('STALE')).toContain('STALE 8 s: pi-1 has lost contact with leader pi-2');
 });
 
 test('a peer that hears no leader says so', () => {
@@ -52,7 +52,7 @@ test('a peer that hears no leader says so', () => {
     kind: 'stats',
     stats: demoStats(0, { leader: null, quorum: { need: 2, have: null, voters: 3 } }),
   });
-  expect(driver.row('NO LEADER')).toContain('NO LEADER: pi-1 hears none; nothing can be written');
+  expect(driver.row('NO LEADER')).toContain('NO LEADER: pi-1 cannot reach one; writes are unavailable');
   expect(driver.row('term 7')).toContain('no leader · 3 voters, 2 needed');
 });
 
@@ -66,9 +66,9 @@ test('a peer of a minority has figures of its own: there is no leader, and the o
     quorum: { need: 2, have: null, voters: 3 },
   };
   driver.take({ kind: 'view', cluster: view });
-  expect(driver.row('NO LEADER')).toContain('NO LEADER: pi-1 hears none; nothing can be written; STALE 6 s');
+  expect(driver.row('NO LEADER')).toContain('NO LEADER: pi-1 cannot reach one; writes are unavailable; STALE 6 s');
   expect(driver.row('term 7')).toContain('no leader · 3 voters, 2 needed');
-  expect(driver.row('Quorum')).toContain('who is there is not known');
+  expect(driver.row('Quorum')).toContain('reachable voters unknown');
   driver.take({ kind: 'stats', stats: demoStats() });
   expect(driver.text()).not.toContain('NO LEADER');
 });

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Route } from '../../src/model/objects.ts';
+import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { views } from '../../tui/model/views.ts';
 import { demoJobs } from './demo-jobs.ts';
@@ -165,8 +166,12 @@ test.each(screens)('the screen $name is as it was', ({ name, options = {}, keys,
   expect(readFileSync(fileOf(name), 'utf8')).toBe(text);
 });
 
-test('every view has a golden screen of its name', () => {
-  const names = new Set(screens.map(({ name }) => name));
+// kinds.test.ts covers the list of every kind.
+test('every other view has a golden screen of its name', () => {
+  const names = new Set([
+    ...screens.map(({ name }) => name),
+    ...kindNames.map((kind) => kindView(kind).page.id),
+  ]);
   expect(views.map(({ id }) => id).filter((id) => !names.has(id))).toEqual([]);
 });
 

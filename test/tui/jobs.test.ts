@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import type { Run } from '../../src/model/objects.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { demoJobs, run } from './demo-jobs.ts';
-import { Driver } from './driver.ts';
+import { Driver, requestsOf } from './driver.ts';
 
 function screenAfter(command: string, options: Partial<ModelOptions> = {}): Driver {
   const driver = Driver.live(options);
@@ -13,24 +13,21 @@ function screenAfter(command: string, options: Partial<ModelOptions> = {}): Driv
   return driver;
 }
 
-const writesOf = ({ effects }: Driver): readonly unknown[] =>
-  effects.flatMap((one) => (one.kind === 'write' ? one.write : []));
-
 test.each([
-  ['jobs', ['r'], { kind: 'run', job: 'backup' }],
-  ['runs', ['r'], { kind: 'run', job: 'sync' }],
-  ['run report', [], { kind: 'run', job: 'report' }],
-  ['jobs sync', ['c'], { kind: 'cancel', run: 'sync-7' }],
-  ['schedule', ['c'], { kind: 'cancel', run: 'sync-7' }],
-  ['cancel sync-7', [], { kind: 'cancel', run: 'sync-7' }],
-  ['jobs', ['ctrl-d'], { kind: 'delete', collection: 'jobs', name: 'backup' }],
+  ['jobs', ['r'], ['runJob', 'backup']],
+  ['runs', ['r'], ['runJob', 'sync']],
+  ['run report', [], ['runJob', 'report']],
+  ['jobs sync', ['c'], ['cancelRun', 'sync-7']],
+  ['schedule', ['c'], ['cancelRun', 'sync-7']],
+  ['cancel sync-7', [], ['cancelRun', 'sync-7']],
+  ['jobs', ['ctrl-d'], ['delete', 'jobs', 'backup']],
 ])(':%s %j asks before it writes, and never writes on a read-only screen', (command, keys, write) => {
   for (const readOnly of [false, true]) {
     const driver = screenAfter(command, { readOnly });
     driver.press(...keys);
-    expect(writesOf(driver)).toEqual([]);
+    expect(requestsOf(driver.effects)).toEqual([]);
     driver.press('y');
-    expect(writesOf(driver)).toEqual(readOnly ? [] : [write]);
+    expect(requestsOf(driver.effects)).toEqual(readOnly ? [] : [write]);
   }
 });
 

@@ -167,7 +167,7 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     await page.keyboard.type('1/mail\n');
     expect(await page.evaluate('location.href')).toContain('/services?filter=mail');
     await page.keyboard.type('Smany\n');
-    await expectText('"many" is no number of replicas', dialog());
+    await expectText('"many" is not a number of replicas', dialog());
     expect(await violations(page)).toEqual([]);
     await page.keyboard.press('Control+a');
     await page.keyboard.type('2\n');
@@ -348,7 +348,7 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
   test('a drain says whether the replicas have room, and empties the node', async () => {
     await visit(page, '/nodes/node-3');
     await button(page, 'Drain').click();
-    await expectText('every replica that moves has room on another node', dialog());
+    await expectText('every replica that moves fits on another node', dialog());
     expect(await violations(page)).toEqual([]);
     await button(page, 'Drain node/node-3').click();
     await expectText(/^drained$/);
@@ -391,7 +391,7 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
     await rollOut('3');
     await expectText('Revision 3');
     await button(page, 'Abort rollout').click();
-    await expectText('service/beta: revision 3 is given up', dialog());
+    await expectText('service/beta: revision 3 is rolled back', dialog());
     await button(dialog(), 'Abort rollout').click();
     await untilComplete(4);
     expect((await shop.client.get('services', 'beta')).spec.env).toEqual({ version: '2' });

@@ -2,7 +2,7 @@
 
 import { isKind } from '../../src/model/kinds.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
-import { actions } from '../../src/views/model/actions.ts';
+import { offerFor } from '../../src/views/model/actions.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
 import { pauseLog, scrollLog, searchLog } from '../../src/views/model/log-session.ts';
 import type { Mouse } from '../../src/views/model/messages.ts';
@@ -206,14 +206,10 @@ function regarding({ world }: State, ref: Ref): Ref | undefined {
 
 /** The action of `key` on the marked rows, else on the selected one, else on what the view is about. */
 function act(state: State, key: string): void {
-  const action = actions.find((one) => one.key === key);
-  if (action === undefined) return;
-  if (action.writes && state.options.readOnly)
-    return state.settle(say(`${action.hint}: this screen is read-only`));
-  const targets = targetsOf(state);
-  if (targets.length === 0) return;
-  const outcome = action.run(targets, state.world);
-  if (outcome !== undefined) state.settle(outcome);
+  const offer = offerFor(key, targetsOf(state), state.world);
+  if (offer === undefined) return;
+  const isRefused = offer.role !== undefined && state.options.readOnly;
+  state.settle(isRefused ? say(`${offer.hint}: this screen is read-only`) : offer.outcome);
 }
 
 /** What actions act on now. */

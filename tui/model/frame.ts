@@ -72,7 +72,7 @@ function freshness({ peer, live, glyphs }: FrameFacts): Line {
 
 /** `term 7 · idx 18,233 · leader pi-2 · 3/3 voters, can lose 1 · fsync p99 4 ms`; pale while it is old. */
 function strip({ world: { stats, cluster }, glyphs, live }: FrameFacts): Line {
-  if (cluster === undefined) return [span(' no figures of the cluster yet', 'dim')];
+  if (cluster === undefined) return [span(' no cluster status yet', 'dim')];
   const { term, commitIndex, leader, quorum } = cluster;
   const parts: readonly Span[] = [
     span(`term ${grouped(term)}`),

@@ -6,16 +6,18 @@
 // M4. Data that comes late (of a log that was closed, of a service that nobody looks at) changes nothing.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import { actions } from '../../src/views/model/actions.ts';
+import { closest } from '../../src/views/kinds/owners.ts';
+import { keyText, offersFor } from '../../src/views/model/actions.ts';
 import { Canvas } from '../../src/views/model/canvas.ts';
 import { paintQuestion } from '../../src/views/model/dialog.ts';
 import type { PeerEvent } from '../../src/views/model/freshness.ts';
 import { addLines } from '../../src/views/model/log-session.ts';
 import type { Effect, Input, Now } from '../../src/views/model/messages.ts';
 import type { Outcome } from '../../src/views/model/outcome.ts';
-import { historyOf, isSameWish, type UsageWish } from '../../src/views/model/usage.ts';
+import type { Ref } from '../../src/views/model/refs.ts';
+import { isSameWish, type UsageWish } from '../../src/views/model/usage.ts';
 import type { Body, ViewContext } from '../../src/views/model/view.ts';
-import { describeWrite } from '../../src/views/model/writes.ts';
+import type { World } from '../../src/views/model/world.ts';
 import { hasPane, paintBody, tableWidth } from './body.ts';
 import { browseKey, browseMouse, targetsOf } from './browsing.ts';
 import { type FrameFacts, paintFrame, rowsAbove, rowsBelow } from './frame.ts';
@@ -116,10 +118,10 @@ export class Model {
         world.usage.node = input;
         return undefined;
       case 'written':
-        if (input.write.kind === 'move') world.plans.rebalance.onMoveAccepted(input.write.move);
-        return state.say(`${describeWrite(input.write)}: ${input.outcome}`, 'good');
+        if (input.write.move !== undefined) world.plans.rebalance.onMoveAccepted(input.write.move);
+        return state.say(`${input.write.what}: ${input.outcome}`, 'good');
       case 'failed':
-        if (input.write?.kind === 'move') world.plans.rebalance.stop();
+        if (input.write?.move !== undefined) world.plans.rebalance.stop();
         return state.say(`${input.what}: ${input.error}`, 'bad');
       default:
         return unreachable(input);
@@ -138,7 +140,7 @@ export class Model {
       this.#heard = event.peer;
       if (before !== undefined && before !== event.peer) {
         state.say(
-          `now with ${this.#peerName(event.peer)}; ${this.#peerName(before)} is gone or silent`,
+          `switched to ${this.#peerName(event.peer)}; ${this.#peerName(before)} is unreachable`,
           'warn',
         );
       }
@@ -242,7 +244,7 @@ export class Model {
     const { place, world } = this.#state;
     const { logs } = place;
     if (logs === undefined) return world.plans.rebalance.note;
-    const how = logs.following ? 'following' : 'held';
+    const how = logs.following ? 'following' : 'paused';
     const end = logs.ended === undefined ? how : (logs.ended.error ?? 'ended');
     return `${logs.before === undefined ? '' : 'before its last start, '}${logs.lines.length} lines, ${end}${logs.wrapped ? ', wrapped' : ''}`;
   }
@@ -257,24 +259,10 @@ export class Model {
     ];
     if (state.place.logs !== undefined)
       return [['f', 'follow'], ['w', 'wrap'], ['n N', 'find'], ['Esc', 'back'], ...general];
-    const targets = targetsOf(state);
-    const possible = actions.filter(
-      (one) =>
-        !(one.writes && state.options.readOnly) &&
-        targets.length > 0 &&
-        one.run(targets, state.world) !== undefined,
-    );
-    const [first] = targets;
-    const urges = possible.flatMap((one) => {
-      const hint = first && one.urge?.(first, state.world);
-      return hint === undefined ? [] : [{ key: one.label, hint }];
-    });
-    const others = possible.filter((one) => urges.every(({ key }) => key !== one.label));
-    return [
-      ...general,
-      ...urges.map(({ key, hint }) => [key, hint] as const),
-      ...others.map((one) => [one.label, one.hint] as const),
-    ];
+    const offers = offersFor(targetsOf(state), state.world)
+      .filter(({ role }) => role === undefined || !state.options.readOnly)
+      .toSorted((a, b) => Number(b.isUrgent) - Number(a.isUrgent));
+    return [...general, ...offers.map(({ key, hint }) => [keyText(key), hint] as const)];
   }
 
   /** Peers by id where they are known. */
@@ -282,4 +270,12 @@ export class Model {
     const peer = this.#state.world.cluster?.peers.find((one) => one.api === url);
     return peer?.id ?? url.replace(/^https?:\/\//, '');
   }
+}
+
+/** The usage history to load for `ref`. That of a replica is part of its service's. */
+function historyOf(world: World, ref: Ref | undefined): UsageWish['history'] {
+  if (ref?.kind === 'Node') return { kind: 'Node', name: ref.name };
+  if (ref?.kind !== 'Service' && ref?.kind !== 'Assignment') return undefined;
+  const service = closest(world, ref, 'Service');
+  return service && { kind: 'Service', name: service.name };
 }

@@ -129,7 +129,7 @@ export class State {
         return this.say(outcome.text, outcome.tone);
       case 'halt':
         this.world.plans.rebalance.stop();
-        return this.say('the rebalance has ended; the cluster completes the move under way', 'warn');
+        return this.say('the rebalance stopped; the cluster completes the current move', 'warn');
       default:
         return unreachable(outcome);
     }

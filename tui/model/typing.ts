@@ -100,7 +100,7 @@ function inFilter(state: State, mode: Of<'filter'>, key: string): void {
 function inPrompt(state: State, mode: Of<'prompt'>, key: string): void {
   if (key === 'escape' || key === 'ctrl-c') {
     state.mode = browse;
-    return state.settle(say('left as it was', 'dim'));
+    return state.settle(say('cancelled', 'dim'));
   }
   if (key !== 'enter') {
     state.mode = { ...mode, editor: typed(mode.editor, key) };
@@ -117,12 +117,12 @@ function inQuestion(state: State, { question }: Of<'ask'>, key: string): void {
     if (writes.length === 0) return;
     state.mode = browse;
     for (const write of writes) {
-      if (write.kind === 'move') state.world.plans.rebalance.start();
+      if (write.move !== undefined) state.world.plans.rebalance.start();
       state.effect({ kind: 'write', write });
     }
     state.place.list.marks.clear();
   } else if (key === 'n' || key === 'N' || key === 'escape' || key === 'ctrl-c' || key === 'q') {
     state.mode = browse;
-    state.settle(say('left as it was', 'dim'));
+    state.settle(say('cancelled', 'dim'));
   }
 }

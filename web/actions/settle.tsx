@@ -80,7 +80,7 @@ function Confirmation({ question }: { readonly question: Question }): VNode {
   const writes = writesOf(question, plans);
   const confirm = (): void => {
     closeDialog();
-    if (writes.some(({ kind }) => kind === 'move')) plans.rebalance.start();
+    if (writes.some(({ move }) => move !== undefined)) plans.rebalance.start();
     for (const write of writes) perform({ kind: 'write', write });
   };
   const onKeyDown = ({ key }: KeyboardEvent): void => {
@@ -99,7 +99,7 @@ function Confirmation({ question }: { readonly question: Question }): VNode {
           Back
         </button>
         <button
-          class={writes.every(({ kind }) => kind === 'run' || kind === 'move') ? 'primary' : 'danger'}
+          class={question.isHarmless ? 'primary' : 'danger'}
           disabled={writes.length === 0}
           onClick={confirm}
         >

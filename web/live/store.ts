@@ -4,7 +4,6 @@
 // S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
 
 import { type ObjectKind, objectKinds } from '../../src/model/kinds.ts';
-import type { PeerView } from '../../src/protocol/api/api.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
 import { Feed } from '../../src/views/live/feed.ts';
 import { Freshness } from '../../src/views/model/freshness.ts';
@@ -15,7 +14,6 @@ import { type Outcome, say } from '../../src/views/model/outcome.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import type { ViewContext } from '../../src/views/model/view.ts';
 import { World } from '../../src/views/model/world.ts';
-import { describeWrite } from '../../src/views/model/writes.ts';
 import { client, may, openClient } from '../session/session.ts';
 import { Signal } from '../signal.ts';
 
@@ -45,10 +43,6 @@ class Store {
   /** The time by the leader's clock, which stamps all objects. */
   get wallMs(): number {
     return Date.now() + this.#skewMs;
-  }
-
-  peer(id: string): PeerView | undefined {
-    return this.world.cluster?.peers.find((one) => one.id === id);
   }
 
   /** Returns the function that stops the watch and forgets the cluster. */
@@ -155,10 +149,10 @@ class Store {
         plans.moves = input.answer;
         return plans.rebalance.onPlan(input.answer);
       case 'written':
-        if (input.write.kind === 'move') plans.rebalance.onMoveAccepted(input.write.move);
-        return say(`${describeWrite(input.write)}: ${input.outcome}`, 'good');
+        if (input.write.move !== undefined) plans.rebalance.onMoveAccepted(input.write.move);
+        return say(`${input.write.what}: ${input.outcome}`, 'good');
       case 'failed':
-        if (input.write?.kind === 'move') plans.rebalance.stop();
+        if (input.write?.move !== undefined) plans.rebalance.stop();
         return say(`${input.what}: ${input.error}`, 'bad');
       default: // views fetch logs, revisions and histories themselves
     }

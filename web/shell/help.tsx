@@ -1,7 +1,8 @@
 // The list of shortcuts, and the switch that turns them off (WCAG 2.1.4).
 
 import type { VNode } from 'preact';
-import { actions } from '../../src/views/model/actions.ts';
+import { kindNames, kindView } from '../../src/views/kinds/list.ts';
+import { commonActions, keyText } from '../../src/views/model/actions.ts';
 import { useSignal } from '../signal.ts';
 import { closeDialog, openDialog } from '../ui/modal.tsx';
 import { preference } from '../ui/preference.ts';
@@ -10,8 +11,15 @@ import { sections } from './sections.ts';
 
 export const singleKeys = preference('shortcuts', 'on');
 
-/** The page has no XRay, and chooses earlier output in its log viewer. */
-export const keyActions = actions.filter(({ key }) => key !== 'x' && key !== 'p');
+/** The dashboard has no XRay, and selects earlier output in its log viewer. */
+export const terminalOnlyKeys = new Set(['x', 'p']);
+
+/** Kinds share keys, so each pair of key and hint is listed once. */
+const actionKeys = new Map(
+  [...commonActions, ...kindNames.flatMap((kind) => kindView(kind).actions ?? [])]
+    .filter(({ key }) => !terminalOnlyKeys.has(key))
+    .map(({ key, hint }) => [`${key} ${hint}`, [keyText(key), capitalized(hint)] as const]),
+);
 
 const groups: Readonly<Record<string, readonly (readonly [string, string])[]>> = {
   'Go to': sections.flatMap(({ keys, title }) =>
@@ -26,10 +34,7 @@ const groups: Readonly<Record<string, readonly (readonly [string, string])[]>> =
     ['Esc q', 'Up'],
     ['?', 'Shortcuts'],
   ],
-  'On the focused row, or the object of the page': keyActions.map(({ label, hint }) => [
-    label,
-    capitalized(hint),
-  ]),
+  'On the focused row, or the object of the page': [...actionKeys.values()],
 };
 
 export const openHelp = (): void => openDialog('Keyboard shortcuts', () => <Help />);

@@ -5,7 +5,7 @@ import type { Role } from '../../src/model/security/roles.ts';
 import type { IconName } from '../../src/views/icons.ts';
 import type { KindName } from '../../src/views/kinds/kind-view.ts';
 import { kindNames, kindView } from '../../src/views/kinds/list.ts';
-import { rebalance } from '../../src/views/model/node-questions.ts';
+import { rebalance } from '../../src/views/kinds/node-actions.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import type { Command } from '../actions/commands.ts';
 import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';

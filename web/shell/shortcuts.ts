@@ -1,11 +1,12 @@
 // The keys of the terminal UI. The selection is the browser's focus: a key acts on the focused row, or else on the object of the page.
 
+import { offerFor } from '../../src/views/model/actions.ts';
 import { commandsFor } from '../actions/commands.ts';
 import { settle } from '../actions/settle.tsx';
 import { store } from '../live/store.ts';
 import { parsePath, pathOf } from '../paths.ts';
 import { navigate } from '../router.ts';
-import { keyActions, openHelp, singleKeys } from './help.tsx';
+import { openHelp, singleKeys, terminalOnlyKeys } from './help.tsx';
 import { openPalette } from './palette.tsx';
 import { commandsOf, sections } from './sections.ts';
 
@@ -48,9 +49,9 @@ function handlerOf(key: string): (() => void) | undefined {
     ...sections.filter(({ id }) => id === section).flatMap(commandsOf),
     ...(subject ? commandsFor(subject) : []),
   ];
-  const outcome =
-    subject && keyActions.find((one) => one.key === key && !one.writes)?.run([subject], store.world);
-  return outcome ? () => settle(outcome) : commands.find((one) => one.key === key)?.run;
+  const offer = subject && !terminalOnlyKeys.has(key) ? offerFor(key, [subject], store.world) : undefined;
+  if (offer !== undefined && offer.role === undefined) return () => settle(offer.outcome);
+  return commands.find((one) => one.key === key)?.run;
 }
 
 function onKeyDown(event: KeyboardEvent): void {

@@ -2,7 +2,8 @@
 
 import type { VNode } from 'preact';
 import type { Event } from '../../src/model/objects.ts';
-import { objectOf, type Ref, refOf, refText, serviceOf } from '../../src/views/model/refs.ts';
+import { closest } from '../../src/views/kinds/owners.ts';
+import { objectOf, type Ref, refOf, refText } from '../../src/views/model/refs.ts';
 import { eventsOf, latestFirst, regardingText } from '../../src/views/pages/events.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import { printable } from '../../src/views/text.ts';
@@ -70,7 +71,7 @@ export function Events({ subject }: Partial<About>): VNode {
 
 /** A replica shares the lane of its service; those that are gone share one lane. */
 function laneOf(event: Event): string {
-  const service = serviceOf(store.world, refOf(event));
+  const service = closest(store.world, refOf(event), 'Service')?.name;
   if (service !== undefined) return refText({ kind: 'Service', name: service });
   return event.spec.regarding.kind === 'Assignment' ? 'former replicas' : regardingText(event, store);
 }

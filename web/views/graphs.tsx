@@ -1,8 +1,9 @@
 // The last 15 minutes of a service, a replica or a node.
 
 import type { VNode } from 'preact';
+import { closest } from '../../src/views/kinds/owners.ts';
 import { combined, newestOf } from '../../src/views/model/graph.ts';
-import { type Ref, serviceOf } from '../../src/views/model/refs.ts';
+import { type Ref } from '../../src/views/model/refs.ts';
 import { duration } from '../../src/views/model/wording.ts';
 import { latestFirst } from '../../src/views/pages/events.ts';
 import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
@@ -50,7 +51,7 @@ async function ofNode({ name }: Ref): Promise<Usage> {
 }
 
 async function ofReplicas(subject: Ref): Promise<Usage> {
-  const service = serviceOf(store.world, subject) ?? '';
+  const service = closest(store.world, subject, 'Service')?.name ?? '';
   const [usage, revisions] = await Promise.all([client.serviceUsage(service), client.revisions(service)]);
   const endMs = store.wallMs;
   histories.add(service, usage, endMs);

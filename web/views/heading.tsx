@@ -2,8 +2,9 @@
 
 import type { ComponentChildren, VNode } from 'preact';
 import { useEffect } from 'preact/hooks';
+import { deleteKey } from '../../src/views/model/questions.ts';
 import { printable } from '../../src/views/text.ts';
-import { type Command, deleteKey } from '../actions/commands.ts';
+import type { Command } from '../actions/commands.ts';
 
 export function Heading(props: {
   readonly title: string;

@@ -2,8 +2,8 @@
 
 import type { VNode } from 'preact';
 import type { RevisionView } from '../../src/protocol/api/api.ts';
+import { undo } from '../../src/views/kinds/service-actions.ts';
 import { span } from '../../src/views/model/cells.ts';
-import { undo } from '../../src/views/model/questions.ts';
 import { emptyText, valueOf } from '../../src/views/model/response.ts';
 import { resultTones } from '../../src/views/pages/revisions.ts';
 import { printable } from '../../src/views/text.ts';

@@ -4,8 +4,7 @@ import type { FunctionComponent, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import type { Role } from '../../src/model/security/roles.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
-import { objectOf, type Ref, refText } from '../../src/views/model/refs.ts';
-import { replicaName } from '../../src/views/model/world.ts';
+import { itemOf, objectOf, type Ref, refText } from '../../src/views/model/refs.ts';
 import { yamlLines } from '../../src/views/model/yaml-text.ts';
 import { commandsFor } from '../actions/commands.ts';
 import { store } from '../live/store.ts';
@@ -31,13 +30,10 @@ interface Tab {
   readonly role?: Role;
 }
 
-const find = (subject: Ref): object | undefined =>
-  subject.kind === 'Peer' ? store.peer(subject.name) : objectOf(store.world, subject);
-
 const Manifest = lazy(async () => (await import('./manifest.tsx')).Manifest);
 const Yaml = ({ subject }: About): VNode => (
   <div class="card">
-    <Code lines={yamlLines(find(subject))} />
+    <Code lines={yamlLines(itemOf(store.world, subject))} />
   </div>
 );
 /** Logs and the terminal render by themselves, and not for each frame of the store. */
@@ -59,6 +55,7 @@ const top: Tab = { id: 'top', title: 'Top', parts: [Top] };
 const why: Tab = { id: 'why', title: 'Why', parts: [Why] };
 const yaml: Tab = { id: 'yaml', title: 'YAML', parts: [Yaml] };
 
+/** A kind without an entry has a summary and its events. */
 const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
   Service: [
     summary(({ subject }) => <Rollout name={subject.name} />, Graphs, Replicas),
@@ -74,12 +71,11 @@ const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
   Node: [summary(Graphs, Replicas), events, top, { id: 'plan', title: 'If it fails', parts: [Plan] }],
   Job: [summary(Runs), logs, events, why],
   Run: [summary(), logs, why],
-  Plugin: [summary(), events],
-  Peer: [summary(), events],
+  Event: [summary()],
 };
 
 export function ObjectPage({ subject, tab }: About & { readonly tab: string }): VNode {
-  if (find(subject) === undefined) {
+  if (itemOf(store.world, subject) === undefined) {
     const isKnown = subject.kind !== 'Peer' || store.world.cluster !== undefined;
     return (
       <>
@@ -95,13 +91,14 @@ export function ObjectPage({ subject, tab }: About & { readonly tab: string }): 
   const object = objectOf(store.world, subject);
   const replica = object?.kind === 'Assignment' ? object : undefined;
   const state = object && kindView(object.kind).state?.(object);
-  const tabs = [...(tabsByKind[subject.kind] ?? [summary()]), yaml].filter(({ role }) =>
+  const alias = object && kindView(object.kind).alias?.(object);
+  const tabs = [...(tabsByKind[subject.kind] ?? [summary(), events]), yaml].filter(({ role }) =>
     may(role ?? 'readonly'),
   );
   const parts = tabs.find(({ id }) => id === tab)?.parts;
   return (
     <>
-      <Heading title={replica ? replicaName(replica) : subject.name} commands={commandsFor(subject)}>
+      <Heading title={alias?.value ?? subject.name} commands={commandsFor(subject)}>
         {state && <Badge {...state} />}
       </Heading>
       <nav class="tabs" aria-label="Tabs">

@@ -1,12 +1,8 @@
-// Everything that needs attention: the problems of the terminal UI, and those of routes and certificates.
+// The objects and peers that need attention, the most severe first.
 
 import type { VNode } from 'preact';
-import { certificateProblem } from '../../src/features/certificates/view.ts';
-import type { OrionObject } from '../../src/model/objects.ts';
-import { routeProblem } from '../../src/views/explain/route-state.ts';
-import { span } from '../../src/views/model/cells.ts';
-import { type Problem, problemsOf } from '../../src/views/model/problems.ts';
-import { refOf, refText } from '../../src/views/model/refs.ts';
+import { problemsOf } from '../../src/views/model/problems.ts';
+import { refText } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { printable } from '../../src/views/text.ts';
@@ -18,25 +14,12 @@ import { Badge, Link } from '../ui/text.tsx';
 
 const shownMax = 5;
 
-const problemOf = (object: OrionObject, state: string, why: string | undefined): readonly Problem[] =>
-  why === undefined ? [] : [{ ref: refOf(object), tone: 'warn', state: [span(state)], why }];
-
 export function Problems(): VNode | null {
   const { world, wallMs, freshness } = store;
   const [extent, setExtent] = useParam('problems');
-  const problems = [
-    ...problemsOf(world, wallMs),
-    ...[...world.objects.Route.values()].flatMap((one) =>
-      problemOf(
-        one,
-        'unavailable',
-        routeProblem(one.spec, (name) => world.services.get(name)),
-      ),
-    ),
-    ...[...world.objects.Certificate.values()].flatMap((one) =>
-      problemOf(one, 'not issued', certificateProblem(one)),
-    ),
-  ].sort((a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'));
+  const problems = problemsOf(world, wallMs).toSorted(
+    (a, b) => Number(b.tone === 'bad') - Number(a.tone === 'bad'),
+  );
   if (problems.length === 0) {
     const hasBanner = freshness.banner(performance.now(), String) !== undefined; // stale data, no quorum, or an alarm
     return hasBanner ? null : (

@@ -5,7 +5,7 @@ import { useMemo } from 'preact/hooks';
 import { bindingLines } from '../../src/model/services/binding.ts';
 import { whyJob } from '../../src/views/explain/why-job.ts';
 import { validatePlaces, type NodeVerdict } from '../../src/views/explain/why.ts';
-import { jobOf, serviceOf } from '../../src/views/model/refs.ts';
+import { closest } from '../../src/views/kinds/owners.ts';
 import { plural } from '../../src/views/model/wording.ts';
 import { printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
@@ -25,7 +25,7 @@ export function Why({ subject }: About): VNode {
 function Explanation({ subject }: About): VNode {
   const { world, wallMs } = store;
   const facts = { nodes: [...world.nodes.values()], assignments: [...world.assignments.values()], wallMs };
-  const job = world.objects.Job.get(jobOf(world, subject) ?? '');
+  const job = world.objects.Job.get(closest(world, subject, 'Job')?.name ?? '');
   if (job !== undefined) {
     const { summary, isHealthy, details, nodes } = whyJob(job, {
       ...facts,
@@ -44,7 +44,7 @@ function Explanation({ subject }: About): VNode {
       </>
     );
   }
-  const service = world.services.get(serviceOf(world, subject) ?? '');
+  const service = world.services.get(closest(world, subject, 'Service')?.name ?? '');
   if (service === undefined) return <Empty text="The service is gone." />;
   const replica = subject.kind === 'Assignment' ? world.assignments.get(subject.name) : undefined;
   const verdicts = validatePlaces(service, facts, replica);

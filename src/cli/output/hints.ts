@@ -5,8 +5,8 @@ import type { ErrorCode, OrionError } from '../../lib/errors.ts';
 import { ProblemError } from '../../protocol/api/problem.ts';
 
 const again = 'Run it again in a moment.';
-const whoIsThere = 'Who is there: orion cluster status.';
-const otherVersion = 'The peer may be of another version: see orion version.';
+const whoIsThere = 'Check the peers: orion cluster status.';
+const otherVersion = 'The peer may run another version: see orion version.';
 
 /** Empty: what happened says it all, as most messages do. */
 const remedies: Readonly<Partial<Record<ErrorCode, string>>> = {
@@ -23,19 +23,19 @@ const remedies: Readonly<Partial<Record<ErrorCode, string>>> = {
   RATE_LIMITED: '',
   UNAUTHENTICATED: '',
   FORBIDDEN: '',
-  NOT_FOUND: 'What there is: orion get KIND.',
+  NOT_FOUND: 'List the objects: orion get KIND.',
   METHOD_NOT_ALLOWED: otherVersion,
   UNSUPPORTED_MEDIA_TYPE: otherVersion,
   IDEMPOTENCY_MISMATCH: otherVersion,
   TIMEOUT: again,
   BUSY: again,
-  STALE: 'Look at it again, and decide anew: orion describe KIND NAME.',
-  PRECONDITION_FAILED: 'Look at it again, and decide anew: orion describe KIND NAME.',
-  IDEMPOTENCY_EXPIRED: 'Look whether it was done (orion get, orion describe), and run it again if not.',
-  OUTCOME_UNKNOWN: 'It may have been done: look (orion get, orion describe) before you run it again.',
+  STALE: 'Check its current state first: orion describe KIND NAME.',
+  PRECONDITION_FAILED: 'Check its current state first: orion describe KIND NAME.',
+  IDEMPOTENCY_EXPIRED: 'Check whether it was applied (orion get, orion describe), and run it again if not.',
+  OUTCOME_UNKNOWN: 'It may have been applied: check (orion get, orion describe) before you run it again.',
   LAST_VOTER: 'Add another voter first: orion cluster add.',
-  EXPIRED: 'So much has changed meanwhile: run it again.',
-  HEADERS_TOO_LARGE: 'Give shorter selectors.',
+  EXPIRED: 'Too much has changed in the meantime: run it again.',
+  HEADERS_TOO_LARGE: 'Use shorter selectors.',
   SLOW_WATCHER: 'Read faster, or watch less: --selector, --field-selector.',
   NO_LEADER: whoIsThere,
   NO_QUORUM: whoIsThere,
@@ -53,7 +53,7 @@ export function messageFor(error: OrionError): string {
     detail,
     help.startsWith(nothingApplied) ? nothingApplied : '',
     remedy,
-    operation === undefined ? '' : `Any peer knows for certain: curl PEER${operation}`,
+    operation === undefined ? '' : `To find out, ask any peer: curl PEER${operation}`,
   ].filter((part) => part !== '');
   return parts.map((part, i) => (i < parts.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part)).join(' ');
 }

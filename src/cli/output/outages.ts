@@ -14,11 +14,11 @@ export class Outages {
   readonly onPeer = ({ kind, peer, reason }: WatchPeer): void => {
     if (kind === 'trying' && reason !== undefined && !this.#isOut) {
       this.#isOut = true;
-      this.#say(`the watch broke off (${reason}); trying on`);
+      this.#say(`the watch was interrupted (${reason}); retrying`);
     }
     if (kind === 'open' && this.#isOut) {
       this.#isOut = false;
-      this.#say(`the watch goes on at ${peer}`);
+      this.#say(`the watch resumed on ${peer}`);
     }
   };
 }

@@ -3,7 +3,8 @@
 import type { Certificate } from '../../model/objects.ts';
 import { nameColumn, ageColumn } from '../../views/kinds/columns.ts';
 import type { KindView, Fact } from '../../views/kinds/kind-view.ts';
-import { deleteObjects } from '../../views/model/questions.ts';
+import { span } from '../../views/model/cells.ts';
+import { deleteAction } from '../../views/model/questions.ts';
 
 export const certificateView: KindView<Certificate> = {
   page: {
@@ -28,16 +29,21 @@ export const certificateView: KindView<Certificate> = {
     { title: 'REASON', cell: (one) => certificateProblem(one) ?? '', tone: () => 'bad', isCut: true },
   ],
   facts: certificateFacts,
-  remove: (world, names) =>
-    deleteObjects(
+  actions: [
+    deleteAction(
       'Certificate',
-      names,
-      (name) => `proxies stop using it for ${world.objects.Certificate.get(name)?.spec.hosts.join(', ')}`,
+      (name, world) =>
+        `proxies stop using it for ${world.objects.Certificate.get(name)?.spec.hosts.join(', ')}`,
     ),
+  ],
+  problem(one) {
+    const why = certificateProblem(one);
+    return why === undefined ? undefined : { tone: 'warn', state: [span('not issued')], why };
+  },
 };
 
 /** Why the certificate is missing, or is not renewed. */
-export const certificateProblem = (one: Certificate): string | undefined =>
+const certificateProblem = (one: Certificate): string | undefined =>
   one.status.conditions.findLast(({ status }) => status === 'False')?.message;
 
 function certificateFacts({ spec, status }: Certificate): readonly Fact[] {

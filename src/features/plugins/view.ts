@@ -3,6 +3,7 @@
 import type { Plugin } from '../../model/objects.ts';
 import { nameColumn, ageColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
+import { span } from '../../views/model/cells.ts';
 
 export const pluginView: KindView<Plugin> = {
   page: {
@@ -36,5 +37,8 @@ export const pluginView: KindView<Plugin> = {
     { title: 'Reason', value: status.message ?? '', tone: 'bad' },
     { title: 'Role', value: spec.role ?? '' },
     { title: 'Scheduling', value: spec.scheduling ? 'yes' : 'no' },
+    { title: 'Cursor', value: status.cursor },
   ],
+  problem: ({ status: { state, message = '' } }) =>
+    state === 'running' ? undefined : { tone: 'bad', state: [span(state, 'bad')], why: message },
 };

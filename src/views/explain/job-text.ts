@@ -3,6 +3,7 @@
 import type { Attempt, MissedTick } from '../../model/jobs/job-schema.ts';
 import { isActive, jobDefaults, missedWords, overlapOf } from '../../model/jobs/jobs.ts';
 import type { Job, Run } from '../../model/objects.ts';
+import { plural } from '../model/wording.ts';
 
 export interface Statement {
   readonly title: string;
@@ -73,7 +74,7 @@ export function jobStatements(job: Job): readonly Statement[] {
     { title: 'Timeout', text: secondsText(spec.timeoutSeconds) },
     {
       title: 'History',
-      text: `${status.runs} run(s), ${status.active} active; keeps the last ${spec.keep ?? jobDefaults.keep}`,
+      text: `${plural(status.runs, 'run')}, ${status.active} active; keeps the last ${spec.keep ?? jobDefaults.keep}`,
     },
   ];
 }

@@ -10,7 +10,7 @@ export function parseLabelChanges(words: readonly string[]): Record<string, stri
     if (key === '' || changes.has(key)) {
       throw new OrionError(
         'USAGE',
-        `labels are set by key=value and removed by key-, each key once, not "${word}"`,
+        `invalid label change "${word}": set with key=value, remove with key-, and give each key once`,
       );
     }
     changes.set(key, value ?? null);

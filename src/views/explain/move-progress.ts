@@ -18,5 +18,5 @@ export function assertReplacement(
 ): void {
   if (replacement !== undefined && !hasFailed(replacement)) return;
   const why = replacement?.status.reason ?? 'it was stopped';
-  throw new OrionError('CONFLICT', `The replacement of ${assignment} on ${to} does not run: ${why}.`);
+  throw new OrionError('CONFLICT', `The replacement of ${assignment} on ${to} is not running: ${why}.`);
 }

@@ -14,6 +14,7 @@ import {
 import type { Job, Run } from '../../model/objects.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
+import { plural } from '../model/wording.ts';
 import { checkNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
 
 export interface JobWhy {
@@ -57,7 +58,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const [summary = '', ...details] = [
     ...problems,
     ...others.slice(0, runsShownMax).map((run) => runText(run, waitOf(run, objects))),
-    ...(others.length > runsShownMax ? [`${others.length - runsShownMax} more run(s) are active`] : []),
+    ...(others.length > runsShownMax ? [`and ${plural(others.length - runsShownMax, 'more active run')}`] : []),
     ...causes(job),
     ...bindingLines(service),
     ...(last === undefined || last === failed ? [] : [runText(last)]),
@@ -121,7 +122,7 @@ function causeProblems({ spec, status }: Job, { jobs, wallMs }: JobObjects): rea
   );
   if (ahead !== undefined)
     problems.push(
-      `ticks up to ${ahead.to} are over by the clock of a leader, and do not fire twice: check the clocks`,
+      `ticks up to ${ahead.to} have already passed on a leader's clock and will not fire again: check the clocks`,
     );
   return problems;
 }
@@ -148,5 +149,5 @@ function missed({ status }: Job): readonly string[] {
   const last = status.missed.at(-1);
   return last === undefined
     ? []
-    : [`${status.missedCount} tick(s) were missed, last that of ${last.tick}: ${missedWords[last.reason]}`];
+    : [`${plural(status.missedCount, 'missed tick')}, the latest at ${last.tick}: ${missedWords[last.reason]}`];
 }

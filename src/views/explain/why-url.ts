@@ -46,7 +46,7 @@ export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
   if (route === undefined) {
     const hosts = [...new Set(objects.routes.map(({ spec }) => spec.host ?? 'every host'))].toSorted();
     const known = hosts.length === 0 ? 'there are no routes' : `there are routes for ${hosts.join(', ')}`;
-    return { answer: 'nothing', problems: [`no route fits ${host}${url.pathname}: ${known}`] };
+    return { answer: 'nothing', problems: [`no route matches ${host}${url.pathname}: ${known}`] };
   }
   const { metadata, spec } = route;
   const serviceOf = (name: string): Service | undefined =>
@@ -77,7 +77,7 @@ function certificateProblems(
   host: string,
   certificates: readonly Certificate[],
 ): readonly string[] {
-  if (tls === 'off') return ['the route has no certificate: it says `tls: off`'];
+  if (tls === 'off') return ['the route has no certificate: it has `tls: off`'];
   const certificate = certificates.find(({ metadata, spec }) =>
     tls === 'auto' ? spec.hosts.some((covered) => coversHost(covered, host)) : metadata.name === tls,
   );

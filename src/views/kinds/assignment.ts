@@ -3,7 +3,6 @@
 import type { Assignment } from '../../model/objects.ts';
 import { isWaiting, shownState, messageOfReplica } from '../../model/services/replica.ts';
 import { span, type Tone } from '../model/cells.ts';
-import { say } from '../model/outcome.ts';
 import { reasonText } from '../model/service-state.ts';
 import { age, ageSeconds, pairs, stateSpan, restartsSpan } from '../model/wording.ts';
 import { replicaName } from '../model/world.ts';
@@ -11,6 +10,7 @@ import { assignmentUsageLines } from '../pages/usage-lines.ts';
 import { ageColumn, countColumn } from './columns.ts';
 import { workloadFacts, healthFacts } from './facts.ts';
 import type { KindView, Fact } from './kind-view.ts';
+import { replicaActions } from './replica-actions.ts';
 
 export const assignmentView: KindView<Assignment> = {
   page: {
@@ -64,7 +64,11 @@ export const assignmentView: KindView<Assignment> = {
   state: (one) => stateSpan(shownState(one)),
   facts: assignmentFacts,
   liveFacts: assignmentUsageLines,
-  remove: () => say('a replica belongs to its service: scale or delete the service'),
+  actions: replicaActions,
+  owner: ({ spec: { service, workload } }) =>
+    workload.run === undefined
+      ? { kind: 'Service', name: service }
+      : { kind: 'Run', name: workload.run.name },
 };
 
 const toneOfReason = (status: Assignment['status']): Tone | undefined =>
@@ -76,14 +80,14 @@ function assignmentFacts(assignment: Assignment): readonly Fact[] {
   return [
     { title: 'Service', value: `${spec.service}, replica ${spec.index}, revision ${spec.revision}` },
     { title: 'Node', value: spec.node },
-    { title: 'State', value: `${state} (${spec.desired} is asked)`, tone: stateSpan(state).tone },
+    { title: 'State', value: `${state} (desired: ${spec.desired})`, tone: stateSpan(state).tone },
     { title: 'Successor', value: spec.successor ?? '' },
     { title: 'Ready', value: status.readySince === undefined ? '' : `since ${status.readySince}` },
     { title: 'Reason', value: status.reason ?? '', tone: toneOfReason(status) },
     { title: 'Message', value: messageOfReplica(assignment) },
     { title: 'Pid', value: String(status.pid ?? '') },
     { title: 'Started', value: status.startedAt ?? '' },
-    { title: 'Listens', value: pairs(status.ports) },
+    { title: 'Listening', value: pairs(status.ports) },
     { title: 'Restarts', value: String(status.restarts) },
     { title: 'Exit code', value: String(status.exitCode ?? '') },
     ...workloadFacts(spec.workload),

@@ -1,5 +1,6 @@
 // The view of events.
 
+import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Event } from '../../model/objects.ts';
 import { ageSeconds } from '../model/wording.ts';
 import { eventsOf, regardingText } from '../pages/events.ts';
@@ -52,6 +53,14 @@ export const eventView: KindView<Event> = {
   order: (a, b) => (a.status.lastSeen < b.status.lastSeen ? -1 : 1),
   items: eventsOf,
   facts: eventFacts,
+  owner({ spec }, world) {
+    const { kind, name } = spec.regarding;
+    if (kind === 'Service' || kind === 'Job') return { kind, name };
+    const replica = kind === 'Assignment' ? world.assignments.get(name) : undefined;
+    return replica === undefined || isAttempt(replica)
+      ? undefined
+      : { kind: 'Service', name: replica.spec.service };
+  },
 };
 
 function objectText({ spec: { regarding } }: Event): string {

@@ -4,12 +4,12 @@ import { serviceSpecOf } from '../../model/jobs/jobs.ts';
 import type { Job } from '../../model/objects.ts';
 import { causesText, runReason, timeZoneOf, jobStatements } from '../explain/job-text.ts';
 import { span } from '../model/cells.ts';
-import { deleteJobs } from '../model/job-questions.ts';
-import { jobSpan, troubledRun } from '../model/job-state.ts';
+import { jobSpan, runSpan, troubledRun } from '../model/job-state.ts';
 import { ageSeconds } from '../model/wording.ts';
 import { ageOf, untilText } from '../text.ts';
 import { nameColumn, countColumn, ownerColumn } from './columns.ts';
 import { factOf, placementFact, workloadFacts } from './facts.ts';
+import { jobActions } from './job-actions.ts';
 import type { KindView } from './kind-view.ts';
 
 export const jobView: KindView<Job> = {
@@ -82,5 +82,10 @@ export const jobView: KindView<Job> = {
     ...workloadFacts(serviceSpecOf(one.spec)).filter(({ title }) => title !== 'Restart'),
   ],
   opens: 'runs',
-  remove: deleteJobs,
+  actions: jobActions,
+  problem(one, world) {
+    const run = troubledRun(one, world);
+    return run && { tone: 'bad', state: [runSpan(run)], why: `${run.metadata.name}: ${runReason(run)}` };
+  },
+  related: ({ metadata }) => [{ kind: 'Run', fieldSelector: `spec.job=${metadata.name}` }],
 };

@@ -3,11 +3,12 @@
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { OrionObject } from '../../model/objects.ts';
 import type { Role } from '../../model/security/roles.ts';
-import type { PeerView } from '../../protocol/api/api.ts';
+import type { ClusterView, PeerView } from '../../protocol/api/api.ts';
 import type { ServiceOf } from '../explain/route-state.ts';
 import type { IconName } from '../icons.ts';
 import type { Span, Line, Tone } from '../model/cells.ts';
 import type { Outcome } from '../model/outcome.ts';
+import type { Ref } from '../model/refs.ts';
 import type { Row, Column } from '../model/table.ts';
 import type { ViewId } from '../model/view-ids.ts';
 import type { View, ViewContext } from '../model/view.ts';
@@ -21,6 +22,8 @@ export interface KindContext {
   readonly nowMs: number;
   /** Undefined unless the renderer has listed the services; see `needsServices`. */
   readonly serviceOf?: ServiceOf | undefined;
+  /** Undefined unless the renderer has read the cluster status, as it has for a peer. */
+  readonly cluster?: ClusterView | undefined;
 }
 
 /** Available only to the UIs, which watch the whole cluster. */
@@ -66,6 +69,41 @@ export interface Fact {
   readonly tone?: Tone | undefined;
 }
 
+/** The selected object, or the marked ones. */
+export type Names = readonly [string, ...string[]];
+
+/** A key in both UIs, and a button and palette entry in the dashboard. model/questions.ts has the building blocks of `run`. */
+export interface KindAction<T> {
+  /** Such as `S` or `ctrl-d`. */
+  readonly key: string;
+  /** One word for the line of key hints. */
+  readonly hint: string;
+  /** One line for the help. */
+  readonly description: string;
+  /** The role that it requires. Absent: it only reads, and also works with `--read-only`. */
+  readonly role?: Role;
+  /** The text of its button. Without one, the dashboard offers the action only if it reads. */
+  readonly label?: string | ((item: T, world: World) => string | undefined);
+  /** Replaces `hint`, and moves it to the front, while `item` is likely to need the action. */
+  readonly urgentHint?: (item: T, world: World) => string | undefined;
+  /** Has no side effects: the terminal UI calls it for every frame. Undefined: the action does not apply. */
+  readonly run: (names: Names, world: World) => Outcome | undefined;
+}
+
+/** Why an object needs attention. */
+export interface Trouble {
+  readonly tone: 'warn' | 'bad';
+  readonly state: Line;
+  /** May be empty. */
+  readonly why: string;
+}
+
+/** The objects of one kind that belong to another object. */
+export interface Related {
+  readonly kind: ObjectKind;
+  readonly fieldSelector: string;
+}
+
 export interface KindView<T> {
   /** The name, digit key, help text and default order of its list in the UIs. */
   readonly page: Omit<View, 'body' | 'about'>;
@@ -97,6 +135,14 @@ export interface KindView<T> {
   readonly sections?: (item: T, context: LiveContext) => readonly Line[];
   /** The view that Enter opens in the terminal UI. Default: `describe`. */
   readonly opens?: ViewId;
-  /** The confirmation of a deletion. Absent: the UIs cannot delete the kind. */
-  readonly remove?: (world: World, names: readonly string[]) => Outcome;
+  /** In the order of the dashboard's buttons. */
+  readonly actions?: readonly KindAction<T>[];
+  /** The object that it belongs to. The actions of that object also apply to its row. */
+  readonly owner?: (item: T, world: World) => Ref | undefined;
+  /** Lists it among the problems on the first page of both UIs. */
+  readonly problem?: (item: T, world: World, nowMs: number) => Trouble | undefined;
+  /** The objects that `orion describe` lists below the facts. */
+  readonly related?: (item: T) => readonly Related[];
+  /** The services that `facts` looks up with `serviceOf`. */
+  readonly services?: (item: T) => readonly string[];
 }

@@ -4,9 +4,6 @@ import { certificateView } from '../../features/certificates/view.ts';
 import { pluginView } from '../../features/plugins/view.ts';
 import type { ObjectOf } from '../../model/objects.ts';
 import type { PeerView } from '../../protocol/api/api.ts';
-import type { Outcome } from '../model/outcome.ts';
-import type { Ref } from '../model/refs.ts';
-import type { World } from '../model/world.ts';
 import { assignmentView } from './assignment.ts';
 import { eventView } from './event.ts';
 import { jobView } from './job.ts';
@@ -45,7 +42,3 @@ export const kindNames = Object.keys(kindViews) as readonly KindName[];
 export const kindView = (kind: KindName): KindView<Listed> => kindViews[kind] as KindView<Listed>;
 
 export const nameOf = (item: Listed): string => ('metadata' in item ? item.metadata.name : item.id);
-
-/** Asks to confirm the deletion. Undefined if the UIs cannot delete the kind. */
-export const removal = (world: World, kind: Ref['kind'], names: readonly string[]): Outcome | undefined =>
-  kind === 'Revision' ? undefined : kindView(kind).remove?.(world, names);

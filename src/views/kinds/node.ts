@@ -8,16 +8,16 @@ import { gpuModels, gpuLoads } from '../gpu-text.ts';
 import { span, type Line } from '../model/cells.ts';
 import { drainText } from '../model/drain-text.ts';
 import { bar, loadTone, sparkline } from '../model/glyphs.ts';
-import { deleteNodes } from '../model/questions.ts';
 import { valueOf } from '../model/response.ts';
 import type { ViewContext } from '../model/view.ts';
-import { pairs, stateSpan, nodeSpan, cores, sizes } from '../model/wording.ts';
+import { age, pairs, stateSpan, nodeSpan, cores, sizes } from '../model/wording.ts';
 import { replicaName } from '../model/world.ts';
 import { nodeUsageLines } from '../pages/usage-lines.ts';
 import { bytesOf } from '../text.ts';
 import { nameColumn, ageColumn, labelsColumn } from './columns.ts';
 import { field, heading } from './facts.ts';
 import type { KindView, Fact, KindContext, LiveContext } from './kind-view.ts';
+import { nodeActions } from './node-actions.ts';
 
 const barWidth = 5;
 const sparkWidth = 6;
@@ -113,7 +113,15 @@ export const nodeView: KindView<Node> = {
     ...world.assignmentsOfNode(one.metadata.name).map(replicaLine),
   ],
   opens: 'assignments',
-  remove: deleteNodes,
+  actions: nodeActions,
+  problem(one, _, nowMs) {
+    const isReady = one.status.state === 'ready';
+    const why = isReady
+      ? drainText(one, nowMs)?.obstacles[0]
+      : `changed ${age(one.metadata.updatedAt, nowMs)} ago`;
+    return why === undefined ? undefined : { tone: isReady ? 'warn' : 'bad', state: [nodeSpan(one)], why };
+  },
+  related: ({ metadata }) => [{ kind: 'Assignment', fieldSelector: `spec.node=${metadata.name}` }],
 };
 
 function isDraining({ world }: ViewContext): boolean {
@@ -212,11 +220,11 @@ function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
     { title: 'Blocked by', value: drain?.obstacles.join('\n') ?? '', tone: 'bad' },
     { title: 'Deadline', value: spec.drain?.deadline ?? '' },
     { title: 'Address', value: status.address },
-    { title: 'Name server', value: status.proxy?.dns ?? '' },
+    { title: 'DNS server', value: status.proxy?.dns ?? '' },
     { title: 'Runtimes', value: runtimesText(status) },
     { title: 'Engine', value: status.engineProblem ?? '', tone: 'bad' },
     { title: 'Lacks', value: status.lacks?.join('\n') ?? '', tone: 'warn' },
-    { title: 'Processor', value: status.arch ?? '' },
+    { title: 'Architecture', value: status.arch ?? '' },
     { title: 'GPUs', value: gpuModels(capacity.gpus) },
     { title: 'Disks', value: disksText(status.disks) },
     { title: 'CPU', value: `${allocated.cpu} of ${capacity.cpu} reserved` },

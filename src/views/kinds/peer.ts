@@ -2,12 +2,11 @@
 
 import type { PeerView, ClusterView } from '../../protocol/api/api.ts';
 import { span, type Span } from '../model/cells.ts';
-import { say } from '../model/outcome.ts';
-import { removePeer } from '../model/questions.ts';
 import { duration, grouped } from '../model/wording.ts';
 import { bytesOf } from '../text.ts';
 import { field, heading } from './facts.ts';
-import type { KindView, Fact } from './kind-view.ts';
+import type { KindView, Fact, KindContext } from './kind-view.ts';
+import { peerActions } from './peer-actions.ts';
 
 export const peerView: KindView<PeerView> = {
   page: {
@@ -90,8 +89,11 @@ export const peerView: KindView<PeerView> = {
       ? []
       : [...heading('Alarms'), ...alarms.map((one) => [span(`  ${one.kind}: `, 'bad'), span(one.message)])];
   },
-  remove: (world, [id = '', ...others]) =>
-    others.length === 0 ? removePeer(world, id) : say('one peer at a time: each removal changes the quorum'),
+  actions: peerActions,
+  problem: ({ voter, lastContactMs }) =>
+    voter && lastContactMs !== null && lastContactMs >= 2_000
+      ? { tone: 'bad', state: [span(`last contact ${duration(lastContactMs)} ago`)], why: '' }
+      : undefined,
 };
 
 const statText = (value: number | null): string => (value === null ? '-' : grouped(value));
@@ -123,19 +125,19 @@ function contactSpan(peer: PeerView, cluster: ClusterView | undefined): Span {
   return span(duration(ms), ms > 2_000 ? 'bad' : ms > 500 ? 'warn' : 'plain');
 }
 
-function peerFacts(peer: PeerView): readonly Fact[] {
+function peerFacts(peer: PeerView, { cluster }: KindContext): readonly Fact[] {
+  const total = cluster === undefined ? '' : ` of ${cluster.log.lastIndex}`;
+  const observer = cluster === undefined ? '' : `, heard by ${cluster.self}`;
+  const contact = peer.lastContactMs === null ? '' : `${Math.round(peer.lastContactMs)} ms ago${observer}`;
   return [
     { title: 'Role', value: peer.role, tone: roleSpan(peer).tone },
     { title: 'Votes', value: peer.voter ? 'yes' : 'no' },
     { title: 'API', value: peer.api },
     { title: 'Raft', value: peer.raft },
     { title: 'Version', value: peer.version ?? 'unknown' },
-    { title: 'Store', value: peer.storeId ?? 'not heard of' },
-    { title: 'Holds', value: peer.match === null ? '' : `entries up to ${peer.match}` },
-    { title: 'Kept up by', value: peer.replication ?? '' },
-    {
-      title: 'Last heard',
-      value: peer.lastContactMs === null ? '' : `${Math.round(peer.lastContactMs)} ms ago`,
-    },
+    { title: 'Store', value: peer.storeId ?? 'unknown' },
+    { title: 'Match', value: peer.match === null ? '' : `entries up to ${peer.match}${total}` },
+    { title: 'Replication', value: peer.replication ?? '' },
+    { title: 'Last contact', value: peer.id === cluster?.self ? 'self' : contact },
   ];
 }

@@ -2,7 +2,8 @@
 
 import type { Route } from '../../model/objects.ts';
 import { readyBehind, routeProblem, targetOfRoute } from '../explain/route-state.ts';
-import { deleteObjects } from '../model/questions.ts';
+import { span } from '../model/cells.ts';
+import { deleteAction } from '../model/questions.ts';
 import { bytesOf } from '../text.ts';
 import { nameColumn, ageColumn, ownerColumn } from './columns.ts';
 import type { KindView, Fact, KindContext } from './kind-view.ts';
@@ -45,7 +46,14 @@ export const routeView: KindView<Route> = {
   ],
   items: ({ world }) => [...world.objects.Route.values()].sort((a, b) => (placeOf(a) < placeOf(b) ? -1 : 1)),
   facts: routeFacts,
-  remove: (_, names) => deleteObjects('Route', names, () => 'requests for it are no longer served'),
+  actions: [deleteAction('Route', () => 'requests for it are no longer served')],
+  problem({ spec }, world) {
+    const why = routeProblem(spec, (name) => world.services.get(name));
+    return why === undefined ? undefined : { tone: 'warn', state: [span('unavailable')], why };
+  },
+  related: ({ spec: { service } }) =>
+    service === undefined ? [] : [{ kind: 'Assignment', fieldSelector: `spec.service=${service}` }],
+  services: ({ spec }) => [spec.service, spec.canary?.service].filter((name) => name !== undefined),
 };
 
 const placeOf = ({ spec }: Route): string => `${spec.host ?? '*'} ${spec.path}`;
@@ -58,9 +66,9 @@ function routeFacts({ spec }: Route, { serviceOf = () => undefined }: KindContex
   const problem = routeProblem(spec, serviceOf);
   const options = (['strip', 'sticky', 'compress', 'maintenance'] as const).filter((one) => spec[one]);
   return [
-    { title: 'Host', value: spec.host ?? 'every host without a route of its own' },
+    { title: 'Host', value: spec.host ?? 'any host that no other route matches' },
     { title: 'Path', value: spec.path },
-    { title: 'Leads to', value: targetOfRoute(spec) },
+    { title: 'Target', value: targetOfRoute(spec) },
     { title: 'Ready', value: String(readyBehind(spec, serviceOf) ?? '') },
     { title: 'Problem', value: problem ?? '', tone: 'bad' },
     { title: 'Canary', value: canary === undefined ? '' : `${canary.percent} % to ${canary.service}` },

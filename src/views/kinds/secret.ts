@@ -2,7 +2,7 @@
 
 import type { Secret } from '../../model/objects.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
-import { deleteObjects } from '../model/questions.ts';
+import { deleteAction } from '../model/questions.ts';
 import { bytesOf } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
 import type { KindView } from './kind-view.ts';
@@ -33,6 +33,9 @@ export const secretView: KindView<Secret> = {
     },
   ],
   role: 'developer',
-  facts: ({ spec }) => [{ title: 'Size', value: bytesOf(spec.bytes) }],
-  remove: (_, names) => deleteObjects('Secret', names, () => 'its value is lost permanently'),
+  facts: ({ spec }) => [
+    { title: 'Size', value: bytesOf(spec.bytes) },
+    { title: 'Data version', value: spec.version },
+  ],
+  actions: [deleteAction('Secret', () => 'its value is lost permanently')],
 };

@@ -10,7 +10,6 @@ import { sleepingReason } from '../../model/services/sleep.ts';
 import { everyNodeText, requestsOf } from '../explain/service-text.ts';
 import { span, type Span, type Line } from '../model/cells.ts';
 import { bar, type Glyphs } from '../model/glyphs.ts';
-import { deleteServices } from '../model/questions.ts';
 import { refOf } from '../model/refs.ts';
 import { reasonText, serviceState, whyOfService } from '../model/service-state.ts';
 import { lineRow, type Row } from '../model/table.ts';
@@ -20,6 +19,7 @@ import { serviceUsageLines } from '../pages/usage-lines.ts';
 import { nameColumn, ageColumn, countColumn, ownerColumn, labelsColumn } from './columns.ts';
 import { factOf, placementFact, workloadFacts, healthFacts, field, heading } from './facts.ts';
 import type { KindView, Fact, LiveContext } from './kind-view.ts';
+import { serviceActions } from './service-actions.ts';
 
 const barWidth = 10;
 
@@ -99,7 +99,14 @@ export const serviceView: KindView<Service> = {
       .assignmentsOfService(one.metadata.name)
       .map((replica) => replicaSummary(replica, context)),
   ],
-  remove: deleteServices,
+  actions: serviceActions,
+  problem(one, world) {
+    const { word, tone } = serviceState(one);
+    if (tone !== 'bad' && tone !== 'warn') return undefined;
+    const state = [span(`${one.status.ready}/${one.status.desired} `), span(word, tone)];
+    return { tone, state, why: whyOfService(one, world) };
+  },
+  related: ({ metadata }) => [{ kind: 'Assignment', fieldSelector: `spec.service=${metadata.name}` }],
 };
 
 function stateOf(service: Service): Span {
@@ -143,7 +150,7 @@ function serviceFacts(service: Service): readonly Fact[] {
   return [
     {
       title: 'Replicas',
-      value: `${desired} desired, ${running} running, ${ready} ready${isSeen ? '' : ' (not yet of this generation)'}`,
+      value: `${desired} desired, ${running} running, ${ready} ready${isSeen ? '' : ' (from an earlier generation)'}`,
       tone: isSeen && ready >= desired ? 'good' : 'warn',
     },
     { title: 'Nodes', value: everyNodeText({ spec, status }) ?? '' },

@@ -4,7 +4,7 @@ import { utf8Bytes } from '../../lib/utf8.ts';
 import type { Setting } from '../../model/objects.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { span } from '../model/cells.ts';
-import { deleteObjects } from '../model/questions.ts';
+import { deleteAction } from '../model/questions.ts';
 import type { World } from '../model/world.ts';
 import { bytesOf } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
@@ -38,7 +38,7 @@ export const settingView: KindView<Setting> = {
   ],
   sections: ({ spec }) => [...heading('Text'), ...spec.data.split('\n').map((line) => [span(`  ${line}`)])],
   opens: 'yaml',
-  remove: (_, names) => deleteObjects('Setting', names, () => 'its value is lost permanently'),
+  actions: [deleteAction('Setting', () => 'its value is lost permanently')],
 };
 
 /** The services whose environment or files name the setting. */

@@ -2,7 +2,7 @@
 
 import type { Token } from '../../model/objects.ts';
 import { machineOfToken } from '../../model/security/machine-tokens.ts';
-import { deleteObjects } from '../model/questions.ts';
+import { deleteAction } from '../model/questions.ts';
 import { nameColumn, ageColumn } from './columns.ts';
 import type { KindView } from './kind-view.ts';
 
@@ -31,6 +31,10 @@ export const tokenView: KindView<Token> = {
     { title: 'Role', value: spec.role },
     { title: 'Expires', value: spec.expiresAt ?? 'never' },
   ],
-  remove: (_, names) =>
-    deleteObjects('Token', names, () => 'every user and program that has it loses access', 'Revoke'),
+  actions: [
+    {
+      ...deleteAction('Token', () => 'every user and program that has it loses access', 'Revoke'),
+      role: 'admin',
+    },
+  ],
 };

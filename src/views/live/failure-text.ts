@@ -8,14 +8,14 @@ import { ProblemError } from '../../protocol/api/problem.ts';
 type Screen = 'terminal' | 'page';
 type Advice = Readonly<Record<Screen, string>>;
 
-const again: Advice = { terminal: 'Do it again in a moment.', page: 'Try again in a moment.' };
-const whoIsThere: Advice = { terminal: 'Who is there: :raft.', page: 'The Cluster page shows the peers.' };
+const again: Advice = { terminal: 'Try again in a moment.', page: 'Try again in a moment.' };
+const whoIsThere: Advice = { terminal: 'Check the peers with :raft.', page: 'The Cluster page shows the peers.' };
 const changed: Advice = {
-  terminal: 'Look at it again, and decide anew: d.',
+  terminal: 'Check its current state first (d).',
   page: 'Check its current state first.',
 };
 const perhapsDone: Advice = {
-  terminal: 'It may have been done: look (d) before you do it again.',
+  terminal: 'It may have been applied: check (d) before you try again.',
   page: 'It may have been applied: check before you try again.',
 };
 

@@ -17,7 +17,6 @@ import type { Stats } from '../../protocol/api/watch.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
 import type { Answer } from '../model/response.ts';
 import { shownKinds } from '../model/view-ids.ts';
-import { describeWrite } from '../model/writes.ts';
 import { failureText } from './failure-text.ts';
 import { UsageFeed } from './usage-feed.ts';
 
@@ -151,7 +150,7 @@ export class Feed {
     if (urls.length === 0) return;
     this.#peers = [...urls, ...(this.#peer === undefined ? [] : [this.#peer])];
     this.#client = this.#openClient(this.#peers);
-    const reason = `${this.#peer} has no news of a leader`;
+    const reason = `${this.#peer} has no contact with a leader`;
     this.#onInput({ kind: 'peer', event: { kind: 'trying', peer: urls[0] ?? '', reason } });
     this.#watch.abort();
   }
@@ -229,69 +228,11 @@ export class Feed {
   }
 
   write(write: Write): void {
-    this.#send(write).then(
+    write.send(this.#client).then(
       (outcome) => this.#onInput({ kind: 'written', write, outcome }),
       (error: unknown) =>
-        this.#onInput({ kind: 'failed', what: describeWrite(write), error: failureText(error), write }),
+        this.#onInput({ kind: 'failed', what: write.what, error: failureText(error), write }),
     );
-  }
-
-  /** Resolves with what came of it. */
-  async #send(write: Write): Promise<string> {
-    const client = this.#client;
-    switch (write.kind) {
-      case 'scale':
-        await client.scale(write.service, write.replicas);
-        return 'accepted';
-      case 'restart':
-        return `revision ${(await client.restart(write.service)).status.revision}`;
-      case 'stop':
-      case 'start':
-        await client[write.kind](write.service);
-        return 'accepted';
-      case 'undo': {
-        const service = await client.undo(
-          write.service,
-          write.revision === undefined ? {} : { revision: write.revision },
-        );
-        return `revision ${service.status.revision}`;
-      }
-      case 'rollout':
-        return `revision ${(await client.rollout(write.service, write.action)).status.revision}`;
-      case 'delete':
-        await client.delete(write.collection, write.name);
-        return 'done';
-      case 'run':
-        return `run/${(await client.runJob(write.job)).metadata.name} created`;
-      case 'cancel':
-        await client.cancelRun(write.run);
-        return 'accepted';
-      case 'cordon':
-      case 'uncordon':
-        await client[write.kind](write.node);
-        return 'accepted';
-      case 'drain':
-        await client.drain(write.node, { deadlineSeconds: write.deadlineSeconds });
-        return 'begun';
-      case 'move':
-        await client.move(write.move.service, write.move.index, write.move.to);
-        return 'begun';
-      case 'label':
-        await client.label(write.node, write.labels);
-        return 'done';
-      case 'transfer':
-        return `${(await client.transferLeadership(write.to)).leader} leads`;
-      case 'promote': {
-        const { tolerance } = await client.promotePeer(write.peer);
-        return `done, can lose ${tolerance.after}`;
-      }
-      case 'remove': {
-        const { tolerance } = await client.removePeer(write.peer);
-        return `done, can lose ${tolerance.after}; stop it now`;
-      }
-      default:
-        return unreachable(write);
-    }
   }
 }
 

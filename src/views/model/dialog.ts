@@ -37,7 +37,7 @@ export const writesOf = ({ writes, planned }: Question, plans: Plans): readonly 
 ];
 
 export const answersTo = (question: Question, plans: Plans): Line => [
-  ...(writesOf(question, plans).length === 0 ? [] : [span('y', 'key'), span(' do it   ')]),
+  ...(writesOf(question, plans).length === 0 ? [] : [span('y', 'key'), span(' confirm   ')]),
   span('n', 'key'),
-  span(' leave it'),
+  span(' cancel'),
 ];

@@ -18,7 +18,7 @@ export function drainText({ spec, status }: Node, wallMs: number): DrainText | u
   if (spec.drain === undefined) return undefined;
   const { deadline } = spec.drain;
   const drained = status.conditions.find(({ type }) => type === drainedType);
-  const [left = 'it begins', ...obstacles] = drained === undefined ? [] : partsOfDrain(drained.message);
+  const [left = 'starting', ...obstacles] = drained === undefined ? [] : partsOfDrain(drained.message);
   const isOver = drained?.status === 'True' || deadline === undefined;
   return {
     left,

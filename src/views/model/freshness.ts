@@ -83,27 +83,27 @@ export class Freshness {
   /** The peer that is heard is new, or silent, or has itself no news. */
   #whyOld(nowMs: number, self: string, leader: string): string {
     const toldAtMs = this.#statsAtMs ?? this.#bornMs;
-    if (toldAtMs < this.#sinceMs) return `, now with ${self}`;
-    if (nowMs - toldAtMs >= (this.#stats?.ageMs ?? 0)) return `: ${self} says nothing`;
-    return `: ${self} does not hear its leader ${leader}`;
+    if (toldAtMs < this.#sinceMs) return `, switched to ${self}`;
+    if (nowMs - toldAtMs >= (this.#stats?.ageMs ?? 0)) return `: no data from ${self}`;
+    return `: ${self} has lost contact with leader ${leader}`;
   }
 
   #clusterBanner(nowMs: number, age: string, self: string): Banner | undefined {
     const cluster = this.#view ?? this.#stats?.cluster;
     if (cluster === undefined) {
       if (nowMs - this.#sinceMs < staleMs) return undefined;
-      return { tone: 'bad', text: `STALE ${age}: ${self} answers, but tells nothing of the cluster` };
+      return { tone: 'bad', text: `STALE ${age}: ${self} responds, but sends no cluster status` };
     }
     const { leader, quorum, alarms } = cluster;
     const isOld = this.ageMs(nowMs) >= staleMs;
     if (leader === null) {
       const since = isOld ? `; STALE ${age}` : '';
-      return { tone: 'bad', text: `NO LEADER: ${self} hears none; nothing can be written${since}` };
+      return { tone: 'bad', text: `NO LEADER: ${self} cannot reach one; writes are unavailable${since}` };
     }
     if (isOld) return { tone: 'bad', text: `STALE ${age}${this.#whyOld(nowMs, self, leader)}` };
     if (quorum.have !== null && quorum.have < quorum.need) {
       const voters = `${quorum.have} of ${quorum.voters} voters, ${quorum.need} needed`;
-      return { tone: 'bad', text: `NO QUORUM: ${voters}; nothing can be written` };
+      return { tone: 'bad', text: `NO QUORUM: ${voters}; writes are unavailable` };
     }
     const alarm = alarms[0];
     if (alarm === undefined) return undefined;

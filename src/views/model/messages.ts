@@ -1,7 +1,6 @@
 // What the model takes and what it asks for: the whole of its dealings with the outside.
 
-import type { RolloutAction } from '../../model/command.ts';
-import type { Collection } from '../../model/kinds.ts';
+import type { OrionClient } from '../../client/client.ts';
 import type { OrionObject } from '../../model/objects.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
@@ -52,33 +51,14 @@ export type Input =
   | { readonly kind: 'failed'; readonly what: string; readonly error: string; readonly write?: Write };
 
 /** One write to the cluster. */
-export type Write =
-  | { readonly kind: 'scale'; readonly service: string; readonly replicas: number }
-  | { readonly kind: 'restart' | 'stop' | 'start'; readonly service: string }
-  /** `revision` undefined: the one before the current. */
-  | { readonly kind: 'undo'; readonly service: string; readonly revision: number | undefined }
-  | { readonly kind: 'rollout'; readonly service: string; readonly action: RolloutAction }
-  | {
-      readonly kind: 'delete';
-      readonly collection: Collection;
-      readonly name: string;
-    }
-  | { readonly kind: 'run'; readonly job: string }
-  | { readonly kind: 'cancel'; readonly run: string }
-  | { readonly kind: 'cordon' | 'uncordon'; readonly node: string }
-  /** `deadlineSeconds` undefined: what cannot move stays. */
-  | { readonly kind: 'drain'; readonly node: string; readonly deadlineSeconds: number | undefined }
-  | { readonly kind: 'move'; readonly move: PlannedMove }
-  /** A value of null removes the label. */
-  | {
-      readonly kind: 'label';
-      readonly node: string;
-      readonly labels: Readonly<Record<string, string | null>>;
-    }
-  /** `to` undefined: to the voter that holds most. */
-  | { readonly kind: 'transfer'; readonly to: string | undefined }
-  | { readonly kind: 'promote'; readonly peer: string }
-  | { readonly kind: 'remove'; readonly peer: string };
+export interface Write {
+  /** Names it in the message about its result: `scale service/web to 3`. */
+  readonly what: string;
+  /** Resolves with the result in a few words. */
+  readonly send: (client: OrionClient) => Promise<string>;
+  /** Set if it is a step of a rebalance. */
+  readonly move?: PlannedMove;
+}
 
 export type Effect =
   | { readonly kind: 'quit' }

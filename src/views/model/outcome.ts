@@ -16,6 +16,8 @@ export interface Question {
   readonly title: string;
   readonly lines: readonly Text[];
   readonly writes: readonly Write[];
+  /** Its writes stop and delete nothing, so the dashboard shows no red button. */
+  readonly isHarmless?: true;
   /** What the leader was asked for it adds to both, once it has answered. */
   readonly planned?: (plans: Plans) => {
     readonly lines: readonly Text[];
@@ -51,3 +53,17 @@ export type Outcome =
   | { readonly kind: 'say'; readonly tone: Tone; readonly text: string };
 
 export const say = (text: string, tone: Tone = 'warn'): Outcome => ({ kind: 'say', tone, text });
+
+export const go = (view: ViewId, kind: Ref['kind'], name: string): Outcome => ({
+  kind: 'go',
+  view,
+  subject: { kind, name },
+});
+
+/** `service` may also be `job/NAME` or `run/NAME`. With `before`, only earlier lines are shown. */
+export const openLogs = (service: string, replica?: number, before?: string): Outcome => ({
+  kind: 'logs',
+  service,
+  replica,
+  before,
+});

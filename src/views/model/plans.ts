@@ -21,11 +21,11 @@ export class Plans {
 
 /** `1 replica fits no other node`, and for each why. */
 export function lossText(answer: Answer<Placement>): readonly Text[] {
-  if (answer === undefined) return [{ text: 'asking where they would go', tone: 'dim' }];
-  if ('error' in answer) return [{ text: `where they would go is not known: ${answer.error}`, tone: 'warn' }];
+  if (answer === undefined) return [{ text: 'planning their placement', tone: 'dim' }];
+  if ('error' in answer) return [{ text: `cannot plan their placement: ${answer.error}`, tone: 'warn' }];
   const homeless = answer.value.filter(({ node }) => node === null);
   if (homeless.length === 0)
-    return [{ text: 'every replica that moves has room on another node', tone: 'good' }];
+    return [{ text: 'every replica that moves fits on another node', tone: 'good' }];
   const lines = homeless.map(
     ({ service, index, reason = 'no node fits' }) => `  ${service}/${index}: ${reason}`,
   );
@@ -37,10 +37,10 @@ export function lossText(answer: Answer<Placement>): readonly Text[] {
 }
 
 export function movesText(answer: Answer<readonly PlannedMove[]>): readonly Text[] {
-  if (answer === undefined) return [{ text: 'asking what would move', tone: 'dim' }];
+  if (answer === undefined) return [{ text: 'planning the moves', tone: 'dim' }];
   if ('error' in answer) return [{ text: answer.error, tone: 'bad' }];
   const count = answer.value.length;
-  if (count === 0) return [{ text: 'nodes are even: nothing has to move', tone: 'good' }];
+  if (count === 0) return [{ text: 'nodes are balanced: nothing has to move', tone: 'good' }];
   return [
     { text: `${plural(count, 'replica')} will move${count > 1 ? ', one at a time' : ''}:`, tone: 'plain' },
     ...listed(answer.value.map((move) => `  ${moveText(move)}`)),

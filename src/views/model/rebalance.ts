@@ -7,10 +7,21 @@
 import { messageOf } from '../../lib/errors.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import { assertReplacement, isReplacement } from '../explain/move-progress.ts';
+import type { Write } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
+import { send, write } from './questions.ts';
 import type { Answer } from './response.ts';
 import { moveText, plural } from './wording.ts';
 import type { World } from './world.ts';
+
+export const moveWrite = (move: PlannedMove): Write => ({
+  ...write(
+    `move ${moveText(move)}`,
+    (client) => client.move(move.service, move.index, move.to),
+    () => 'started',
+  ),
+  move,
+});
 
 type Phase =
   | { readonly kind: 'idle' }
@@ -47,15 +58,15 @@ export class Rebalance {
     if (this.#phase.kind !== 'planning' || answer === undefined) return undefined;
     if ('error' in answer) {
       this.stop();
-      return say(`the rebalance has ended: ${answer.error}`, 'bad');
+      return say(`the rebalance stopped: ${answer.error}`, 'bad');
     }
     const [move] = answer.value;
     if (move !== undefined) {
       this.#phase = { kind: 'sending' };
-      return { kind: 'do', effects: [{ kind: 'write', write: { kind: 'move', move } }] };
+      return send([moveWrite(move)]);
     }
     this.stop();
-    return say(`nodes are even: ${plural(this.#done, 'replica')} moved`, 'good');
+    return say(`nodes are balanced: ${plural(this.#done, 'replica')} moved`, 'good');
   }
 
   /** B2. */
@@ -68,7 +79,7 @@ export class Rebalance {
       assertReplacement(move, replacement);
     } catch (error) {
       this.stop();
-      return say(`the rebalance has ended: ${messageOf(error)}`, 'bad');
+      return say(`the rebalance stopped: ${messageOf(error)}`, 'bad');
     }
     if (world.assignments.has(move.assignment)) {
       this.#phase = { ...this.#phase, hasReplacement: true };

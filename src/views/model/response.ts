@@ -8,6 +8,6 @@ export const valueOf = <T>(answer: Answer<T>): T | undefined =>
 
 /** Of a table without rows. `none`: that the answer has none. */
 export function emptyText(answer: Answer<unknown>, none: string): string {
-  if (answer === undefined) return 'asking the leader';
+  if (answer === undefined) return 'waiting for the leader';
   return 'error' in answer ? answer.error : none;
 }

@@ -42,7 +42,7 @@ export function serviceState({ spec, status }: Service): ServiceState {
   }
   if (wrong === undefined && ready >= desired && running <= desired) {
     if (desired > 0) return { word: 'ready', tone: 'good', why: '' };
-    return { word: 'off', tone: 'dim', why: spec.everyNode === true ? 'no node takes it now' : '' };
+    return { word: 'off', tone: 'dim', why: spec.everyNode === true ? 'no node is eligible' : '' };
   }
   const tone = wrong !== undefined && ready === 0 && desired > 0 ? 'bad' : 'warn';
   const why = wrong?.message.split('\n')[0] ?? '';

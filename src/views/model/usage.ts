@@ -1,9 +1,7 @@
 // What replicas and nodes use, as far as the screen shows it now: the leader is asked for nothing else.
 
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
-import { type Ref, serviceOf } from './refs.ts';
 import { type Answer, valueOf } from './response.ts';
-import type { World } from './world.ts';
 
 /** What to ask the leader for, again and again. */
 export interface UsageWish {
@@ -15,14 +13,6 @@ export interface UsageWish {
 
 export const isSameWish = (a: UsageWish, b: UsageWish): boolean =>
   a.now === b.now && a.history?.kind === b.history?.kind && a.history?.name === b.history?.name;
-
-/** What tells of `ref`: a replica is part of the history of its service. */
-export function historyOf(world: World, ref: Ref | undefined): UsageWish['history'] {
-  if (ref?.kind === 'Node') return { kind: 'Node', name: ref.name };
-  if (ref?.kind !== 'Service' && ref?.kind !== 'Assignment') return undefined;
-  const name = serviceOf(world, ref);
-  return name === undefined ? undefined : { kind: 'Service', name };
-}
 
 /** The last answers. Of histories only one service and one node are kept: those that were looked at last. */
 export class UsageStats {

@@ -1,14 +1,17 @@
 // Command mode: views by name, and verbs with what they act on. Completion knows the same tables.
 
-import { removal } from '../kinds/list.ts';
-import * as jobs from './job-questions.ts';
-import * as maintenance from './node-questions.ts';
-import type { Outcome } from './outcome.ts';
-import { say } from './outcome.ts';
-import * as questions from './questions.ts';
-import { jobOrRunOf, type Ref, refText } from './refs.ts';
+import { cancelRuns, runJobs, runsNamed } from '../kinds/job-actions.ts';
+import { kindNames, kindView, nameOf } from '../kinds/list.ts';
+import { cordon, drain, label, rebalance } from '../kinds/node-actions.ts';
+import { closest } from '../kinds/owners.ts';
+import { promotePeer, transfer } from '../kinds/peer-actions.ts';
+import { restart, rollout, scale, start, stop, undo } from '../kinds/service-actions.ts';
+import { offerFor } from './actions.ts';
+import { openLogs, type Outcome, say } from './outcome.ts';
+import { deleteKey } from './questions.ts';
+import { itemsOf, type Ref, refText } from './refs.ts';
 import type { View } from './view.ts';
-import { replicaName, type World } from './world.ts';
+import type { World } from './world.ts';
 
 type Word =
   | 'service'
@@ -40,63 +43,60 @@ const rolloutVerb = (name: 'pause' | 'resume' | 'abort', description: string): V
   aliases: [],
   words: ['service'],
   writes: true,
-  run: ([service = ''], world) => onService(world, service, () => questions.rollout(world, [service], name)),
+  run: ([service = ''], world) => onService(world, service, () => rollout(world, [service], name)),
 });
 
 export const verbs: readonly Verb[] = [
   {
     name: 'scale',
     usage: 'SERVICE N',
-    description: 'sets the number of replicas',
+    description: 'set the number of replicas',
     aliases: [],
     words: ['service', 'number'],
     writes: true,
-    run: ([name = '', count = ''], world) =>
-      onService(world, name, () => questions.scale(world, [name], count)),
+    run: ([name = '', count = ''], world) => onService(world, name, () => scale(world, [name], count)),
   },
   {
     name: 'restart',
     usage: 'SERVICE',
-    description: 'replaces every replica',
+    description: 'replace every replica',
     aliases: [],
     words: ['service'],
     writes: true,
-    run: ([name = ''], world) => onService(world, name, () => questions.restart(world, [name])),
+    run: ([name = ''], world) => onService(world, name, () => restart(world, [name])),
   },
   {
     name: 'stop',
     usage: 'SERVICE',
-    description: 'stops every replica, and keeps their number',
+    description: 'stop every replica and keep the replica count',
     aliases: [],
     words: ['service'],
     writes: true,
-    run: ([name = ''], world) => onService(world, name, () => questions.stop(world, [name])),
+    run: ([name = ''], world) => onService(world, name, () => stop(world, [name])),
   },
   {
     name: 'start',
     usage: 'SERVICE',
-    description: 'runs a stopped service again',
+    description: 'start a stopped service',
     aliases: [],
     words: ['service'],
     writes: true,
-    run: ([name = ''], world) => onService(world, name, () => questions.start([name])),
+    run: ([name = ''], world) => onService(world, name, () => start([name])),
   },
   {
     name: 'undo',
     usage: 'SERVICE [REVISION]',
-    description: 'brings a revision back',
+    description: 'roll back to a revision',
     aliases: ['rollback'],
     words: ['service', 'number'],
     writes: true,
     run: ([name = '', revision], world) =>
-      onService(world, name, () =>
-        questions.undo(world, name, revision === undefined ? undefined : Number(revision)),
-      ),
+      onService(world, name, () => undo(world, name, revision === undefined ? undefined : Number(revision))),
   },
   {
     name: 'edit',
     usage: 'SERVICE',
-    description: 'opens it in your $EDITOR',
+    description: 'edit a service in $EDITOR',
     aliases: [],
     words: ['service'],
     writes: true,
@@ -106,29 +106,29 @@ export const verbs: readonly Verb[] = [
   {
     name: 'run',
     usage: 'JOB',
-    description: 'starts a run of a job',
+    description: 'start a run of a job',
     aliases: [],
     words: ['job'],
     writes: true,
     run: ([name], world) =>
-      name === undefined ? say('name a job') : onObject(world, `job/${name}`, () => jobs.run(world, [name])),
+      name === undefined ? say('name a job') : onObject(world, `job/${name}`, () => runJobs(world, [name])),
   },
   {
     name: 'cancel',
     usage: 'RUN',
-    description: 'cancels a run',
+    description: 'cancel a run',
     aliases: [],
     words: ['run'],
     writes: true,
     run: ([name], world) =>
       name === undefined
         ? say('name a run')
-        : onObject(world, `run/${name}`, (ref) => jobs.cancel(world, [ref])),
+        : onObject(world, `run/${name}`, (ref) => cancelRuns(runsNamed(world, [ref.name]))),
   },
   {
     name: 'delete',
     usage: 'KIND/NAME',
-    description: 'deletes a service, a job, a setting, a node that is down; removes a peer',
+    description: 'delete an object, or remove a peer',
     aliases: ['rm'],
     words: ['object'],
     writes: true,
@@ -137,76 +137,74 @@ export const verbs: readonly Verb[] = [
   {
     name: 'cordon',
     usage: 'NODE',
-    description: 'places no new replicas on a node',
+    description: 'place no new replicas on a node',
     aliases: [],
     words: ['node'],
     writes: true,
-    run: ([name = ''], world) => onNode(world, name, () => maintenance.schedule([name], false)),
+    run: ([name = ''], world) => onNode(world, name, () => cordon([name], 'cordon')),
   },
   {
     name: 'uncordon',
     usage: 'NODE',
-    description: 'uses a node again',
+    description: 'make a node schedulable again',
     aliases: [],
     words: ['node'],
     writes: true,
-    run: ([name = ''], world) => onNode(world, name, () => maintenance.schedule([name], true)),
+    run: ([name = ''], world) => onNode(world, name, () => cordon([name], 'uncordon')),
   },
   {
     name: 'drain',
     usage: 'NODE [TIME]',
-    description: 'moves the replicas of a node; stops what is left after a time such as 10m',
+    description: 'move the replicas off a node; stop the rest after a time such as 10m',
     aliases: [],
     words: ['node', 'text'],
     writes: true,
-    run: ([name = '', time], world) => onNode(world, name, () => maintenance.drain(world, [name], time)),
+    run: ([name = '', time], world) => onNode(world, name, () => drain(world, [name], time)),
   },
   {
     name: 'rebalance',
     usage: '',
-    description: 'shows which replicas would move so that nodes are even, and moves them',
+    description: 'show the moves that would balance the nodes, then make them',
     aliases: ['balance'],
     words: [],
     writes: true,
-    run: (_, world) => maintenance.rebalance(world),
+    run: (_, world) => rebalance(world),
   },
   {
     name: 'label',
     usage: 'NODE KEY=VALUE|KEY-',
-    description: 'sets or removes labels of a node',
+    description: 'set or remove labels of a node',
     aliases: [],
     words: ['node', 'text'],
     writes: true,
-    run: ([name = '', ...labels], world) => onNode(world, name, () => maintenance.label(name, labels)),
+    run: ([name = '', ...labels], world) => onNode(world, name, () => label(name, labels)),
   },
   {
     name: 'transfer',
     usage: '[PEER]',
-    description: 'hands leadership over',
+    description: 'transfer leadership',
     aliases: [],
     words: ['peer'],
     writes: true,
-    run: ([to], world) => questions.transfer(world, to),
+    run: ([to], world) => transfer(world, to),
   },
   {
     name: 'promote',
     usage: 'SERVICE|PEER',
-    description: 'goes on after a canary; makes a voter of a learner',
+    description: 'promote a canary, or make a learner a voter',
     aliases: [],
     words: ['promotable'],
     writes: true,
     run: ([name = ''], world) =>
-      world.services.has(name)
-        ? questions.rollout(world, [name], 'promote')
-        : questions.promotePeer(world, name),
+      world.services.has(name) ? rollout(world, [name], 'promote') : promotePeer(world, name),
   },
-  rolloutVerb('pause', 'replaces no further replica'),
-  rolloutVerb('resume', 'continues a paused rollout'),
-  rolloutVerb('abort', 'returns to the last complete revision'),
+  rolloutVerb('pause', 'pause a rollout'),
+  rolloutVerb('resume', 'resume a paused rollout'),
+  rolloutVerb('abort', 'abort a rollout and return to the last complete revision'),
   {
     name: 'sort',
     usage: 'COLUMN [desc]',
-    description: 'sorts the table',
+    description: 'sort the table',
     aliases: [],
     words: ['column', 'text'],
     writes: false,
@@ -219,7 +217,7 @@ export const verbs: readonly Verb[] = [
   {
     name: 'filter',
     usage: 'TEXT',
-    description: 'as /',
+    description: 'filter rows, like /',
     aliases: [],
     words: ['text'],
     writes: false,
@@ -228,7 +226,7 @@ export const verbs: readonly Verb[] = [
   {
     name: 'quit',
     usage: '',
-    description: 'ends',
+    description: 'exit',
     aliases: ['q', 'q!', 'exit'],
     words: [],
     writes: false,
@@ -265,7 +263,7 @@ function openView(view: View, words: readonly string[], world: World): Outcome {
       ...(words.length === 0 ? {} : { filter: words.join(' ') }),
     };
   }
-  if (text === undefined) return say(`${view.id} of what? :${view.id} ${subjects[view.about]}`);
+  if (text === undefined) return say(`missing argument; usage: :${view.id} ${subjects[view.about]}`);
   if (view.id === 'logs') return logsOf(world, text);
   if (view.about === 'node') {
     const subject = { kind: 'Node', name: text } as const;
@@ -278,16 +276,10 @@ const subjects = { service: 'SERVICE', node: 'NODE', object: 'KIND/NAME' } as co
 
 /** `hello`, one replica as `hello/0`, a job or a run. */
 function logsOf(world: World, text: string): Outcome {
-  const ref = jobOrRunOf(world, findObject(world, text));
-  if (ref !== undefined)
-    return { kind: 'logs', service: refText(ref), replica: undefined, before: undefined };
+  const ref = closest(world, findObject(world, text), 'Job', 'Run');
+  if (ref !== undefined) return openLogs(refText(ref));
   const [, name = text, index] = /^(.*)\/(\d+)$/.exec(text) ?? [];
-  return onService(world, name, () => ({
-    kind: 'logs',
-    service: name,
-    replica: index === undefined ? undefined : Number(index),
-    before: undefined,
-  }));
+  return onService(world, name, () => openLogs(name, index === undefined ? undefined : Number(index)));
 }
 
 function onService(world: World, name: string, act: () => Outcome): Outcome {
@@ -302,7 +294,7 @@ function onNode(world: World, name: string, act: () => Outcome): Outcome {
 
 function onObject(world: World, text: string, act: (ref: Ref) => Outcome): Outcome {
   const ref = findObject(world, text);
-  return ref === undefined ? say(`there is no ${text === '' ? 'object without a name' : text}`) : act(ref);
+  return ref === undefined ? say(text === '' ? 'name an object' : `there is no ${text}`) : act(ref);
 }
 
 /** `service/hello`, `hello`, `hello/0`: kinds in the order in which people mean them. */
@@ -316,27 +308,19 @@ interface Named {
   readonly ref: Ref;
 }
 
-const plain = (kind: Ref['kind'], names: Iterable<string>): readonly Named[] =>
-  Array.from(names, (name) => ({ short: name, long: `${kind.toLowerCase()}/${name}`, ref: { kind, name } }));
+/** A name without a kind resolves in this order. Events have no names that a user would type. */
+const namedKinds = [
+  ...new Set(['Service', 'Assignment', 'Node', 'Setting', 'Job', 'Run', 'Peer', ...kindNames] as const),
+].filter((kind) => kind !== 'Event');
 
-export function objectNames(world: World): readonly Named[] {
-  return [
-    ...plain('Service', world.services.keys()),
-    ...Array.from(world.assignments.values(), (one): Named => ({
-      short: replicaName(one),
-      long: one.metadata.name,
-      ref: { kind: 'Assignment', name: one.metadata.name },
-    })),
-    ...plain('Node', world.nodes.keys()),
-    ...plain('Setting', world.settings.keys()),
-    ...plain('Job', world.objects.Job.keys()),
-    ...plain('Run', world.objects.Run.keys()),
-    ...plain(
-      'Peer',
-      (world.cluster?.peers ?? []).map((peer) => peer.id),
-    ),
-  ];
-}
+export const objectNames = (world: World): readonly Named[] =>
+  namedKinds.flatMap((kind) =>
+    itemsOf(world, kind).map((item) => {
+      const ref = { kind, name: nameOf(item) };
+      const alias = kindView(kind).alias?.(item).value;
+      return { short: alias ?? ref.name, long: alias === undefined ? refText(ref) : ref.name, ref };
+    }),
+  );
 
 const deletion = (world: World, ref: Ref): Outcome =>
-  removal(world, ref.kind, [ref.name]) ?? say(`${refText(ref)} cannot be deleted`);
+  offerFor(deleteKey, [ref], world)?.outcome ?? say(`${refText(ref)} cannot be deleted`);

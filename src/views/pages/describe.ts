@@ -5,7 +5,7 @@ import { field, heading, metadataFacts } from '../kinds/facts.ts';
 import type { Fact, LiveContext } from '../kinds/kind-view.ts';
 import { kindView } from '../kinds/list.ts';
 import { span, type Line } from '../model/cells.ts';
-import { type Ref, refText, objectOf } from '../model/refs.ts';
+import { type Ref, refText, itemOf, objectOf } from '../model/refs.ts';
 import type { View } from '../model/view.ts';
 import { age } from '../model/wording.ts';
 import { eventsOf, latestFirst } from './events.ts';
@@ -30,7 +30,7 @@ export const describeView: View = {
 export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
   const { world, now } = context;
   const object = objectOf(world, ref);
-  const item = ref.kind === 'Peer' ? world.cluster?.peers.find(({ id }) => id === ref.name) : object;
+  const item = itemOf(world, ref);
   if (item === undefined || ref.kind === 'Revision') return [[span(` ${refText(ref)} is gone`, 'bad')]];
   const view = kindView(ref.kind);
   const metadata = object === undefined ? [] : metadataFacts(object, now.wallMs);

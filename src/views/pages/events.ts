@@ -3,19 +3,22 @@
 import type { Event } from '../../model/objects.ts';
 import type { ViewContext } from '../model/view.ts';
 
-/** About one object: its own, and those of a service's replicas, former ones too. */
+/** A node and a peer of the same name are one machine. */
+const isMachine = (kind: string): boolean => kind === 'Node' || kind === 'Peer';
+
+/** The events of `subject`. For a service, also those of its current and former replicas. */
 export function eventsOf({ world, subject }: Pick<ViewContext, 'world' | 'subject'>): readonly Event[] {
   const all = [...world.events.values()];
   if (subject === undefined) return all;
-  const names = new Set([subject.name]);
-  if (subject.kind === 'Service') {
-    for (const replica of world.assignmentsOfService(subject.name)) names.add(replica.metadata.name);
-  }
-  const isOfFormerReplica = ({ kind, name }: Event['spec']['regarding']): boolean =>
-    subject.kind === 'Service' &&
-    kind === 'Assignment' &&
-    /^(.+)-\d+-[0-9a-z]+$/.exec(name)?.[1] === subject.name;
-  return all.filter(({ spec }) => names.has(spec.regarding.name) || isOfFormerReplica(spec.regarding));
+  const isService = subject.kind === 'Service';
+  const replicas = new Set(
+    isService ? world.assignmentsOfService(subject.name).map(({ metadata }) => metadata.name) : [],
+  );
+  const isAbout = ({ kind, name }: Event['spec']['regarding']): boolean =>
+    isService && kind === 'Assignment'
+      ? replicas.has(name) || /^(.+)-\d+-[0-9a-z]+$/.exec(name)?.[1] === subject.name
+      : name === subject.name && (kind === subject.kind || (isMachine(kind) && isMachine(subject.kind)));
+  return all.filter(({ spec }) => isAbout(spec.regarding));
 }
 
 export const latestFirst = (a: Event, b: Event): number => (a.status.lastSeen < b.status.lastSeen ? 1 : -1);

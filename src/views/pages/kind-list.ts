@@ -1,9 +1,9 @@
 // The list of one kind in the UIs, built from its descriptor.
 
-import { isKind } from '../../model/kinds.ts';
 import type { KindContext, KindName, Listed, LiveContext, KindColumn } from '../kinds/kind-view.ts';
 import { kindView, nameOf } from '../kinds/list.ts';
 import { span, type Line } from '../model/cells.ts';
+import { itemsOf } from '../model/refs.ts';
 import { rowsOf, type Column } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import type { World } from '../model/world.ts';
@@ -33,10 +33,11 @@ export function listView(kind: KindName): View {
 export const kindContext = ({ now, world }: LiveContext): KindContext => ({
   nowMs: now.wallMs,
   serviceOf: (name) => world.services.get(name),
+  cluster: world.cluster,
 });
 
 const byName = (kind: KindName, world: World): readonly Listed[] =>
-  isKind(kind) ? [...world.objects[kind].values()].sort((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1)) : [];
+  itemsOf(world, kind).toSorted((a, b) => (nameOf(a) < nameOf(b) ? -1 : 1));
 
 function uiColumn(column: KindColumn<Listed>, context: ViewContext): Column<Listed> | undefined {
   if (column.ui === false) return undefined;

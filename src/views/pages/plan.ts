@@ -12,7 +12,7 @@ export const planView: View = {
   title: 'Plan without',
   aliases: ['lose', 'without'],
   about: 'node',
-  description: 'where the replicas of a node would go without it, and which would find no room',
+  description: 'where the replicas of a node would go without it, and which would fit nowhere',
   body: (context) => {
     const { world, subject } = context;
     const answer = world.plans.losses.get(subject?.name ?? '');

@@ -21,13 +21,13 @@ export const pulseView: View = {
   title: 'Pulse',
   digit: '0',
   aliases: ['home', 'pu'],
-  description: 'the cluster at a glance: quorum, nodes, services, load, what is wrong',
+  description: 'the cluster at a glance: quorum, nodes, services, load, problems',
   body: (context) => ({ kind: 'text', lines: pulseLines(context) }),
 };
 
 function pulseLines(context: ViewContext): readonly Line[] {
   const { world, width } = context;
-  if (!world.listed) return [[], [span('  waiting for the first answer of a peer', 'dim')]];
+  if (!world.listed) return [[], [span('  waiting for the first response from a peer', 'dim')]];
   const wrong = wrongLines(context);
   const head = [...summaryLines(context), [], ...graphLines(context), []];
   const events = eventLines(context);
@@ -70,8 +70,8 @@ function summaryLines({ world, glyphs }: ViewContext): readonly Line[] {
         barWidth,
         failing + moving > 0 ? 'warn' : 'good',
       ),
-      span(`  ${services.length - failing - moving} whole`),
-      count(moving, 'moving', 'warn'),
+      span(`  ${services.length - failing - moving} healthy`),
+      count(moving, 'in progress', 'warn'),
       count(failing, 'failing', 'bad'),
     ),
     field(
@@ -89,14 +89,14 @@ const count = (value: number, word: string, tone: 'warn' | 'bad'): Span =>
 
 /** The voters and the failures that they tolerate, then the leader. */
 export function quorumSpans({ cluster }: World): readonly Span[] {
-  if (cluster === undefined) return [span('not told yet', 'dim')];
+  if (cluster === undefined) return [span('no data yet', 'dim')];
   const { quorum, leader, term, commitIndex } = cluster;
   if (quorum.have === null)
-    return [span(`${quorum.voters} voters, ${quorum.need} needed; who is there is not known`, 'bad')];
+    return [span(`${quorum.voters} voters, ${quorum.need} needed; reachable voters unknown`, 'bad')];
   const { have } = quorum;
   const spare = have - quorum.need;
   const tone = spare < 0 ? 'bad' : spare === 0 ? 'warn' : 'good';
-  const outlook = spare < 0 ? 'nothing can be written' : `can lose ${spare}`;
+  const outlook = spare < 0 ? 'writes are unavailable' : `can lose ${spare}`;
   const who =
     leader === null
       ? span('  no leader', 'bad')
@@ -115,7 +115,7 @@ function graphLines({ world, glyphs, width }: ViewContext): readonly Line[] {
 function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs): readonly Line[] {
   const values = ring.toArray().slice(-(width - 1));
   const last = values.at(-1);
-  const figure = last === undefined ? 'not told yet' : percent(last);
+  const figure = last === undefined ? 'no data yet' : percent(last);
   const top: Line = [span(` ${title} `, 'title'), span(figure, last === undefined ? 'dim' : loadTone(last))];
   const levels = glyphs.levels.length - 1;
   const rows = Array.from({ length: graphHeight }, (_, fromTop): Line => {
@@ -140,10 +140,10 @@ function wrongLines({ world, now, glyphs }: ViewContext): readonly Line[] {
       span(why === '' ? '' : `  ${why}`, 'dim'),
     ),
   );
-  if (all.length === 0) return [[span(' Nothing is wrong', 'good')]];
+  if (all.length === 0) return [[span(' No problems', 'good')]];
   const more = all.length - wrongMax;
   return [
-    [span(` ${plural(all.length, 'thing')} wrong`, 'bad')],
+    [span(` ${plural(all.length, 'problem')}`, 'bad')],
     ...all.slice(0, wrongMax),
     ...(more > 0 ? [[span(`    and ${more} more`, 'dim')]] : []),
   ];

@@ -18,7 +18,7 @@ export const revisionsView: View = {
   title: 'Revisions',
   aliases: ['history', 'rev'],
   about: 'service',
-  description: 'the kept revisions of a service; U undoes to the selected one',
+  description: 'the revisions of a service; U rolls back to the selected one',
   body: (context) => {
     const service = context.subject?.name ?? '';
     const items = context.revisions.get(service);
@@ -31,7 +31,7 @@ export const revisionsView: View = {
       kind: 'table',
       columns,
       rows,
-      empty: items === undefined ? 'asking for them' : 'no revision is kept',
+      empty: items === undefined ? 'loading' : 'no revision is kept',
     };
   },
 };

@@ -17,7 +17,7 @@ export const topView: View = {
   id: 'top',
   title: 'Top',
   aliases: ['usage'],
-  description: 'what replicas use: CPU, memory, event-loop lag; t on a service shows 15 minutes',
+  description: 'CPU, memory and event-loop lag of replicas; t on a service shows 15 minutes',
   sort: { column: 'CPU', descending: true },
   body: (context) => {
     const { world, subject } = context;
@@ -33,7 +33,7 @@ export const topView: View = {
       ref: { kind: 'Assignment', name: one.assignment },
       labels: world.assignments.get(one.assignment)?.metadata.labels ?? {},
     }));
-    return { kind: 'table', columns, rows, empty: emptyText(answer, 'no replica runs') };
+    return { kind: 'table', columns, rows, empty: emptyText(answer, 'no running replicas') };
   },
 };
 

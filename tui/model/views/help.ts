@@ -1,24 +1,25 @@
 // Help: every view and every key, from the same tables that make them work.
 
-import { actions } from '../../../src/views/model/actions.ts';
+import { kindNames, kindView } from '../../../src/views/kinds/list.ts';
+import { commonActions, keyText } from '../../../src/views/model/actions.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
 import { verbs } from '../../../src/views/model/verbs.ts';
 import type { View } from '../../../src/views/model/view.ts';
 
 const moving: readonly (readonly [string, string])[] = [
-  ['up down j k', 'one row; PageUp PageDown, g G or Home End: more'],
-  ['Enter', 'opens what is selected'],
-  ['Esc', 'takes back: the filter, the marks, the view'],
-  [':', 'command; Tab completes, up and down bring back old ones'],
+  ['up down j k', 'move one row; PageUp PageDown: one page; g G or Home End: first, last'],
+  ['Enter', 'open the selected row'],
+  ['Esc', 'clear the filter, then the marks, then go back'],
+  [':', 'command; Tab completes, up and down browse the history'],
   ['/', 'filter: regular expression, !not, -l label=value'],
-  ['< > o', 'sort by the column to the left or right; o turns the order'],
-  ['left right', 'closes and opens a row; scrolls a text'],
-  ['space', 'marks: keys then act on all marked rows'],
+  ['< > o', 'sort by the column to the left or right; o reverses the order'],
+  ['left right', 'collapse or expand a row; scroll text sideways'],
+  ['space', 'mark a row; actions then apply to all marked rows'],
   ['mouse', 'click selects or sorts, a second click opens, the wheel scrolls'],
   ['?', 'this help'],
-  ['Ctrl-L', 'draws everything again'],
-  ['q', 'back; from the first view: end'],
-  ['Ctrl-C', 'ends; while a line is typed or a question stands, leaves that'],
+  ['Ctrl-L', 'redraw the screen'],
+  ['q', 'go back, or exit from the first view'],
+  ['Ctrl-C', 'exit, or cancel the open prompt or confirmation'],
 ];
 
 export function helpView(views: () => readonly View[]): View {
@@ -35,21 +36,34 @@ export function helpView(views: () => readonly View[]): View {
 const entry = (key: string, text: string): Line => [span(` ${key.padEnd(14)} `, 'key'), span(text)];
 const heading = (text: string): Line => [span(` ${text}`, 'accent')];
 
+/** The actions of each kind that the terminal UI lists. */
+const actionLines = (): readonly Line[] =>
+  kindNames.flatMap((kind) => {
+    const { page, role, actions } = kindView(kind);
+    if (role !== undefined || actions === undefined) return [];
+    return [
+      [],
+      heading(page.title),
+      ...actions.map(({ key, description }) => entry(keyText(key), description)),
+    ];
+  });
+
 function helpLines(views: readonly View[]): readonly Line[] {
   return [
     heading('Views'),
     ...views.map((view) => entry(`${view.digit ?? ' '} :${view.id}`, view.description)),
     [],
-    heading('Moving'),
+    heading('Navigation'),
     ...moving.map(([key, text]) => entry(key, text)),
     [],
-    heading('On what is selected or marked'),
-    ...actions.map((action) => entry(action.label, action.description)),
+    heading('Any object'),
+    ...commonActions.map(({ key, description }) => entry(key, description)),
+    ...actionLines(),
     [],
     heading('Logs'),
-    entry('f', 'holds the screen, or follows again'),
-    entry('w', 'wraps long lines, or cuts them'),
-    entry('n N', 'the next line that matches the filter, or the one before, among all lines'),
+    entry('f', 'pause or resume following'),
+    entry('w', 'wrap or truncate long lines'),
+    entry('n N', 'show all lines, and jump to the next or previous match'),
     [],
     heading('Commands'),
     ...verbs.map((verb) => entry(`:${verb.name}`, `${verb.usage} ${verb.description}`.trim())),

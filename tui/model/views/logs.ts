@@ -8,7 +8,7 @@ export const logsView: View = {
   title: 'Logs',
   aliases: ['log'],
   about: 'service',
-  description: 'what replicas write: f holds and follows, w wraps, / filters, n and N find',
+  description: 'output of replicas: f pauses, w wraps, / filters, n and N search',
   body: ({ logs }) =>
     logs === undefined
       ? { kind: 'text', lines: [[span(' no logs are open', 'dim')]] }

@@ -15,7 +15,7 @@ export const timelineView: View = {
   title: 'Timeline',
   digit: '6',
   aliases: ['tl', 'time'],
-  description: 'events on an axis of time, a lane an object',
+  description: 'events on a time axis, with one lane per object',
   body: (context) => ({ kind: 'text', lines: timelineLines(context) }),
 };
 
@@ -26,7 +26,7 @@ interface Lane {
 
 function timelineLines(context: ViewContext): readonly Line[] {
   const events = [...eventsOf(context)].sort(latestFirst);
-  if (events.length === 0) return [[span(' nothing happened yet', 'dim')]];
+  if (events.length === 0) return [[span(' no events yet', 'dim')]];
   const { wallMs } = context.now;
   const oldest = Math.min(...events.map((one) => Date.parse(one.status.firstSeen)));
   const spanMs = spansMs.find((one) => wallMs - oldest <= one) ?? spansMs.at(-1) ?? 0;

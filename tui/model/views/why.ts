@@ -8,8 +8,9 @@ import { bindingLines } from '../../../src/model/services/binding.ts';
 import { messageOfReplica, shownState } from '../../../src/model/services/replica.ts';
 import { whyJob } from '../../../src/views/explain/why-job.ts';
 import { validatePlaces, missingReplicas, type NodeVerdict } from '../../../src/views/explain/why.ts';
+import { closest } from '../../../src/views/kinds/owners.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
-import { jobOf, objectOf, type Ref, refText } from '../../../src/views/model/refs.ts';
+import { objectOf, type Ref, refText } from '../../../src/views/model/refs.ts';
 import { serviceState, whyOfService } from '../../../src/views/model/service-state.ts';
 import type { View, ViewContext } from '../../../src/views/model/view.ts';
 import { plural, stateSpan } from '../../../src/views/model/wording.ts';
@@ -20,7 +21,7 @@ export const whyView: View = {
   title: 'Why',
   aliases: ['w'],
   about: 'object',
-  description: 'why a service or replica runs where it does, or nowhere: each node, filter by filter',
+  description: 'explains placement: the result of each filter on each node',
   body: (context) => ({
     kind: 'text',
     lines: context.subject === undefined ? [] : whyLines(context.subject, context),
@@ -28,7 +29,7 @@ export const whyView: View = {
 };
 
 function whyLines(subject: Ref, context: ViewContext): readonly Line[] {
-  const job = context.world.objects.Job.get(jobOf(context.world, subject) ?? '');
+  const job = context.world.objects.Job.get(closest(context.world, subject, 'Job')?.name ?? '');
   if (job !== undefined) return jobLines(job, context);
   const object = objectOf(context.world, subject);
   if (object?.kind === 'Service') return serviceLines(object, context);
@@ -49,8 +50,8 @@ function serviceLines(service: Service, context: ViewContext): readonly Line[] {
     [
       span(
         missing.length === 0
-          ? ' Every replica has its place.'
-          : ` No place yet for ${plural(missing.length, 'replica')}: ${missing.map((index) => `${name}/${index}`).join(', ')}`,
+          ? ' Every replica is placed.'
+          : ` No node yet for ${plural(missing.length, 'replica')}: ${missing.map((index) => `${name}/${index}`).join(', ')}`,
         missing.length === 0 ? 'good' : 'bad',
       ),
     ],
@@ -89,7 +90,7 @@ function assignmentLines(one: Assignment, context: ViewContext): readonly Line[]
     ...words.map((line) => [span(`   ${line}`, 'dim')]),
     [],
   ];
-  if (service === undefined) return [...head, [span(' its service is gone: it is being stopped', 'dim')]];
+  if (service === undefined) return [...head, [span(' its service was deleted, so it is being stopped', 'dim')]];
   const verdicts = validatePlaces(service, factsOf(context), one);
   return [...head, ...verdictLines(verdicts, service, context)];
 }
@@ -106,7 +107,7 @@ function verdictLines(
   { glyphs }: ViewContext,
   subject = 'One more replica',
 ): readonly Line[] {
-  if (verdicts.length === 0) return [[span(' there is no node', 'bad')]];
+  if (verdicts.length === 0) return [[span(' there are no nodes', 'bad')]];
   const fitting = verdicts.filter((one) => one.fits).length;
   return [
     [

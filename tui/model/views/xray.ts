@@ -18,7 +18,7 @@ export const xrayView: View = {
   title: 'XRay',
   digit: '8',
   aliases: ['x', 'tree'],
-  description: 'service, its replicas, their nodes, as a tree',
+  description: 'services, their replicas and their nodes as a tree',
   body: (context) => {
     const { world, subject } = context;
     const services = [...world.services.values()]

@@ -1,7 +1,7 @@
 // YAML: an object exactly as the API answers it.
 
 import { span } from '../../../src/views/model/cells.ts';
-import { objectOf, refText } from '../../../src/views/model/refs.ts';
+import { itemOf, refText } from '../../../src/views/model/refs.ts';
 import type { View } from '../../../src/views/model/view.ts';
 import { yamlLines } from '../../../src/views/model/yaml-text.ts';
 
@@ -10,15 +10,13 @@ export const yamlView: View = {
   title: 'YAML',
   aliases: ['y'],
   about: 'object',
-  description: 'an object as the API answers it',
+  description: 'an object as the API returns it',
   body: ({ world, subject, revisions }) => {
     if (subject === undefined) return { kind: 'text', lines: [] };
     const value =
-      subject.kind === 'Peer'
-        ? world.cluster?.peers.find((peer) => peer.id === subject.name)
-        : subject.kind === 'Revision'
-          ? revisions.get(subject.name)?.find(({ revision }) => revision === subject.revision)
-          : objectOf(world, subject);
+      subject.kind === 'Revision'
+        ? revisions.get(subject.name)?.find(({ revision }) => revision === subject.revision)
+        : itemOf(world, subject);
     if (value === undefined) return { kind: 'text', lines: [[span(` ${refText(subject)} is gone`, 'bad')]] };
     return { kind: 'text', lines: yamlLines(value) };
   },

@@ -3,8 +3,10 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
-import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
-import type { Assignment, Event, OrionObject, Run, Service } from '../../../model/objects.ts';
+import { type Collection, collectionOf, type ObjectKind } from '../../../model/kinds.ts';
+import type { OrionObject, Service } from '../../../model/objects.ts';
+import type { Related } from '../../../views/kinds/kind-view.ts';
+import { kindView } from '../../../views/kinds/list.ts';
 import { printable } from '../../../views/text.ts';
 import { objectName, parseTarget } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -13,16 +15,11 @@ import { factsOf, renderFacts } from '../../output/facts.ts';
 import type { OutputFormat } from '../../output/output.ts';
 import { renderTable, type TableStyle } from '../../output/table.ts';
 
-interface Description {
+/** Also the output of `-o json`, which always has `assignments` and `events`. */
+type Description = {
   readonly object: OrionObject;
-  /** Behind a route; absent for anything else. */
   readonly services?: readonly Service[];
-  /** Of a job; absent for anything else. */
-  readonly runs?: readonly Run[];
-  /** Of a service, or on a node. */
-  readonly assignments: readonly Assignment[];
-  readonly events: readonly Event[];
-}
+} & Readonly<Partial<Record<Exclude<Collection, 'services'>, readonly OrionObject[]>>>;
 
 export class DescribeCommand extends OutputCommand {
   static override paths = [['describe']];
@@ -53,13 +50,14 @@ export class DescribeCommand extends OutputCommand {
   }
 
   async #describePeer(format: OutputFormat, id: string): Promise<void> {
-    const { peers, alarms } = await this.client().cluster();
+    const cluster = await this.client().cluster();
+    const { peers, alarms } = cluster;
     const object = peers.find((peer) => peer.id === id);
     if (object === undefined) throw new OrionError('NOT_FOUND', `There is no peer ${id}.`);
     const description = { object, alarms: alarms.filter(({ peer }) => peer === id) };
     await this.show(format, description, {
       table: (value, style) =>
-        renderFacts(factsOf('Peer', value.object, { nowMs: Date.now() }), style) +
+        renderFacts(factsOf('Peer', value.object, { nowMs: Date.now(), cluster }), style) +
         value.alarms
           .map(({ kind, message }) => `${style.paint(printable(`ALARM ${kind}: ${message}`), 'bad')}\n`)
           .join(''),
@@ -70,42 +68,38 @@ export class DescribeCommand extends OutputCommand {
 
 async function describe(client: OrionClient, kind: ObjectKind, name: string): Promise<Description> {
   const object = await client.get(collectionOf(kind), name);
-  const own = ownAssignments(object);
-  const about = `spec.regarding.kind=${kind},spec.regarding.name=${name}`;
-  const [services, runs, assignments, events] = await Promise.all([
-    object.kind === 'Route' ? client.listAll('services') : undefined,
-    kind === 'Job' ? client.listAll('runs', { fieldSelector: `spec.job=${name}` }) : undefined,
-    own === undefined ? undefined : client.listAll('assignments', { fieldSelector: own }),
-    kind === 'Event' ? undefined : client.listAll('events', { fieldSelector: about }),
+  const serviceNames = kindView(kind).services?.(object);
+  const [services, related] = await Promise.all([
+    serviceNames && client.listAll('services'),
+    Promise.all(
+      relatedTo(object).map(async ({ kind: other, fieldSelector }) => {
+        const { items } = await client.listAll(collectionOf(other), { fieldSelector });
+        return [collectionOf(other), inOrder(other, items)] as const;
+      }),
+    ),
   ]);
   return {
     object,
-    ...(services !== undefined && { services: services.items.filter(isBehind(object)) }),
-    ...(runs !== undefined && { runs: inOrder('Run', runs.items) }),
-    assignments: assignments?.items ?? [],
-    events: inOrder('Event', events?.items ?? []),
+    ...(services && {
+      services: services.items.filter(({ metadata }) => serviceNames?.includes(metadata.name)),
+    }),
+    assignments: [],
+    events: [],
+    ...Object.fromEntries(related),
   };
 }
 
-const isBehind =
-  (object: OrionObject) =>
-  ({ metadata }: Service): boolean =>
-    object.kind === 'Route' && [object.spec.service, object.spec.canary?.service].includes(metadata.name);
-
-function ownAssignments(object: OrionObject): string | undefined {
-  const { name } = object.metadata;
-  if (object.kind === 'Route') {
-    const { service } = object.spec;
-    return service === undefined ? undefined : `spec.service=${service}`;
-  }
-  if (object.kind === 'Service') return `spec.service=${name}`;
-  return object.kind === 'Node' ? `spec.node=${name}` : undefined;
+/** The tables below the facts: those of the descriptor, then the events. */
+function relatedTo(object: OrionObject): readonly Related[] {
+  const { kind, metadata } = object;
+  const fieldSelector = `spec.regarding.kind=${kind},spec.regarding.name=${metadata.name}`;
+  return kind === 'Event'
+    ? []
+    : [...(kindView(kind).related?.(object) ?? []), { kind: 'Event', fieldSelector }];
 }
 
-function renderDescription(
-  { object, services = [], runs = [], assignments, events }: Description,
-  style: TableStyle,
-): string {
+function renderDescription(description: Description, style: TableStyle): string {
+  const { object, services = [] } = description;
   const serviceOf = (name: string): Service | undefined =>
     services.find(({ metadata }) => metadata.name === name);
   const conditions = 'conditions' in object.status ? object.status.conditions : [];
@@ -127,14 +121,10 @@ function renderDescription(
         style,
       ),
     ),
-    section('Runs', runs, (items) =>
-      renderTable(columnsOf('Run', Date.now), items, { ...style, isWide: false }),
-    ),
-    section('Assignments', assignments, (items) =>
-      renderTable(columnsOf('Assignment', Date.now), items, { ...style, isWide: false }),
-    ),
-    section('Events', events, (items) =>
-      renderTable(columnsOf('Event', Date.now), items, { ...style, isWide: false }),
+    ...relatedTo(object).map(({ kind }) =>
+      section<OrionObject>(kindView(kind).page.title, description[collectionOf(kind)] ?? [], (items) =>
+        renderTable(columnsOf(kind, Date.now), items, { ...style, isWide: false }),
+      ),
     ),
   ];
   return sections.filter((text) => text !== '').join('\n');

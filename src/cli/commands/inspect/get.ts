@@ -22,7 +22,7 @@ export class GetCommand extends KindCommand {
     examples: [
       ['All services', '$0 get services'],
       ['One node in full', '$0 get node pi-1 -o yaml'],
-      ['What runs on it, as it changes', '$0 get asg --field-selector spec.node=pi-1 -w'],
+      ['Watch the replicas on that node', '$0 get asg --field-selector spec.node=pi-1 -w'],
     ] as [string, string][],
   };
 
@@ -34,8 +34,8 @@ export class GetCommand extends KindCommand {
     const { kind, name } = parseTarget(this.kind, this.name);
     const isSelecting = this.selector !== undefined || this.fieldSelector !== undefined;
     if (isSelecting && (name !== undefined || kind.name === 'Peer')) {
-      const why = kind.name === 'Peer' ? 'peers are not selected' : 'give a name or a selector, not both';
-      throw new OrionError('USAGE', `${why}: leave --selector and --field-selector away`);
+      const why = kind.name === 'Peer' ? 'peers do not support selectors' : 'give a name or a selector, not both';
+      throw new OrionError('USAGE', `${why}: remove --selector and --field-selector`);
     }
     if (kind.name === 'Peer') return this.#showPeers(format, kind, name);
     if (name === undefined) return this.showAll(format, kind.name);
@@ -45,7 +45,7 @@ export class GetCommand extends KindCommand {
   }
 
   async #showPeers(format: OutputFormat, kind: Kind, name: string | undefined): Promise<void> {
-    if (this.watch) throw new OrionError('USAGE', 'peers are not watched: orion cluster status shows them');
+    if (this.watch) throw new OrionError('USAGE', 'peers cannot be watched: use orion cluster status');
     const view = await this.client().cluster();
     if (name === undefined) return this.show(format, { items: view.peers }, listViews(kind));
     const peer = view.peers.find(({ id }) => id === name);

@@ -34,7 +34,7 @@ export abstract class KindCommand extends ListCommand {
     await this.show(format, list, listViews({ name: kind, singular: kind.toLowerCase() }, serviceOf));
     if (list.items.length > 0 || (format !== 'table' && format !== 'wide')) return;
     const isSelected = Object.keys(selectors).length > 0;
-    this.say(`there are no ${kind.toLowerCase()}s${isSelected ? ' like that' : ''}`);
+    this.say(`there are no ${kind.toLowerCase()}s${isSelected ? ' that match' : ''}`);
   }
 
   /** Lists the services if the table needs them. */
