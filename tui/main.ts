@@ -62,7 +62,7 @@ class Tui {
   #paintSoon = false;
   #isOver = false;
   /** Somebody else has the terminal. */
-  #isAway = false;
+  #isSuspended = false;
   readonly #over: Promise<void>;
   #settle: () => void = () => undefined;
 
@@ -94,7 +94,7 @@ class Tui {
   async run(): Promise<void> {
     const quit = (): void => this.#close();
     const interrupt = (): void => {
-      if (!this.#isAway) this.#close(); // Ctrl-C in an editor is the editor's
+      if (!this.#isSuspended) this.#close(); // Ctrl-C in an editor is the editor's
     };
     const again = (): void => {
       this.#screen.refresh();
@@ -140,8 +140,8 @@ class Tui {
     if (this.#isOver) return;
     if (input.kind === 'key' && input.key === 'ctrl-l') this.#screen.refresh();
     for (const effect of this.#model.step(input, now())) this.#perform(effect);
-    const isHand = input.kind === 'key' || input.kind === 'mouse' || input.kind === 'resize';
-    if (isHand) this.#paintNow();
+    const isUserInput = input.kind === 'key' || input.kind === 'mouse' || input.kind === 'resize';
+    if (isUserInput) this.#paintNow();
     else this.#paintTimer ??= setTimeout(() => this.#paint(), dataPaintMs);
   }
 
@@ -177,13 +177,13 @@ class Tui {
       case 'write':
         return feed?.write(effect.write);
       case 'revisions':
-        return feed?.askRevisions(effect.service);
+        return feed?.loadRevisions(effect.service);
       case 'loss':
-        return feed?.askLoss(effect.node);
+        return feed?.loadLoss(effect.node);
       case 'moves':
-        return feed?.askMoves();
+        return feed?.loadMoves();
       case 'usage':
-        return feed?.usage.wish(effect.wish);
+        return feed?.usage.query(effect.query);
       case 'logs.open':
         return feed?.openLogs(effect);
       case 'logs.close':
@@ -196,7 +196,7 @@ class Tui {
   /** `orion` with `args` on this terminal. `hasFailed`: then what it says is there to be read until Enter. */
   async #run(args: readonly string[], hasFailed: (code: number | null) => boolean): Promise<void> {
     const { mainFile, peers, context, stdin, stdout } = this.#options;
-    this.#isAway = true;
+    this.#isSuspended = true;
     this.#screen.suspend();
     const [command = '', ...rest] = args;
     const where = context === undefined ? ['--peers', peers.join(',')] : ['--context', context];
@@ -212,7 +212,7 @@ class Tui {
         stdin.once('data', () => resolve());
       });
     }
-    this.#isAway = false;
+    this.#isSuspended = false;
     if (this.#isOver) return;
     this.#screen.resume();
     this.#paint();

@@ -76,13 +76,13 @@ function requiredIn(schema: JsonSchema): readonly string[] {
 function typeOf(schema: JsonSchema): string {
   const bounds = [
     ...rangeOf(schema),
-    ...(isTelling(schema['default']) ? [`default ${JSON.stringify(schema['default'])}`] : []),
+    ...(isInformative(schema['default']) ? [`default ${JSON.stringify(schema['default'])}`] : []),
   ];
   return [nameOf(schema), ...bounds].join(', ');
 }
 
 /** An empty list or map is what anybody expects. */
-function isTelling(value: unknown): boolean {
+function isInformative(value: unknown): boolean {
   return value !== undefined && JSON.stringify(value) !== '{}' && JSON.stringify(value) !== '[]';
 }
 

@@ -35,7 +35,9 @@ test('where there is nothing, somebody says so', async () => {
   const none = { 'GET /api/services': listOf(), 'GET /api/services?labelSelector=a%3Db': listOf() };
   const all = await against(none, ['get', 'services']);
   expect([all.exitCode, all.stderr]).toEqual([0, 'there are no services\n']);
-  expect((await against(none, ['get', 'svc', '-l', 'a=b'])).stderr).toBe('there are no services that match\n');
+  expect((await against(none, ['get', 'svc', '-l', 'a=b'])).stderr).toBe(
+    'there are no services that match\n',
+  );
   expect((await against(none, ['get', 'svc', '-o', 'json'])).stderr).toBe('');
 });
 

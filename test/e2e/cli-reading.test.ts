@@ -126,7 +126,7 @@ test('describe tells of a replica what it runs and where it listens', async () =
   const [first] = await cluster.running('web');
   const { stdout } = await shell.run('describe', `assignment/${first?.metadata.name}`);
   expect(stdout).toMatch(/\nState: +running \(desired: running\)\n/);
-  expect(stdout).toMatch(new RegExp(`\\nListens: +http=${first?.status.ports['http']}\\n`));
+  expect(stdout).toMatch(new RegExp(`\\nListening: +http=${first?.status.ports['http']}\\n`));
 });
 
 test('events tell what happened, the newest at the end, and only what is asked for', async () => {

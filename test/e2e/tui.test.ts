@@ -110,7 +110,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     await screen.shows('hello from 0');
     screen.keys('G');
     screen.keys('f');
-    await screen.shows('lines, held');
+    await screen.shows('lines, paused');
     screen.keys('f', '/');
     screen.type('!tick');
     await screen.hides(' tick');

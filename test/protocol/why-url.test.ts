@@ -52,7 +52,7 @@ test('it says which hosts there are, which certificate is missing, and which ser
     problems: ['no route matches 10.0.0.1/x: there are routes for *.example.org, shop.example.org'],
   });
   expect(explain('https://shop.example.org').problems).toContain(
-    'the route has no certificate: it says `tls: off`',
+    'the route has no certificate: it has `tls: off`',
   );
   expect(explain('https://a.example.org').problems).toEqual([
     'there is no certificate for a.example.org yet',

@@ -22,11 +22,11 @@ describe('writes', () => {
     ['n', []],
     ['escape', []],
     ['y', [['delete', 'services', 'web']]],
-  ])('deletion answered with %s writes %j', (answer, writes) => {
+  ])('deletion answered with %s writes %j', (response, writes) => {
     const driver = Driver.live();
     driver.press('1', 'G', 'ctrl-d');
     expect(driver.row('service/web')).toContain('3 running replicas will stop');
-    expect(requestsOf(driver.press(answer))).toEqual(writes);
+    expect(requestsOf(driver.press(response))).toEqual(writes);
   });
 
   test('act on every marked row, and the marks go', () => {

@@ -6,7 +6,7 @@ import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { emptyMemory } from '../../src/views/model/memory.ts';
 import type { Effect, Input, Key } from '../../src/views/model/messages.ts';
-import type { UsageWish } from '../../src/views/model/usage.ts';
+import type { UsageQuery } from '../../src/views/model/usage.ts';
 import { Model } from '../../tui/model/model.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import {
@@ -56,19 +56,20 @@ export class Driver {
       if (effect.kind === 'revisions')
         this.take({ kind: 'revisions', service: effect.service, items: demoRevisions });
       if (effect.kind === 'loss')
-        this.take({ kind: 'loss', node: effect.node, answer: { value: demoPlacement } });
-      if (effect.kind === 'usage') this.#tellUsage(effect.wish);
-      if (effect.kind === 'moves') this.take({ kind: 'moves', answer: { value: this.moves } });
+        this.take({ kind: 'loss', node: effect.node, response: { value: demoPlacement } });
+      if (effect.kind === 'usage') this.#deliverUsage(effect.query);
+      if (effect.kind === 'moves') this.take({ kind: 'moves', response: { value: this.moves } });
     }
     return effects;
   }
 
-  #tellUsage({ now, history }: UsageWish): void {
-    if (now) this.take({ kind: 'usage.now', answer: { value: demoUsage } });
+  #deliverUsage({ now, history }: UsageQuery): void {
+    if (now) this.take({ kind: 'usage.now', response: { value: demoUsage } });
     const name = history?.name ?? '';
     if (history?.kind === 'Service')
-      this.take({ kind: 'usage.service', name, answer: { value: demoServiceUsage(name) } });
-    if (history?.kind === 'Node') this.take({ kind: 'usage.node', name, answer: { value: demoNodeHistory } });
+      this.take({ kind: 'usage.service', name, response: { value: demoServiceUsage(name) } });
+    if (history?.kind === 'Node')
+      this.take({ kind: 'usage.node', name, response: { value: demoNodeHistory } });
   }
 
   /** Presses keys; after each the screen is drawn, as it is for a person. */

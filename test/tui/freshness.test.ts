@@ -66,7 +66,9 @@ test('a peer of a minority has figures of its own: there is no leader, and the o
     quorum: { need: 2, have: null, voters: 3 },
   };
   driver.take({ kind: 'view', cluster: view });
-  expect(driver.row('NO LEADER')).toContain('NO LEADER: pi-1 cannot reach one; writes are unavailable; STALE 6 s');
+  expect(driver.row('NO LEADER')).toContain(
+    'NO LEADER: pi-1 cannot reach one; writes are unavailable; STALE 6 s',
+  );
   expect(driver.row('term 7')).toContain('no leader · 3 voters, 2 needed');
   expect(driver.row('Quorum')).toContain('reachable voters unknown');
   driver.take({ kind: 'stats', stats: demoStats() });

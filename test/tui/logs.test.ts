@@ -61,7 +61,7 @@ test('the newest line is at the bottom while it follows; held, the screen stands
   driver.press('f');
   driver.take({ kind: 'log.lines', stream: 1, lines: numbered(100, 150) });
   expect(driver.canvas().texts().at(-2)).toContain('line 99');
-  expect(driver.row('lines,')).toContain('150 lines, held');
+  expect(driver.row('lines,')).toContain('150 lines, paused');
   driver.press('f');
   expect(driver.canvas().texts().at(-2)).toContain('line 149');
 });
@@ -70,7 +70,7 @@ test('whoever scrolls up holds it, and follows again at the end', () => {
   const driver = withLogs(...numbered(0, 100));
   driver.press('up', 'up');
   expect(driver.canvas().texts().at(-2)).toContain('line 97');
-  expect(driver.row('lines,')).toContain('held');
+  expect(driver.row('lines,')).toContain('paused');
   driver.press('G');
   expect(driver.row('lines,')).toContain('following');
   driver.press('g');

@@ -53,7 +53,7 @@ test('a late answer to an earlier question moves nothing', () => {
   const driver = Driver.live();
   driver.type(':rebalance');
   driver.press('y');
-  driver.take({ kind: 'moves', answer: { value: demoMoves } });
+  driver.take({ kind: 'moves', response: { value: demoMoves } });
   expect(movesOf(driver.effects)).toEqual([first]);
 });
 

@@ -6,13 +6,13 @@ import { UsageFeed } from '../../src/views/live/usage-feed.ts';
 import { glyphsFor } from '../../src/views/model/glyphs.ts';
 import { combined, graphOf, newestOf, peakOf } from '../../src/views/model/graph.ts';
 import type { Effect, Input } from '../../src/views/model/messages.ts';
-import type { UsageWish } from '../../src/views/model/usage.ts';
+import type { UsageQuery } from '../../src/views/model/usage.ts';
 import { FakeApi, problem } from '../cli/fake-api.ts';
 import { demoNodeHistory, demoServiceUsage, demoUsage } from './demo-cluster.ts';
 import { Driver } from './driver.ts';
 
-const wishesOf = (effects: readonly Effect[]): readonly UsageWish[] =>
-  effects.flatMap((one) => (one.kind === 'usage' ? [one.wish] : []));
+const wishesOf = (effects: readonly Effect[]): readonly UsageQuery[] =>
+  effects.flatMap((one) => (one.kind === 'usage' ? [one.query] : []));
 
 const nothing = { now: false, history: undefined };
 
@@ -47,7 +47,7 @@ test('beside the replicas of a node stands the history of the selected one', () 
 test('a leader that does not tell is named as the reason', () => {
   const driver = Driver.live();
   driver.type(':top');
-  driver.take({ kind: 'usage.now', answer: { error: 'There is no such route.' } });
+  driver.take({ kind: 'usage.now', response: { error: 'There is no such route.' } });
   expect(driver.text()).toContain('There is no such route.');
 });
 
@@ -111,20 +111,20 @@ test('wishes are answered, with a failure, too', async () => {
   feeds.push(feed);
   const answered = (count: number): Promise<void> =>
     vi.waitFor(() => expect(inputs).toHaveLength(count), 10_000);
-  feed.wish({ now: true, history: { kind: 'Service', name: 'web' } });
+  feed.query({ now: true, history: { kind: 'Service', name: 'web' } });
   await answered(2);
-  expect(inputs).toContainEqual({ kind: 'usage.now', answer: { value: demoUsage } });
+  expect(inputs).toContainEqual({ kind: 'usage.now', response: { value: demoUsage } });
   expect(inputs).toContainEqual({
     kind: 'usage.service',
     name: 'web',
-    answer: { value: demoServiceUsage('web') },
+    response: { value: demoServiceUsage('web') },
   });
-  feed.wish({ now: false, history: { kind: 'Node', name: 'pi-1' } });
+  feed.query({ now: false, history: { kind: 'Node', name: 'pi-1' } });
   await answered(3);
-  feed.wish({ now: false, history: { kind: 'Node', name: 'pi-9' } });
+  feed.query({ now: false, history: { kind: 'Node', name: 'pi-9' } });
   await answered(4);
   expect(inputs.slice(2)).toEqual([
-    { kind: 'usage.node', name: 'pi-1', answer: { value: demoNodeHistory } },
-    { kind: 'usage.node', name: 'pi-9', answer: { error: expect.stringContaining('no node "pi-9"') } },
+    { kind: 'usage.node', name: 'pi-1', response: { value: demoNodeHistory } },
+    { kind: 'usage.node', name: 'pi-9', response: { error: expect.stringContaining('no node "pi-9"') } },
   ]);
 });

@@ -3,7 +3,7 @@
 
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { type Line, lineWidth, type Span, span, type Tone, wrapWords } from '../../src/views/model/cells.ts';
-import { answersTo } from '../../src/views/model/dialog.ts';
+import { choicesOf } from '../../src/views/model/dialog.ts';
 import type { Banner } from '../../src/views/model/freshness.ts';
 import type { Glyphs } from '../../src/views/model/glyphs.ts';
 import type { ViewId } from '../../src/views/model/view-ids.ts';
@@ -121,14 +121,14 @@ function titleLine({ view, path, count, filter, note, glyphs }: FrameFacts, widt
 }
 
 /** The views with their digits, where there is room for all of them. */
-function viewTabs(current: ViewId, room: number): Line {
+function viewTabs(current: ViewId, space: number): Line {
   const tabs = views
     .filter((view) => view.digit !== undefined)
     .flatMap((view): Line => [
       span(` ${view.digit}`, 'key'),
       span(` ${view.title} `, view.id === current ? 'accent' : 'dim'),
     ]);
-  return lineWidth(tabs) <= room ? tabs : [];
+  return lineWidth(tabs) <= space ? tabs : [];
 }
 
 function paintFoot(
@@ -148,7 +148,7 @@ function paintFoot(
       return;
     }
     case 'ask':
-      return put([span(' '), ...answersTo(mode.question, facts.world.plans)]);
+      return put([span(' '), ...choicesOf(mode.question, facts.world.plans)]);
     default:
       if (flash === undefined) return put(hintLine(facts.hints, at.width));
       return paintFlash(canvas, flash, at);
@@ -181,6 +181,6 @@ function hintLine(hints: readonly (readonly [string, string])[], width: number):
 
 /** `left` and `right` at the two ends of `width` cells; the left gives way. */
 function spread(left: Line, right: Line, width: number): Line {
-  const room = width - lineWidth(left) - lineWidth(right);
-  return room >= 0 ? [...left, span(' '.repeat(room)), ...right] : left;
+  const space = width - lineWidth(left) - lineWidth(right);
+  return space >= 0 ? [...left, span(' '.repeat(space)), ...right] : left;
 }

@@ -15,7 +15,7 @@ import { addLines } from '../../src/views/model/log-session.ts';
 import type { Effect, Input, Now } from '../../src/views/model/messages.ts';
 import type { Outcome } from '../../src/views/model/outcome.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
-import { isSameWish, type UsageWish } from '../../src/views/model/usage.ts';
+import { isSameQuery, type UsageQuery } from '../../src/views/model/usage.ts';
 import type { Body, ViewContext } from '../../src/views/model/view.ts';
 import type { World } from '../../src/views/model/world.ts';
 import { hasPane, paintBody, tableWidth } from './body.ts';
@@ -31,8 +31,8 @@ const smallest = { width: 40, height: 8 };
 export class Model {
   readonly #state: State;
   /** URL of the peer that was heard last. */
-  #heard: string | undefined;
-  #wish: UsageWish = { now: false, history: undefined };
+  #lastPeer: string | undefined;
+  #query: UsageQuery = { now: false, history: undefined };
   /** What is laid out is from before the last key. */
   #isOld = false;
 
@@ -43,16 +43,16 @@ export class Model {
   /** Takes one input. Answers what is to be done now. */
   step(input: Input, now: Now): readonly Effect[] {
     this.#state.now = now;
-    const isHand = input.kind === 'key' || input.kind === 'mouse';
-    if (isHand && this.#isOld) this.screen(now); // M3
-    this.#isOld ||= isHand;
+    const isUserInput = input.kind === 'key' || input.kind === 'mouse';
+    if (isUserInput && this.#isOld) this.screen(now); // M3
+    this.#isOld ||= isUserInput;
     this.#take(input);
-    this.#wishUsage();
+    this.#updateUsageQuery();
     return this.#state.takeEffects();
   }
 
   /** Only what is on the screen is asked for. */
-  #wishUsage(): void {
+  #updateUsageQuery(): void {
     const { place, world, width } = this.#state;
     const isTop = place.view === 'top';
     const isAboutOne = place.view === 'describe' || (isTop && place.subject?.kind === 'Service');
@@ -60,10 +60,10 @@ export class Model {
     const history = historyOf(world, isAboutOne ? place.subject : selected);
     const node = place.view === 'describe' && place.subject?.kind === 'Node' ? place.subject.name : '';
     const hasGpus = world.nodes.get(node)?.status.capacity.gpus !== undefined;
-    const wish: UsageWish = { now: isTop || hasGpus, history };
-    if (isSameWish(wish, this.#wish)) return;
-    this.#wish = wish;
-    this.#state.effect({ kind: 'usage', wish });
+    const query: UsageQuery = { now: isTop || hasGpus, history };
+    if (isSameQuery(query, this.#query)) return;
+    this.#query = query;
+    this.#state.effect({ kind: 'usage', query });
   }
 
   #take(input: Input): void {
@@ -71,7 +71,7 @@ export class Model {
     const { world, mode, now } = state;
     switch (input.kind) {
       case 'key':
-        state.hush();
+        state.clearFlash();
         if (mode.kind === 'browse') return browseKey(state, input.key);
         return typeKey(state, mode, input.key);
       case 'mouse':
@@ -84,12 +84,12 @@ export class Model {
         return this.#takePeer(input.event);
       case 'reset':
         world.reset(input.items, Number(input.resourceVersion));
-        this.#goOn(world.plans.rebalance.onChange(world));
-        return this.#askRevisions(() => true);
+        this.#maybeSettle(world.plans.rebalance.onChange(world));
+        return this.#loadRevisions(() => true);
       case 'changes':
         world.apply(input.changes, Number(input.resourceVersion));
-        this.#goOn(world.plans.rebalance.onChange(world));
-        return this.#askRevisions((service) =>
+        this.#maybeSettle(world.plans.rebalance.onChange(world));
+        return this.#loadRevisions((service) =>
           input.changes.some(({ object }) => object.kind === 'Service' && object.metadata.name === service),
         );
       case 'stats':
@@ -104,12 +104,12 @@ export class Model {
       case 'revisions':
         return void state.revisions.set(input.service, input.items);
       case 'loss':
-        return void world.plans.losses.set(input.node, input.answer);
+        return void world.plans.losses.set(input.node, input.response);
       case 'moves':
-        world.plans.moves = input.answer;
-        return this.#goOn(world.plans.rebalance.onPlan(input.answer));
+        world.plans.moves = input.response;
+        return this.#maybeSettle(world.plans.rebalance.onPlan(input.response));
       case 'usage.now':
-        world.usage.now = input.answer;
+        world.usage.now = input.response;
         return undefined;
       case 'usage.service':
         world.usage.service = input;
@@ -128,7 +128,7 @@ export class Model {
     }
   }
 
-  #goOn(outcome: Outcome | undefined): void {
+  #maybeSettle(outcome: Outcome | undefined): void {
     if (outcome !== undefined) this.#state.settle(outcome);
   }
 
@@ -136,8 +136,8 @@ export class Model {
   #takePeer(event: PeerEvent): void {
     const state = this.#state;
     if (event.kind === 'open') {
-      const before = this.#heard;
-      this.#heard = event.peer;
+      const before = this.#lastPeer;
+      this.#lastPeer = event.peer;
       if (before !== undefined && before !== event.peer) {
         state.say(
           `switched to ${this.#peerName(event.peer)}; ${this.#peerName(before)} is unreachable`,
@@ -156,7 +156,7 @@ export class Model {
   }
 
   /** While revisions are on the screen, they follow their service. */
-  #askRevisions(hasChanged: (service: string) => boolean): void {
+  #loadRevisions(hasChanged: (service: string) => boolean): void {
     const { view, subject } = this.#state.place;
     if (view !== 'revisions' || subject === undefined || !hasChanged(subject.name)) return;
     this.#state.effect({ kind: 'revisions', service: subject.name });
@@ -273,7 +273,7 @@ export class Model {
 }
 
 /** The usage history to load for `ref`. That of a replica is part of its service's. */
-function historyOf(world: World, ref: Ref | undefined): UsageWish['history'] {
+function historyOf(world: World, ref: Ref | undefined): UsageQuery['history'] {
   if (ref?.kind === 'Node') return { kind: 'Node', name: ref.name };
   if (ref?.kind !== 'Service' && ref?.kind !== 'Assignment') return undefined;
   const service = closest(world, ref, 'Service');

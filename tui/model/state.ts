@@ -83,7 +83,7 @@ export class State {
   }
 
   /** What was said was read: somebody goes on. */
-  hush(): void {
+  clearFlash(): void {
     this.#flash = undefined;
   }
 

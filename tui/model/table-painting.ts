@@ -167,7 +167,7 @@ function rowLine(one: Shown, columns: readonly Placed[], width: number, style: R
 function treeText({ row, depth, isLast, isOpen, trunks }: Shown, glyphs: Glyphs): string {
   const sign = !row.hasChildren ? '  ' : `${isOpen ? glyphs.open : glyphs.closed} `;
   if (depth === 0) return sign;
-  const above = trunks.map((goesOn) => (goesOn ? glyphs.trunk : '  ')).join(' ');
+  const above = trunks.map((continues) => (continues ? glyphs.trunk : '  ')).join(' ');
   const leaf = sign.trim() === '' ? '' : sign;
   const branch = `${isLast ? glyphs.lastBranch : glyphs.branch} `;
   return `  ${above}${above === '' ? '' : ' '}${branch}${leaf}`;

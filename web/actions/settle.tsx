@@ -58,11 +58,11 @@ function perform(effect: Effect): void {
       break;
     case 'loss':
       world.plans.losses.delete(effect.node);
-      feed?.askLoss(effect.node);
+      feed?.loadLoss(effect.node);
       break;
     case 'moves':
       world.plans.moves = undefined;
-      feed?.askMoves();
+      feed?.loadMoves();
       break;
     case 'edit':
       navigate(`/apply?service=${effect.service}`);

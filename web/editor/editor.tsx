@@ -54,7 +54,7 @@ export function Editor({ initial = example }: { readonly initial?: string }): VN
         <CodeField area={area} text={text} onText={edit} schema={schema} badLines={badLines} />
         <div class="row spread">
           <div class="row">
-            <button type="button" class={'answer' in step ? '' : 'primary'} onClick={plan}>
+            <button type="button" class={'response' in step ? '' : 'primary'} onClick={plan}>
               Plan
             </button>
             {isEdited && (
@@ -85,8 +85,10 @@ export function Editor({ initial = example }: { readonly initial?: string }): VN
             The cluster changed meanwhile, so nothing was applied. Review the new plan.
           </p>
         )}
-        {'answer' in step && <Plan answer={step.answer} />}
-        {'answer' in step && step.kind !== 'applied' && <ApplyButton answer={step.answer} onApply={apply} />}
+        {'response' in step && <Plan response={step.response} />}
+        {'response' in step && step.kind !== 'applied' && (
+          <ApplyButton response={step.response} onApply={apply} />
+        )}
       </section>
     </div>
   );
@@ -118,17 +120,21 @@ function Problems({
 }
 
 function ApplyButton({
-  answer,
+  response,
   onApply,
 }: {
-  readonly answer: ApplyResponse;
-  readonly onApply: (answer: ApplyResponse) => void;
+  readonly response: ApplyResponse;
+  readonly onApply: (response: ApplyResponse) => void;
 }): VNode {
-  if (answer.changes.every(({ action }) => action === 'unchanged'))
+  if (response.changes.every(({ action }) => action === 'unchanged'))
     return <p class="dim">The cluster already matches this manifest.</p>;
-  const deleted = answer.changes.filter(({ action }) => action === 'deleted').map(({ name }) => name);
+  const deleted = response.changes.filter(({ action }) => action === 'deleted').map(({ name }) => name);
   return (
-    <button type="button" class={deleted.length === 0 ? 'primary' : 'danger'} onClick={() => onApply(answer)}>
+    <button
+      type="button"
+      class={deleted.length === 0 ? 'primary' : 'danger'}
+      onClick={() => onApply(response)}
+    >
       {deleted.length === 0 ? 'Apply' : `Apply and delete ${deleted.join(', ')}`}
     </button>
   );

@@ -8,8 +8,8 @@ import { printable } from '../../src/views/text.ts';
 
 const tones = { created: 'good', updated: 'warn', deleted: 'bad', unchanged: 'dim' } as const;
 
-export function Plan({ answer }: { readonly answer: ApplyResponse }): VNode {
-  const { status, changes, diff = [], placement = [], warnings = [] } = answer;
+export function Plan({ response }: { readonly response: ApplyResponse }): VNode {
+  const { status, changes, diff = [], placement = [], warnings = [] } = response;
   return (
     <>
       {warnings.map((warning) => (

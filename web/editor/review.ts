@@ -13,7 +13,7 @@ export type Step =
   | { readonly kind: 'edited' | 'valid' | 'planning' | 'applying' }
   | { readonly kind: 'failed'; readonly message: string; readonly issues: readonly Issue[] }
   /** Replanned: the cluster changed after the plan that the user saw. */
-  | { readonly kind: 'planned' | 'replanned' | 'applied'; readonly answer: ApplyResponse };
+  | { readonly kind: 'planned' | 'replanned' | 'applied'; readonly response: ApplyResponse };
 
 interface Review {
   readonly step: Step;
@@ -47,16 +47,16 @@ export function useReview(text: string, prune: boolean): Review {
   }, [text, prune]);
 
   const applyIfCurrent = async (planned: ApplyResponse): Promise<Step> => {
-    const answer = await send(true);
-    if (effectOf(answer) !== effectOf(planned)) return { kind: 'replanned', answer };
-    return { kind: 'applied', answer: await send(false) };
+    const response = await send(true);
+    if (effectOf(response) !== effectOf(planned)) return { kind: 'replanned', response };
+    return { kind: 'applied', response: await send(false) };
   };
   return {
     step,
     plan: () =>
       run(
         'planning',
-        send(true).then((answer) => ({ kind: 'planned', answer })),
+        send(true).then((response) => ({ kind: 'planned', response })),
       ),
     apply: (planned) => run('applying', applyIfCurrent(planned)),
   };

@@ -3,14 +3,14 @@
 import { useEffect, useState } from 'preact/hooks';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { failureText } from '../../src/views/live/failure-text.ts';
-import { type Answer, valueOf } from '../../src/views/model/response.ts';
+import { type Fetched, valueOf } from '../../src/views/model/response.ts';
 import { store } from './store.ts';
 
 const refreshMs = 10_000;
 
 /** Asks again when `key` changes, and every few seconds. The last answer stays until the next one arrives, and during an outage. */
-export function useResponse<T>(ask: () => Promise<T>, key?: unknown): Answer<T> {
-  const [answer, setResponse] = useState<Answer<T>>(undefined);
+export function useResponse<T>(ask: () => Promise<T>, key?: unknown): Fetched<T> {
+  const [response, setResponse] = useState<Fetched<T>>(undefined);
   const round = Math.floor(performance.now() / refreshMs); // needs no timer: a visible tab renders every second
   useEffect(() => {
     let isWanted = true;
@@ -26,14 +26,14 @@ export function useResponse<T>(ask: () => Promise<T>, key?: unknown): Answer<T> 
     );
     return () => void (isWanted = false);
   }, [key, round]);
-  return answer;
+  return response;
 }
 
 /** Keeps `world.usage.now` current. */
 export function useCurrentUsage(isNeeded: boolean): void {
   const { feed } = store;
   useEffect(() => {
-    feed?.usage.wish({ now: isNeeded, history: undefined });
+    feed?.usage.query({ now: isNeeded, history: undefined });
     return () => feed?.usage.stop();
   }, [feed, isNeeded]);
 }

@@ -140,14 +140,14 @@ class Store {
         freshness.onView(input.cluster);
         break;
       case 'usage.now':
-        world.usage.now = input.answer;
+        world.usage.now = input.response;
         break;
       case 'loss':
-        plans.losses.set(input.node, input.answer);
+        plans.losses.set(input.node, input.response);
         break;
       case 'moves':
-        plans.moves = input.answer;
-        return plans.rebalance.onPlan(input.answer);
+        plans.moves = input.response;
+        return plans.rebalance.onPlan(input.response);
       case 'written':
         if (input.write.move !== undefined) plans.rebalance.onMoveAccepted(input.write.move);
         return say(`${input.write.what}: ${input.outcome}`, 'good');

@@ -28,14 +28,14 @@ const columns: readonly Column<OperationView>[] = [
 
 export function Audit(): VNode {
   const [from] = useParam('from');
-  const answer = useResponse(() => client.audit({ limit: 500, continue: from || undefined }), from);
-  const { items = [], continue: older, remaining } = valueOf(answer) ?? {};
+  const response = useResponse(() => client.audit({ limit: 500, continue: from || undefined }), from);
+  const { items = [], continue: older, remaining } = valueOf(response) ?? {};
   const rows = rowsOf(columns, items, ({ index }) => ({ key: String(index) }));
   return (
     <>
       <Table
         label="Writes"
-        body={{ kind: 'table', columns, rows, empty: emptyText(answer, 'No writes yet') }}
+        body={{ kind: 'table', columns, rows, empty: emptyText(response, 'No writes yet') }}
       />
       {older !== undefined && (
         <a href={`/audit?from=${encodeURIComponent(older)}`}>Older writes ({remaining})</a>

@@ -75,10 +75,10 @@ async function ofReplicas(subject: Ref): Promise<Usage> {
 }
 
 export function Graphs({ subject }: About): VNode {
-  const answer = useResponse(() => (subject.kind === 'Node' ? ofNode(subject) : ofReplicas(subject)));
-  if (answer === undefined) return <div class="card chart" aria-busy="true" />;
-  if ('error' in answer) return <p class="notice dim">No graphs: {printable(answer.error)}</p>;
-  const { graphs, stepSeconds, ...shared } = answer.value;
+  const response = useResponse(() => (subject.kind === 'Node' ? ofNode(subject) : ofReplicas(subject)));
+  if (response === undefined) return <div class="card chart" aria-busy="true" />;
+  if ('error' in response) return <p class="notice dim">No graphs: {printable(response.error)}</p>;
+  const { graphs, stepSeconds, ...shared } = response.value;
   return (
     <div class="cards">
       {graphs.map((graph) => (

@@ -18,9 +18,9 @@ import { specDiff } from './spec-diff.ts';
 
 export function History({ subject: { name } }: About): VNode {
   const service = store.world.services.get(name);
-  const answer = useResponse(() => client.revisions(name), service?.metadata.resourceVersion);
-  const items = valueOf(answer)?.items ?? [];
-  if (items.length === 0) return <Empty text={emptyText(answer, 'No revision is kept.')} />;
+  const response = useResponse(() => client.revisions(name), service?.metadata.resourceVersion);
+  const items = valueOf(response)?.items ?? [];
+  if (items.length === 0) return <Empty text={emptyText(response, 'No revision is kept.')} />;
   return (
     <>
       {items.map((one, index) => (

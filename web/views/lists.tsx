@@ -59,8 +59,8 @@ export function Top(about: Partial<About>): VNode {
 }
 
 export function Plan({ subject }: About): VNode {
-  const answer = useResponse(async () => (await client.planLoss(subject.name)).placement);
-  store.world.plans.losses.set(subject.name, answer);
+  const response = useResponse(async () => (await client.planLoss(subject.name)).placement);
+  store.world.plans.losses.set(subject.name, response);
   return <List view={planView} label={`Placement without ${subject.name}`} subject={subject} />;
 }
 

@@ -21,12 +21,12 @@ const columns: readonly Column<Queue>[] = [
 ];
 
 export function Queues(): VNode {
-  const answer = useResponse(() => client.queues());
-  const rows = rowsOf(columns, valueOf(answer) ?? [], ({ name }) => ({ key: name }));
+  const response = useResponse(() => client.queues());
+  const rows = rowsOf(columns, valueOf(response) ?? [], ({ name }) => ({ key: name }));
   return (
     <Table
       label="All queues"
-      body={{ kind: 'table', columns, rows, empty: emptyText(answer, 'No queue has messages.') }}
+      body={{ kind: 'table', columns, rows, empty: emptyText(response, 'No queue has messages.') }}
     />
   );
 }

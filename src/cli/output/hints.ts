@@ -5,11 +5,11 @@ import type { ErrorCode, OrionError } from '../../lib/errors.ts';
 import { ProblemError } from '../../protocol/api/problem.ts';
 
 const again = 'Run it again in a moment.';
-const whoIsThere = 'Check the peers: orion cluster status.';
+const checkPeers = 'Check the peers: orion cluster status.';
 const otherVersion = 'The peer may run another version: see orion version.';
 
 /** Empty: what happened says it all, as most messages do. */
-const remedies: Readonly<Partial<Record<ErrorCode, string>>> = {
+const hints: Readonly<Partial<Record<ErrorCode, string>>> = {
   MALFORMED: '',
   USAGE: '',
   INVALID: '',
@@ -37,8 +37,8 @@ const remedies: Readonly<Partial<Record<ErrorCode, string>>> = {
   EXPIRED: 'Too much has changed in the meantime: run it again.',
   HEADERS_TOO_LARGE: 'Use shorter selectors.',
   SLOW_WATCHER: 'Read faster, or watch less: --selector, --field-selector.',
-  NO_LEADER: whoIsThere,
-  NO_QUORUM: whoIsThere,
+  NO_LEADER: checkPeers,
+  NO_QUORUM: checkPeers,
 };
 
 /** Before the remedy of a write that was refused for now. */
@@ -46,13 +46,13 @@ const nothingApplied = 'Nothing was applied.';
 
 /** What happened, and what to do about it. */
 export function messageFor(error: OrionError): string {
-  const remedy = remedies[error.code];
-  if (!(error instanceof ProblemError) || remedy === undefined) return error.message;
+  const hint = hints[error.code];
+  if (!(error instanceof ProblemError) || hint === undefined) return error.message;
   const { detail, help, operation } = error;
   const parts = [
     detail,
     help.startsWith(nothingApplied) ? nothingApplied : '',
-    remedy,
+    hint,
     operation === undefined ? '' : `To find out, ask any peer: curl PEER${operation}`,
   ].filter((part) => part !== '');
   return parts.map((part, i) => (i < parts.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part)).join(' ');

@@ -23,7 +23,7 @@ export class LiveLines {
   readonly #stream: Writable;
   readonly #isTerminal: boolean;
   readonly #paint: Paint;
-  readonly #told = new Map<string, string>();
+  readonly #reported = new Map<string, string>();
   /** What stands at the end of the terminal, and how many lines it takes. */
   #block: readonly LiveLine[] = [];
   #drawn = 0;
@@ -39,8 +39,8 @@ export class LiveLines {
   show(lines: readonly LiveLine[]): void {
     if (this.#isTerminal) return this.#draw(lines);
     for (const { key, text } of lines) {
-      if (this.#told.get(key) === text) continue;
-      this.#told.set(key, text);
+      if (this.#reported.get(key) === text) continue;
+      this.#reported.set(key, text);
       this.#stream.write(`${printable(text)}\n`);
     }
   }

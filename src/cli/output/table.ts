@@ -64,7 +64,7 @@ export class Table<T> {
   }
 
   #line(cells: readonly string[], item: T | undefined): string {
-    const { paint, cells: room = Infinity } = this.#style;
+    const { paint, cells: space = Infinity } = this.#style;
     const last = this.#widths?.findLastIndex((width) => width !== undefined);
     const parts: string[] = [];
     let used = 0;
@@ -73,8 +73,8 @@ export class Table<T> {
       if (width === undefined) continue;
       const column = this.#columns[i];
       // The last one has all that is left: rows that come later may need more than the first ones.
-      const most = i === last ? Math.max(width, room - used) : width;
-      const text = room !== Infinity && column?.isCut === true ? clipped(cell, most) : cell;
+      const most = i === last ? Math.max(width, space - used) : width;
+      const text = space !== Infinity && column?.isCut === true ? clipped(cell, most) : cell;
       const gap = i === last ? '' : ' '.repeat(Math.max(0, width - widthOf(text)));
       const isFaint = item === undefined || cell === '-'; // a title, or nothing
       parts.push(paint(text, isFaint ? 'faint' : column?.tone?.(item)) + gap);

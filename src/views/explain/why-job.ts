@@ -58,7 +58,9 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const [summary = '', ...details] = [
     ...problems,
     ...others.slice(0, runsShownMax).map((run) => runText(run, waitOf(run, objects))),
-    ...(others.length > runsShownMax ? [`and ${plural(others.length - runsShownMax, 'more active run')}`] : []),
+    ...(others.length > runsShownMax
+      ? [`and ${plural(others.length - runsShownMax, 'more active run')}`]
+      : []),
     ...causes(job),
     ...bindingLines(service),
     ...(last === undefined || last === failed ? [] : [runText(last)]),
@@ -149,5 +151,7 @@ function missed({ status }: Job): readonly string[] {
   const last = status.missed.at(-1);
   return last === undefined
     ? []
-    : [`${plural(status.missedCount, 'missed tick')}, the latest at ${last.tick}: ${missedWords[last.reason]}`];
+    : [
+        `${plural(status.missedCount, 'missed tick')}, the latest at ${last.tick}: ${missedWords[last.reason]}`,
+      ];
 }

@@ -75,9 +75,9 @@ export const serviceView: KindView<Service> = {
     {
       title: 'REASON',
       cell: ({ spec, status: { conditions } }) =>
-        spec.stopped === true ? 'stopped' : whatIsWrong(conditions) || (restText(conditions) ?? ''),
+        spec.stopped === true ? 'stopped' : problemText(conditions) || (restText(conditions) ?? ''),
       tone: ({ spec, status }) =>
-        spec.stopped === true || whatIsWrong(status.conditions) === '' ? undefined : 'bad',
+        spec.stopped === true || problemText(status.conditions) === '' ? undefined : 'bad',
       isCut: true,
       ui: { cell: (one, { world }) => [span(whyOfService(one, world), 'dim')] },
     },
@@ -136,7 +136,7 @@ const restText = (conditions: readonly Condition[]): string | undefined =>
   conditions.find(({ reason }) => reason === 'ReplicasCompleted' || reason === sleepingReason)?.message;
 
 /** The first line of the most relevant failed condition. */
-function whatIsWrong(conditions: readonly Condition[]): string {
+function problemText(conditions: readonly Condition[]): string {
   const wrong = ['Placed', 'Progressing', 'Available'].flatMap((type) =>
     conditions.filter((one) => one.type === type && one.status === 'False'),
   );

@@ -9,27 +9,30 @@ type Screen = 'terminal' | 'page';
 type Advice = Readonly<Record<Screen, string>>;
 
 const again: Advice = { terminal: 'Try again in a moment.', page: 'Try again in a moment.' };
-const whoIsThere: Advice = { terminal: 'Check the peers with :raft.', page: 'The Cluster page shows the peers.' };
+const checkPeers: Advice = {
+  terminal: 'Check the peers with :raft.',
+  page: 'The Cluster page shows the peers.',
+};
 const changed: Advice = {
   terminal: 'Check its current state first (d).',
   page: 'Check its current state first.',
 };
-const perhapsDone: Advice = {
+const maybeApplied: Advice = {
   terminal: 'It may have been applied: check (d) before you try again.',
   page: 'It may have been applied: check before you try again.',
 };
 
 /** Without an entry what happened says it all. */
-const ways: Readonly<Partial<Record<ErrorCode, Advice>>> = {
+const advice: Readonly<Partial<Record<ErrorCode, Advice>>> = {
   TIMEOUT: again,
   BUSY: again,
   RATE_LIMITED: again,
   STALE: changed,
   PRECONDITION_FAILED: changed,
-  IDEMPOTENCY_EXPIRED: perhapsDone,
-  OUTCOME_UNKNOWN: perhapsDone,
-  NO_LEADER: whoIsThere,
-  NO_QUORUM: whoIsThere,
+  IDEMPOTENCY_EXPIRED: maybeApplied,
+  OUTCOME_UNKNOWN: maybeApplied,
+  NO_LEADER: checkPeers,
+  NO_QUORUM: checkPeers,
 };
 
 const nothingApplied = 'Nothing was applied.';
@@ -37,7 +40,9 @@ const nothingApplied = 'Nothing was applied.';
 export function failureText(error: unknown, screen: Screen = 'terminal'): string {
   if (!(error instanceof ProblemError) || !Object.hasOwn(errorMeanings, error.code)) return messageOf(error);
   const { code, detail, help } = error;
-  const parts = [detail, help.startsWith(nothingApplied) ? nothingApplied : '', ways[code]?.[screen] ?? ''];
-  const told = parts.filter((part) => part !== '');
-  return told.map((part, i) => (i < told.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part)).join(' ');
+  const parts = [detail, help.startsWith(nothingApplied) ? nothingApplied : '', advice[code]?.[screen] ?? ''];
+  const reported = parts.filter((part) => part !== '');
+  return reported
+    .map((part, i) => (i < reported.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part))
+    .join(' ');
 }

@@ -15,7 +15,7 @@ import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Effect, Input, Write } from '../model/messages.ts';
-import type { Answer } from '../model/response.ts';
+import type { Fetched } from '../model/response.ts';
 import { shownKinds } from '../model/view-ids.ts';
 import { failureText } from './failure-text.ts';
 import { UsageFeed } from './usage-feed.ts';
@@ -23,7 +23,7 @@ import { UsageFeed } from './usage-feed.ts';
 /** Of a peer without news of a leader, before another one is tried, in milliseconds. */
 const patienceMs = 5_000;
 /** Without a leader's figures for this long, what the peer itself knows is asked for, in milliseconds. */
-const lookMs = 3_000;
+const pollAfterMs = 3_000;
 /** Lines of logs are handed on together, this often, in milliseconds. */
 const logBatchMs = 50;
 
@@ -54,7 +54,7 @@ export class Feed {
   #lostSinceMs: number | undefined;
   /** When a leader's figures came last. */
   #freshMs = performance.now();
-  #isLooking = false;
+  #isPolling = false;
   /** Undefined: those that every peer knows. */
   #kinds: readonly ObjectKind[] | undefined;
 
@@ -69,8 +69,8 @@ export class Feed {
 
   /** Resolves once {@link stop} was called. */
   async run(): Promise<void> {
-    const looking = setInterval(() => this.#look(), 1_000);
-    this.#stop.signal.addEventListener('abort', () => clearInterval(looking), { once: true });
+    const polling = setInterval(() => this.#pollStatus(), 1_000);
+    this.#stop.signal.addEventListener('abort', () => clearInterval(polling), { once: true });
     while (!this.#stop.signal.aborted) {
       this.#watch = new AbortController();
       try {
@@ -125,7 +125,7 @@ export class Feed {
           break;
         case 'STATS':
           this.#onInput({ kind: 'stats', stats: update.stats });
-          this.#judge(update.stats);
+          this.#checkLeader(update.stats);
           break;
         case 'BOOKMARK':
           this.#version = update.resourceVersion;
@@ -137,9 +137,9 @@ export class Feed {
   }
 
   /** F2. */
-  #judge({ cluster, ageMs }: Stats): void {
+  #checkLeader({ cluster, ageMs }: Stats): void {
     const nowMs = performance.now();
-    const isLost = cluster.leader === null || ageMs > lookMs;
+    const isLost = cluster.leader === null || ageMs > pollAfterMs;
     if (!isLost) this.#freshMs = nowMs;
     if (!isLost) this.#lostSinceMs = undefined;
     else this.#lostSinceMs ??= nowMs;
@@ -156,15 +156,15 @@ export class Feed {
   }
 
   /** F1. */
-  #look(): void {
-    if (this.#isLooking || performance.now() - this.#freshMs < lookMs) return;
-    this.#isLooking = true;
+  #pollStatus(): void {
+    if (this.#isPolling || performance.now() - this.#freshMs < pollAfterMs) return;
+    this.#isPolling = true;
     this.#client.cluster().then(
       (cluster) => {
-        this.#isLooking = false;
+        this.#isPolling = false;
         if (cluster.leader === null) this.#onInput({ kind: 'view', cluster });
       },
-      () => (this.#isLooking = false), // the watch tells that nobody answers
+      () => (this.#isPolling = false), // the watch tells that nobody answers
     );
   }
 
@@ -202,7 +202,7 @@ export class Feed {
     }
   }
 
-  askRevisions(service: string): void {
+  loadRevisions(service: string): void {
     this.#client.revisions(service).then(
       ({ items }) => this.#onInput({ kind: 'revisions', service, items }),
       (error: unknown) =>
@@ -210,20 +210,21 @@ export class Feed {
     );
   }
 
-  askLoss(node: string): void {
-    const tell = (answer: Answer<LossResponse['placement']>): void =>
-      this.#onInput({ kind: 'loss', node, answer });
+  loadLoss(node: string): void {
+    const deliver = (response: Fetched<LossResponse['placement']>): void =>
+      this.#onInput({ kind: 'loss', node, response });
     this.#client.planLoss(node).then(
-      ({ placement }) => tell({ value: placement }),
-      (error: unknown) => tell({ error: failureText(error) }),
+      ({ placement }) => deliver({ value: placement }),
+      (error: unknown) => deliver({ error: failureText(error) }),
     );
   }
 
-  askMoves(): void {
-    const tell = (answer: Answer<readonly PlannedMove[]>): void => this.#onInput({ kind: 'moves', answer });
+  loadMoves(): void {
+    const deliver = (response: Fetched<readonly PlannedMove[]>): void =>
+      this.#onInput({ kind: 'moves', response });
     this.#client.planRebalance().then(
-      ({ moves }) => tell({ value: moves }),
-      (error: unknown) => tell({ error: failureText(error) }),
+      ({ moves }) => deliver({ value: moves }),
+      (error: unknown) => deliver({ error: failureText(error) }),
     );
   }
 

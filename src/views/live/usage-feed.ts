@@ -5,7 +5,7 @@
 
 import type { OrionClient } from '../../client/client.ts';
 import type { Input } from '../model/messages.ts';
-import type { UsageWish } from '../model/usage.ts';
+import type { UsageQuery } from '../model/usage.ts';
 import { failureText } from './failure-text.ts';
 
 /** How often there are new figures of what is used now, and new values in a history, in milliseconds. */
@@ -18,7 +18,7 @@ const failed = (error: unknown): { readonly error: string } => ({ error: failure
 export class UsageFeed {
   readonly #client: () => OrionClient;
   readonly #onInput: (input: Input) => void;
-  #wishes = new AbortController();
+  #queries = new AbortController();
 
   constructor(client: () => OrionClient, onInput: (input: Input) => void) {
     this.#client = client;
@@ -26,20 +26,20 @@ export class UsageFeed {
   }
 
   /** In place of the wish before. */
-  wish({ now, history }: UsageWish): void {
+  query({ now, history }: UsageQuery): void {
     this.stop();
-    this.#wishes = new AbortController();
-    if (now) this.#repeat(() => this.#askNow(), freshMs.now);
-    if (history !== undefined) this.#repeat(() => this.#askHistory(history), freshMs.history);
+    this.#queries = new AbortController();
+    if (now) this.#repeat(() => this.#loadNow(), freshMs.now);
+    if (history !== undefined) this.#repeat(() => this.#loadHistory(history), freshMs.history);
   }
 
   stop(): void {
-    this.#wishes.abort();
+    this.#queries.abort();
   }
 
   /** U1. */
   #repeat(ask: () => Promise<Input>, everyMs: number): void {
-    const { signal } = this.#wishes;
+    const { signal } = this.#queries;
     let timer: NodeJS.Timeout | undefined;
     const next = async (): Promise<void> => {
       const input = await ask();
@@ -51,26 +51,26 @@ export class UsageFeed {
     signal.addEventListener('abort', () => clearTimeout(timer), { once: true });
   }
 
-  #askNow(): Promise<Input> {
+  #loadNow(): Promise<Input> {
     return this.#client()
       .usage()
       .then(
-        (value): Input => ({ kind: 'usage.now', answer: { value } }),
-        (error: unknown): Input => ({ kind: 'usage.now', answer: failed(error) }),
+        (value): Input => ({ kind: 'usage.now', response: { value } }),
+        (error: unknown): Input => ({ kind: 'usage.now', response: failed(error) }),
       );
   }
 
-  #askHistory({ kind, name }: NonNullable<UsageWish['history']>): Promise<Input> {
+  #loadHistory({ kind, name }: NonNullable<UsageQuery['history']>): Promise<Input> {
     const client = this.#client();
     if (kind === 'Service') {
       return client.serviceUsage(name).then(
-        (value): Input => ({ kind: 'usage.service', name, answer: { value } }),
-        (error: unknown): Input => ({ kind: 'usage.service', name, answer: failed(error) }),
+        (value): Input => ({ kind: 'usage.service', name, response: { value } }),
+        (error: unknown): Input => ({ kind: 'usage.service', name, response: failed(error) }),
       );
     }
     return client.nodeUsage(name).then(
-      (value): Input => ({ kind: 'usage.node', name, answer: { value } }),
-      (error: unknown): Input => ({ kind: 'usage.node', name, answer: failed(error) }),
+      (value): Input => ({ kind: 'usage.node', name, response: { value } }),
+      (error: unknown): Input => ({ kind: 'usage.node', name, response: failed(error) }),
     );
   }
 }

@@ -16,10 +16,10 @@ export function paintQuestion(canvas: Canvas, question: Question, plans: Plans, 
   const inner = Math.max(widthOf(title) + 4, 24, ...lines.map((line) => widthOf(line.text)));
   const width = Math.min(canvas.width, inner + 4);
   const wrapped = lines.flatMap((line) => wrapWords([span(line.text, line.tone)], width - 4, indent));
-  const room = Math.max(1, canvas.height - 6);
-  const more = wrapped.length - room;
+  const space = Math.max(1, canvas.height - 6);
+  const more = wrapped.length - space;
   const shown: readonly Line[] =
-    more > 0 ? [...wrapped.slice(0, room - 1), [span(`and ${more + 1} more`, 'dim')]] : wrapped;
+    more > 0 ? [...wrapped.slice(0, space - 1), [span(`and ${more + 1} more`, 'dim')]] : wrapped;
   const height = shown.length + 4;
   const x = Math.floor((canvas.width - width) / 2);
   const y = Math.max(0, Math.floor((canvas.height - height) / 2));
@@ -27,7 +27,7 @@ export function paintQuestion(canvas: Canvas, question: Question, plans: Plans, 
   for (const [index, line] of shown.entries()) {
     canvas.put({ x: x + 2, y: y + 1 + index }, line, width - 4, 'dialog');
   }
-  canvas.put({ x: x + 2, y: y + height - 2 }, answersTo(question, plans), width - 4, 'dialog');
+  canvas.put({ x: x + 2, y: y + height - 2 }, choicesOf(question, plans), width - 4, 'dialog');
 }
 
 /** What `y` does now; nothing while the leader has not answered, and if there is nothing to do. */
@@ -36,7 +36,7 @@ export const writesOf = ({ writes, planned }: Question, plans: Plans): readonly 
   ...(planned?.(plans).writes ?? []),
 ];
 
-export const answersTo = (question: Question, plans: Plans): Line => [
+export const choicesOf = (question: Question, plans: Plans): Line => [
   ...(writesOf(question, plans).length === 0 ? [] : [span('y', 'key'), span(' confirm   ')]),
   span('n', 'key'),
   span(' cancel'),

@@ -28,10 +28,10 @@ export class Freshness {
   #view: ClusterView | undefined;
   #event: PeerEvent | undefined;
   #sinceMs: number;
-  readonly #bornMs: number;
+  readonly #createdMs: number;
 
   constructor(nowMs: number) {
-    this.#bornMs = nowMs;
+    this.#createdMs = nowMs;
     this.#sinceMs = nowMs;
   }
 
@@ -57,7 +57,7 @@ export class Freshness {
 
   /** Of what is shown, in milliseconds (F1). */
   ageMs(nowMs: number): number {
-    if (this.#statsAtMs === undefined) return nowMs - this.#bornMs;
+    if (this.#statsAtMs === undefined) return nowMs - this.#createdMs;
     return nowMs - this.#statsAtMs + (this.#stats?.ageMs ?? 0);
   }
 
@@ -82,9 +82,9 @@ export class Freshness {
 
   /** The peer that is heard is new, or silent, or has itself no news. */
   #whyOld(nowMs: number, self: string, leader: string): string {
-    const toldAtMs = this.#statsAtMs ?? this.#bornMs;
-    if (toldAtMs < this.#sinceMs) return `, switched to ${self}`;
-    if (nowMs - toldAtMs >= (this.#stats?.ageMs ?? 0)) return `: no data from ${self}`;
+    const receivedAtMs = this.#statsAtMs ?? this.#createdMs;
+    if (receivedAtMs < this.#sinceMs) return `, switched to ${self}`;
+    if (nowMs - receivedAtMs >= (this.#stats?.ageMs ?? 0)) return `: no data from ${self}`;
     return `: ${self} has lost contact with leader ${leader}`;
   }
 

@@ -9,8 +9,8 @@ import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { PeerEvent } from './freshness.ts';
 import type { Memory } from './memory.ts';
-import type { Answer } from './response.ts';
-import type { UsageWish } from './usage.ts';
+import type { Fetched } from './response.ts';
+import type { UsageQuery } from './usage.ts';
 import type { Change } from './world.ts';
 
 /** A key as people name it: `a`, `S`, `enter`, `escape`, `up`, `pagedown`, `ctrl-d`, `shift-left`, `space`; pasted text is many. */
@@ -42,11 +42,11 @@ export type Input =
   /** `error` undefined: everything that was asked for was sent. */
   | { readonly kind: 'log.end'; readonly stream: number; readonly error: string | undefined }
   | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
-  | { readonly kind: 'loss'; readonly node: string; readonly answer: Answer<LossResponse['placement']> }
-  | { readonly kind: 'moves'; readonly answer: Answer<readonly PlannedMove[]> }
-  | { readonly kind: 'usage.now'; readonly answer: Answer<Usage> }
-  | { readonly kind: 'usage.service'; readonly name: string; readonly answer: Answer<ServiceUsage> }
-  | { readonly kind: 'usage.node'; readonly name: string; readonly answer: Answer<NodeHistory> }
+  | { readonly kind: 'loss'; readonly node: string; readonly response: Fetched<LossResponse['placement']> }
+  | { readonly kind: 'moves'; readonly response: Fetched<readonly PlannedMove[]> }
+  | { readonly kind: 'usage.now'; readonly response: Fetched<Usage> }
+  | { readonly kind: 'usage.service'; readonly name: string; readonly response: Fetched<ServiceUsage> }
+  | { readonly kind: 'usage.node'; readonly name: string; readonly response: Fetched<NodeHistory> }
   | { readonly kind: 'written'; readonly write: Write; readonly outcome: string }
   | { readonly kind: 'failed'; readonly what: string; readonly error: string; readonly write?: Write };
 
@@ -69,7 +69,7 @@ export type Effect =
   /** Which moves would make nodes even. */
   | { readonly kind: 'moves' }
   /** Until the next wish. */
-  | { readonly kind: 'usage'; readonly wish: UsageWish }
+  | { readonly kind: 'usage'; readonly query: UsageQuery }
   /** The user's editor takes the terminal for a while. */
   | { readonly kind: 'edit'; readonly service: string }
   /** So does a shell in a replica. */

@@ -10,7 +10,7 @@ import { assertReplacement, isReplacement } from '../explain/move-progress.ts';
 import type { Write } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
 import { send, write } from './questions.ts';
-import type { Answer } from './response.ts';
+import type { Fetched } from './response.ts';
 import { moveText, plural } from './wording.ts';
 import type { World } from './world.ts';
 
@@ -54,13 +54,13 @@ export class Rebalance {
   }
 
   /** B1. */
-  onPlan(answer: Answer<readonly PlannedMove[]>): Outcome | undefined {
-    if (this.#phase.kind !== 'planning' || answer === undefined) return undefined;
-    if ('error' in answer) {
+  onPlan(response: Fetched<readonly PlannedMove[]>): Outcome | undefined {
+    if (this.#phase.kind !== 'planning' || response === undefined) return undefined;
+    if ('error' in response) {
       this.stop();
-      return say(`the rebalance stopped: ${answer.error}`, 'bad');
+      return say(`the rebalance stopped: ${response.error}`, 'bad');
     }
-    const [move] = answer.value;
+    const [move] = response.value;
     if (move !== undefined) {
       this.#phase = { kind: 'sending' };
       return send([moveWrite(move)]);

@@ -31,7 +31,7 @@ export function serviceState({ spec, status }: Service): ServiceState {
   }
   const progressing = conditions.find(({ type }) => type === progressingType);
   const held = progressing?.status === 'True' ? heldWords[progressing.reason] : undefined;
-  const wrong = firstWrong(conditions);
+  const wrong = firstFailed(conditions);
   if (held !== undefined && (wrong === undefined || wrong.type === 'Available')) {
     return { word: held, tone: 'warn', why: progressing?.message ?? '', isVague: true };
   }
@@ -53,7 +53,7 @@ export function serviceState({ spec, status }: Service): ServiceState {
 }
 
 /** The most telling condition that does not hold: no place, then what failed. */
-function firstWrong(conditions: readonly Condition[]): Condition | undefined {
+function firstFailed(conditions: readonly Condition[]): Condition | undefined {
   for (const type of ['Placed', progressingType, 'Available']) {
     const found = conditions.find((one) => one.type === type && one.status === 'False');
     if (found !== undefined) return found;
@@ -65,11 +65,11 @@ function firstWrong(conditions: readonly Condition[]): Condition | undefined {
 export function whyOfService(service: Service, world: World): string {
   const { why, isVague } = serviceState(service);
   if (isVague !== true) return why;
-  const told = world.assignmentsOfService(service.metadata.name).find(isTelling);
-  return told === undefined ? why : `${replicaName(told)}: ${firstLineOf(told)}`;
+  const reported = world.assignmentsOfService(service.metadata.name).find(isInformative);
+  return reported === undefined ? why : `${replicaName(reported)}: ${firstLineOf(reported)}`;
 }
 
-const isTelling = (one: Assignment): boolean => isLive(one) && !isReady(one) && firstLineOf(one) !== '';
+const isInformative = (one: Assignment): boolean => isLive(one) && !isReady(one) && firstLineOf(one) !== '';
 
 /** `NOT_READY: GET /healthz on port 20405 failed three times: it answered 503 last` */
 export const reasonText = (one: Assignment): string =>

@@ -79,14 +79,14 @@ export class World {
     this.stats = stats;
     this.cluster = stats.cluster;
     let [cpu, memory, cpuAll, memoryAll] = [0, 0, 0, 0];
-    for (const [name, figures] of Object.entries(stats.nodes)) {
+    for (const [name, metrics] of Object.entries(stats.nodes)) {
       const capacity = this.nodes.get(name)?.status.capacity;
       if (capacity === undefined) continue;
       const load = this.load(name);
-      load.cpu.push(shareOf(figures.cpu, capacity.cpu));
-      load.memory.push(shareOf(figures.memory, capacity.memory));
-      cpu += figures.cpu;
-      memory += figures.memory;
+      load.cpu.push(shareOf(metrics.cpu, capacity.cpu));
+      load.memory.push(shareOf(metrics.memory, capacity.memory));
+      cpu += metrics.cpu;
+      memory += metrics.memory;
       cpuAll += capacity.cpu;
       memoryAll += capacity.memory;
     }

@@ -15,17 +15,17 @@ export const planView: View = {
   description: 'where the replicas of a node would go without it, and which would fit nowhere',
   body: (context) => {
     const { world, subject } = context;
-    const answer = world.plans.losses.get(subject?.name ?? '');
-    const rows = rowsOf(columns, (valueOf(answer) ?? []).toSorted(homelessFirst), (one) => ({
+    const response = world.plans.losses.get(subject?.name ?? '');
+    const rows = rowsOf(columns, (valueOf(response) ?? []).toSorted(unplacedFirst), (one) => ({
       key: `${one.service}/${one.index}`,
       ref: refOfReplica(one, context),
     }));
-    const empty = emptyText(answer, 'none of its replicas would have to move');
+    const empty = emptyText(response, 'none of its replicas would have to move');
     return { kind: 'table', columns, rows, empty };
   },
 };
 
-const homelessFirst = (a: PlannedReplica, b: PlannedReplica): number =>
+const unplacedFirst = (a: PlannedReplica, b: PlannedReplica): number =>
   Number(a.node !== null) - Number(b.node !== null);
 
 /** The replica that it is about, while that is there. */

@@ -14,7 +14,7 @@ import { latestFirst, regardingText } from './events.ts';
 
 const graphHeight = 4;
 const barWidth = 20;
-const wrongMax = 4;
+const problemsMax = 4;
 
 export const pulseView: View = {
   id: 'pulse',
@@ -28,7 +28,7 @@ export const pulseView: View = {
 function pulseLines(context: ViewContext): readonly Line[] {
   const { world, width } = context;
   if (!world.listed) return [[], [span('  waiting for the first response from a peer', 'dim')]];
-  const wrong = wrongLines(context);
+  const wrong = problemLines(context);
   const head = [...summaryLines(context), [], ...graphLines(context), []];
   const events = eventLines(context);
   if (width >= 130) return [...head, ...beside(wrong, events, width)];
@@ -115,8 +115,11 @@ function graphLines({ world, glyphs, width }: ViewContext): readonly Line[] {
 function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs): readonly Line[] {
   const values = ring.toArray().slice(-(width - 1));
   const last = values.at(-1);
-  const figure = last === undefined ? 'no data yet' : percent(last);
-  const top: Line = [span(` ${title} `, 'title'), span(figure, last === undefined ? 'dim' : loadTone(last))];
+  const valueText = last === undefined ? 'no data yet' : percent(last);
+  const top: Line = [
+    span(` ${title} `, 'title'),
+    span(valueText, last === undefined ? 'dim' : loadTone(last)),
+  ];
   const levels = glyphs.levels.length - 1;
   const rows = Array.from({ length: graphHeight }, (_, fromTop): Line => {
     const floor = graphHeight - 1 - fromTop;
@@ -133,7 +136,7 @@ function graph(title: string, ring: Ring<number>, width: number, glyphs: Glyphs)
   return [top, ...rows];
 }
 
-function wrongLines({ world, now, glyphs }: ViewContext): readonly Line[] {
+function problemLines({ world, now, glyphs }: ViewContext): readonly Line[] {
   const all = problemsOf(world, now.wallMs).map(({ ref, tone, state, why }): Line =>
     [span(`  ${glyphs.dot} `, tone), span(`${refText(ref)} `)].concat(
       state,
@@ -141,10 +144,10 @@ function wrongLines({ world, now, glyphs }: ViewContext): readonly Line[] {
     ),
   );
   if (all.length === 0) return [[span(' No problems', 'good')]];
-  const more = all.length - wrongMax;
+  const more = all.length - problemsMax;
   return [
     [span(` ${plural(all.length, 'problem')}`, 'bad')],
-    ...all.slice(0, wrongMax),
+    ...all.slice(0, problemsMax),
     ...(more > 0 ? [[span(`    and ${more} more`, 'dim')]] : []),
   ];
 }

@@ -21,8 +21,8 @@ export const topView: View = {
   sort: { column: 'CPU', descending: true },
   body: (context) => {
     const { world, subject } = context;
-    const answer = world.usage.now;
-    const all = valueOf(answer)?.replicas ?? [];
+    const response = world.usage.now;
+    const all = valueOf(response)?.replicas ?? [];
     const items = all.filter(
       ({ service, node }) =>
         subject === undefined || subject.name === (subject.kind === 'Node' ? node : service),
@@ -33,7 +33,7 @@ export const topView: View = {
       ref: { kind: 'Assignment', name: one.assignment },
       labels: world.assignments.get(one.assignment)?.metadata.labels ?? {},
     }));
-    return { kind: 'table', columns, rows, empty: emptyText(answer, 'no running replicas') };
+    return { kind: 'table', columns, rows, empty: emptyText(response, 'no running replicas') };
   },
 };
 
@@ -46,7 +46,7 @@ function columnsFor(context: ViewContext): readonly Column<ReplicaUsage>[] {
     {
       title: 'CPU',
       rigid: true,
-      cell: ({ cpu, limits }) => figure(cpu, limits?.cpu, coresOf),
+      cell: ({ cpu, limits }) => valueText(cpu, limits?.cpu, coresOf),
       sort: ({ cpu = -1 }) => cpu,
       align: 'right',
     },
@@ -54,7 +54,7 @@ function columnsFor(context: ViewContext): readonly Column<ReplicaUsage>[] {
     {
       title: 'MEMORY',
       rigid: true,
-      cell: ({ memory, limits }) => figure(memory, limits?.memory, bytesOf),
+      cell: ({ memory, limits }) => valueText(memory, limits?.memory, bytesOf),
       sort: ({ memory = -1 }) => memory,
       align: 'right',
     },
@@ -76,7 +76,11 @@ function columnsFor(context: ViewContext): readonly Column<ReplicaUsage>[] {
 }
 
 /** `80Mi/128Mi` where there is a limit. */
-function figure(value: number | undefined, limit: number | undefined, text: (value: number) => string): Line {
+function valueText(
+  value: number | undefined,
+  limit: number | undefined,
+  text: (value: number) => string,
+): Line {
   if (value === undefined) return [span('-', 'dim')];
   if (limit === undefined) return [span(text(value))];
   const tone = loadTone(value / limit);

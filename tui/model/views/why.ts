@@ -90,7 +90,8 @@ function assignmentLines(one: Assignment, context: ViewContext): readonly Line[]
     ...words.map((line) => [span(`   ${line}`, 'dim')]),
     [],
   ];
-  if (service === undefined) return [...head, [span(' its service was deleted, so it is being stopped', 'dim')]];
+  if (service === undefined)
+    return [...head, [span(' its service was deleted, so it is being stopped', 'dim')]];
   const verdicts = validatePlaces(service, factsOf(context), one);
   return [...head, ...verdictLines(verdicts, service, context)];
 }

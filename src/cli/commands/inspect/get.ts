@@ -34,7 +34,8 @@ export class GetCommand extends KindCommand {
     const { kind, name } = parseTarget(this.kind, this.name);
     const isSelecting = this.selector !== undefined || this.fieldSelector !== undefined;
     if (isSelecting && (name !== undefined || kind.name === 'Peer')) {
-      const why = kind.name === 'Peer' ? 'peers do not support selectors' : 'give a name or a selector, not both';
+      const why =
+        kind.name === 'Peer' ? 'peers do not support selectors' : 'give a name or a selector, not both';
       throw new OrionError('USAGE', `${why}: remove --selector and --field-selector`);
     }
     if (kind.name === 'Peer') return this.#showPeers(format, kind, name);
