@@ -1,13 +1,13 @@
-// What to write so that a terminal that shows one canvas shows another: only the cells that differ.
+// Computes the terminal output that turns one canvas into another, writing only changed cells.
 //
-// D1. After anything but a plain narrow character the cursor is placed anew: should a terminal draw a character wider or
-//     narrower than we count, that one cell is off, and never the rest of its row.
+// D1. The cursor is repositioned after every character that is not known to be narrow. If a terminal disagrees about a width, only that
+//     cell is wrong, not the rest of the row.
 
 import type { Canvas } from '../src/views/model/canvas.ts';
 import type { Cell } from '../src/views/model/cells.ts';
 import { type Colours, styleOf } from './theme.ts';
 
-/** Signs of our own that every terminal draws one cell wide. */
+/** Characters that every terminal draws one cell wide. */
 const narrow = /^[\x20-\x7e\u2500-\u259f·…→↑↓▾▸✓●]$/u;
 
 /** The bytes for the step from `before` (undefined: an empty screen) to `after`, both of the same size. */

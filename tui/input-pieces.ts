@@ -1,6 +1,5 @@
-// What comes from the keyboard, cut so that blessed understands it: it takes what arrives at once for one key, so that Esc and a
-// letter that follow each other closely (over ssh, or from a script) would be a key with Alt, and of several clicks only
-// the first would count.
+// Splits keyboard input for blessed, which treats each chunk as one key. Otherwise Esc followed quickly by a letter (over ssh, or from a
+// script) would be read as Alt, and only the first of several clicks would count.
 
 import { PassThrough } from 'node:stream';
 

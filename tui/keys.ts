@@ -1,4 +1,4 @@
-// Keys as blessed tells them, by the names that the model knows.
+// Translates blessed's key and mouse events into those of the model.
 
 import type { Key, Mouse } from '../src/views/model/messages.ts';
 
@@ -17,10 +17,10 @@ export interface BlessedMouse {
 }
 
 export class KeyNames {
-  /** First half of a character that blessed tells in two. */
+  /** The first half of a surrogate pair, which blessed delivers as two events. */
   #half = '';
 
-  /** Undefined: a key that says nothing, or that blessed tells twice. */
+  /** Undefined for a key without meaning, or a duplicate event. */
   name(character: string | undefined, key: BlessedKey | undefined): Key | undefined {
     const name = key?.name;
     if (name === 'return') return undefined; // comes as `enter`, too

@@ -1,9 +1,9 @@
-// `orion tui`: the model, the terminal and the feed, put together.
+// `orion tui`: connects the model, the terminal and the feed.
 //
-// M1. The first screen is painted before anybody is asked: a peer that never answers delays nothing.
-// M2. A key is answered at once; data is painted at most five times a second, and time once.
-// M3. Every way out leads through `close`: the terminal comes back first, then whatever is to be said. What Node would
-//     write to standard error meanwhile would stand in the middle of the screen: it waits.
+// M1. The first screen is painted before any request, so an unresponsive peer delays nothing.
+// M2. Keys repaint at once, data at most five times a second, and the clock once a second.
+// M3. Every exit goes through `close`, which restores the terminal first. Node's warnings are held back until then, because they would
+//     corrupt the screen.
 
 import { spawn } from 'node:child_process';
 import type { ReadStream, WriteStream } from 'node:tty';
@@ -19,7 +19,7 @@ import { coloursOf, isAsciiOnly } from './theme.ts';
 export interface TuiOptions {
   /** URLs of peers. */
   readonly peers: readonly string[];
-  /** The client that asks these peers of the cluster. */
+  /** Creates a client for these peers. */
   readonly openClient: (peers: readonly string[]) => OrionClient;
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
@@ -29,22 +29,22 @@ export interface TuiOptions {
   readonly stdin: ReadStream;
   readonly stdout: WriteStream;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** The file that node runs as `orion`: it edits. */
+  /** The entry point of `orion`, which is started to edit or to open a shell. */
   readonly mainFile: string;
 }
 
 /** Bash where there is one. */
 const shell = ['/bin/sh', '-c', 'command -v bash > /dev/null && exec bash; exec sh'];
-/** Of `orion exec`: there was no shell. */
+/** The exit status of `orion exec` if it could not start the shell. */
 const exitNotRun = 125;
 /** Between two paints of data, in milliseconds. */
 const dataPaintMs = 200;
-/** Warnings of Node that are kept to be said at the end. */
+/** The most warnings of Node that are printed on exit. */
 const warningsMax = 10;
-/** Between two paints of time that passes, in milliseconds. */
+/** The interval at which ages are repainted. */
 const clockPaintMs = 1_000;
 
-/** Resolves when somebody quits or a signal ends it. */
+/** Resolves when the user quits or a signal arrives. */
 export async function runTui(options: TuiOptions): Promise<void> {
   const tui = new Tui(options);
   await tui.run();
@@ -61,7 +61,7 @@ class Tui {
   #paintTimer: NodeJS.Timeout | undefined;
   #paintSoon = false;
   #isOver = false;
-  /** Somebody else has the terminal. */
+  /** A child process has the terminal. */
   #isSuspended = false;
   readonly #over: Promise<void>;
   #settle: () => void = () => undefined;
@@ -145,7 +145,7 @@ class Tui {
     else this.#paintTimer ??= setTimeout(() => this.#paint(), dataPaintMs);
   }
 
-  /** After all keys that are at hand. */
+  /** Paints after all pending keys. */
   #paintNow(): void {
     if (this.#paintSoon) return;
     this.#paintSoon = true;
@@ -193,7 +193,7 @@ class Tui {
     }
   }
 
-  /** `orion` with `args` on this terminal. `hasFailed`: then what it says is there to be read until Enter. */
+  /** Runs `orion` on this terminal. After a failure, its output stays until the user presses Enter. */
   async #run(args: readonly string[], hasFailed: (code: number | null) => boolean): Promise<void> {
     const { mainFile, peers, context, stdin, stdout } = this.#options;
     this.#isSuspended = true;
@@ -219,7 +219,7 @@ class Tui {
   }
 }
 
-/** Node's own warnings, kept while the screen stands (M3). */
+/** Holds back Node's warnings while the screen is shown (M3). */
 class Warnings {
   readonly #before = process.rawListeners('warning');
   readonly #kept = new Set<string>();

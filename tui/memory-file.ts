@@ -1,5 +1,5 @@
-// The file in which the screen remembers itself: `orion/tui.json` in $XDG_STATE_HOME, else in ~/.local/state. It is written
-// beside and renamed; one that cannot be written is no reason to disturb anybody.
+// Saves the state of the terminal UI in `orion/tui.json` under $XDG_STATE_HOME or ~/.local/state. The file is replaced atomically, and
+// write errors are ignored.
 
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -27,6 +27,6 @@ export function writeMemory(path: string, memory: Memory): void {
     makeDirectories(dirname(path), 0o700);
     replaceFile(path, `${JSON.stringify(memory, undefined, 2)}\n`, { temporary: `${path}.${process.pid}` });
   } catch {
-    // A home that cannot be written to: the next start begins as the first one did.
+    // The home directory is not writable, so the next start uses the defaults.
   }
 }

@@ -1,9 +1,8 @@
-// The terminal, thin over blessed's program: keys and clicks in, changed cells out.
-// Owns: raw mode, the other buffer, mouse reports, the cursor. Does not own: what is shown (model/).
+// A thin terminal layer over blessed: keys and clicks in, changed cells out. It owns raw mode, the alternate buffer, mouse reporting and
+// the cursor.
 //
-// S1. Whatever ends the process, the terminal is as it was: what is needed for that is written in one synchronous call,
-//     also from the process's `exit` event. Only SIGKILL leaves it undone (`reset` mends that).
-// S2. While somebody else has the terminal (an editor), nothing is written to it.
+// S1. The terminal is restored on every exit by one synchronous write, also from the `exit` event. After SIGKILL the user needs `reset`.
+// S2. Nothing is written while a child process has the terminal.
 
 import Program from 'blessed/lib/program.js';
 import { writeSync } from 'node:fs';
@@ -15,7 +14,7 @@ import { pieceStream } from './input-pieces.ts';
 import { type BlessedKey, type BlessedMouse, KeyNames, mouseOf } from './keys.ts';
 import type { Colours } from './theme.ts';
 
-/** The other buffer, no cursor, clicks and the wheel with SGR coordinates. */
+/** Alternate buffer, hidden cursor, and mouse reporting with SGR coordinates. */
 const enter = '\u001b[?1049h\u001b[?25l\u001b[2J\u001b[?1000h\u001b[?1006h';
 const leave = '\u001b[?1006l\u001b[?1000l\u001b[0m\u001b[?25h\u001b[?1049l';
 
@@ -44,7 +43,7 @@ export class Screen {
     return { width: columns || 80, height: rows || 24 };
   }
 
-  /** Shows `canvas`, by as little as that takes. */
+  /** Writes only the cells that changed. */
   draw(canvas: Canvas): void {
     if (this.#program === undefined) return; // S2
     const known = this.#shown?.width === canvas.width && this.#shown.height === canvas.height;
@@ -58,7 +57,7 @@ export class Screen {
     this.#shown = canvas;
   }
 
-  /** Gives the terminal to somebody else. */
+  /** Releases the terminal for a child process. */
   suspend(): void {
     this.#leave();
     this.#stopInput();
@@ -66,7 +65,7 @@ export class Screen {
     this.#program = undefined;
   }
 
-  /** Takes it, for the first time or back; the next `draw` draws all of it. */
+  /** Takes over the terminal. The next `draw` repaints everything. */
   resume(): void {
     const { stdin, stdout, onInput } = this.#options;
     const input = pieceStream(stdin);
@@ -95,7 +94,7 @@ export class Screen {
     this.#shown = undefined;
   }
 
-  /** Draws all of it next time: somebody may have written over it. */
+  /** Repaints everything next time, in case another program has written to the terminal. */
   refresh(): void {
     if (this.#program === undefined) return;
     this.#options.stdin.setRawMode(true);

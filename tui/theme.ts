@@ -1,5 +1,4 @@
-// How tones and grounds look: 256 colours, the 16 that every terminal has, or none at all (NO_COLOR), where bold, inverse
-// and underlined say the same.
+// Maps tones and backgrounds to 256 colours, 16 colours, or bold, inverse and underline (NO_COLOR).
 
 import type { Ground, Tone } from '../src/views/model/cells.ts';
 
@@ -46,13 +45,13 @@ const grounds: Readonly<Record<Colours, Codes<Ground>>> = {
   none: { none: '', selected: '7', marked: '4', bar: '', alarm: '7;1', dialog: '' },
 };
 
-/** The escape sequence after which text looks so, whatever was before. */
+/** The escape sequence that resets the style and sets this one. */
 export function styleOf(colours: Colours, tone: Tone, ground: Ground): string {
   const codes = ['0', tones[colours][tone], grounds[colours][ground]].filter((code) => code !== '');
   return `\u001b[${codes.join(';')}m`;
 }
 
-/** What a terminal can, by its environment. NO_COLOR counts when it is set and not empty. */
+/** The colour support of the terminal. NO_COLOR applies if it is not empty. */
 export function coloursOf(env: Readonly<Record<string, string | undefined>>): Colours {
   const { NO_COLOR = '', TERM = '', COLORTERM = '' } = env;
   if (NO_COLOR !== '' || TERM === 'dumb' || TERM.startsWith('vt')) return 'none';

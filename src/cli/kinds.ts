@@ -1,4 +1,4 @@
-// Kinds as people write them: the one table that every command, and the completion of the shell, goes by.
+// The names and aliases of kinds on the command line, for all commands and for shell completion.
 
 import { OrionError } from '../lib/errors.ts';
 import { kinds as objectFacts, objectKinds } from '../model/kinds.ts';
@@ -75,7 +75,7 @@ export function parseName(kind: KindName, text: string): string {
   throw new OrionError('USAGE', `"${text}" is not a valid ${singular} name: see orion get ${plural}`);
 }
 
-/** How one object is called in a sentence: `service/hello`. */
+/** `service/hello` */
 export function objectName(kind: string, name: string): string {
   return `${kind.toLowerCase().replace(/s$/, '')}/${name}`;
 }

@@ -1,4 +1,4 @@
-// Graphics processors of a node in words.
+// Formats the GPUs of a node and their load.
 
 import type { Gpu, GpuUsage } from '../model/scheduling/machine-facts.ts';
 import { bytesOf } from './text.ts';
@@ -10,7 +10,7 @@ export function gpuModels(gpus: readonly Gpu[] = []): string {
   return [...counts].map(([model, count]) => (count === 1 ? model : `${count} ${model}`)).join(', ');
 }
 
-/** `12% 3Gi/40Gi 41°C` of one processor, as far as it is known. */
+/** `12% 3Gi/40Gi 41°C`. Unknown values are omitted. */
 function gpuLoad({ memory: total }: Gpu, { load, memory, celsius }: GpuUsage): string {
   const parts = [
     load === undefined ? '' : `${Math.round(load * 100)}%`,
@@ -20,7 +20,7 @@ function gpuLoad({ memory: total }: Gpu, { load, memory, celsius }: GpuUsage): s
   return parts.filter((part) => part !== '').join(' ');
 }
 
-/** Of all processors, in their order. */
+/** The load of each GPU, in order. */
 export const gpuLoads = (gpus: readonly Gpu[] = [], usage: readonly GpuUsage[] = []): string =>
   gpus
     .map((gpu) => gpuLoad(gpu, usage.find(({ id }) => id === gpu.id) ?? { id: gpu.id }))

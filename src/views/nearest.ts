@@ -1,4 +1,4 @@
-// What somebody may have meant who mistyped a word.
+// Suggests the closest word for a typo.
 
 /** The one of `words` that is fewest edits away from `text`, if that is at most a third of its letters; ties: the first. */
 export function nearest(text: string, words: readonly string[]): string | undefined {

@@ -1,4 +1,4 @@
-// A field of a schema, found by its path: what `orion explain` shows.
+// Looks up a field of a JSON schema by its path, for `orion explain`.
 
 import { OrionError } from '../lib/errors.ts';
 import type { JsonSchema } from '../protocol/api/json-schemas.ts';
@@ -8,7 +8,7 @@ interface Field {
   readonly name: string;
   readonly type: string;
   readonly required: boolean;
-  /** Empty when there is nothing to say. */
+  /** May be empty. */
   readonly description: string;
 }
 
@@ -54,7 +54,7 @@ export function explainPath(root: JsonSchema, path: readonly string[]): Explaine
   };
 }
 
-/** What a list or a map holds, a union's object, or the schema itself. */
+/** The item of a list, the value of a map, the object of a union, or else the schema itself. */
 function inner(schema: JsonSchema): JsonSchema {
   const within =
     asSchema(schema['items']) ??
@@ -81,7 +81,7 @@ function typeOf(schema: JsonSchema): string {
   return [nameOf(schema), ...bounds].join(', ');
 }
 
-/** An empty list or map is what anybody expects. */
+/** An empty list or map is not worth showing as a default. */
 function isInformative(value: unknown): boolean {
   return value !== undefined && JSON.stringify(value) !== '{}' && JSON.stringify(value) !== '[]';
 }
@@ -100,7 +100,7 @@ function nameOf(schema: JsonSchema): string {
   return types.map((one) => (typeof one === 'string' ? one : 'any')).join(' or ');
 }
 
-/** Bounds that somebody chose: those of every whole number are not told. */
+/** Explicit bounds only; those of the safe integer range are omitted. */
 function rangeOf({ minimum, maximum }: JsonSchema): readonly string[] {
   if (isBound(minimum) && isBound(maximum)) return [`${minimum} to ${maximum}`];
   return isBound(minimum) ? [`at least ${minimum}`] : [];

@@ -1,10 +1,10 @@
-// Text on a terminal: data is printed, never obeyed, and columns line up whatever the script. What commands say in their own
-// words is ASCII, whatever the locale: it may say nothing of UTF-8.
+// Formats text for a terminal: control characters in data are neutralised, and columns align in any script. The CLI's own text is ASCII,
+// because the locale may lack UTF-8.
 
-/** Control characters (C0, DEL, C1), line separators and what turns the writing direction. */
+/** Control characters (C0, DEL, C1), line separators and bidirectional controls. */
 const unprintable = /[\p{Cc}\u2028\u2029\u200e\u200f\u202a-\u202e\u2066-\u2069]/gu;
 
-/** Marks that are drawn onto the character before, and invisible format characters. */
+/** Combining marks and invisible format characters. */
 const zeroWidth = /^[\p{Mn}\p{Me}\p{Cf}]$/u;
 
 /** Characters drawn two cells wide: Hangul, CJK, full-width forms, emoji. */
@@ -34,7 +34,7 @@ export function widthOf(text: string): number {
   return width;
 }
 
-/** `text` in at most `cells`, which are at least one; where it is cut, dots stand. */
+/** Truncates `text` with dots to at most `cells`, which must be at least 1. */
 export function clipped(text: string, cells: number): string {
   if (widthOf(text) <= cells) return text;
   const dots = '...'.slice(0, Math.max(1, cells - 1));
@@ -75,5 +75,5 @@ export function bytesOf(bytes: number): string {
   return `${Number(value.toFixed(1))}${units[unit]}`;
 }
 
-/** Processor cores with at most two decimals: `0.25`. */
+/** CPU cores with at most two decimals: `0.25`. */
 export const coresOf = (cores: number): string => String(Number(cores.toFixed(2)));

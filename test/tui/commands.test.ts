@@ -82,7 +82,7 @@ describe('writes', () => {
     expect(driver.row('mail/0:')).toContain('3 node(s) lack the labels');
     expect(requestsOf(driver.press('y'))).toEqual([['drain', 'pi-1', { deadlineSeconds: 600 }]]);
     driver.type(':drain pi-1 soon');
-    expect(driver.row('the deadline is a time')).toContain('"soon"');
+    expect(driver.row('the deadline')).toContain('"soon"');
   });
 
   test('labels that people gave are typed over', () => {

@@ -1,5 +1,4 @@
-// The part of the screen that a view fills: a table, a text or a log; on a wide terminal, beside a table, the selected
-// object in words.
+// Paints the body of a view: a table, a text or a log. On a wide terminal, a pane next to a table describes the selected object.
 
 import { unreachable } from '../../src/lib/assert.ts';
 import type { Area, Canvas } from '../../src/views/model/canvas.ts';
@@ -11,12 +10,12 @@ import type { Body, TextBody, ViewContext } from '../../src/views/model/view.ts'
 import { describeLines } from '../../src/views/pages/describe.ts';
 import { paintTable, type TableLayout } from './table-painting.ts';
 
-/** Spaces before what goes on in a further line beside a table: those of a field's name. */
+/** The indent of continuation lines in the pane: the width of a field name. */
 const paneIndent = 14;
-/** From this width on a table leaves room for the object that is selected in it. */
+/** The width from which the pane is shown. */
 const wideFrom = 120;
 
-/** What was painted, for keys and clicks that mean what is seen. */
+/** The painted layout, to which keys and clicks refer. */
 export type Layout =
   | { readonly kind: 'table'; readonly table: TableLayout; readonly height: number }
   | {
@@ -31,7 +30,7 @@ export type Layout =
 /** Whether the selected object is described beside a table. */
 export const hasPane = (width: number): boolean => width >= wideFrom;
 
-/** Cells that a table has of a body of `width`. */
+/** The table's share of a body of `width` cells. */
 export const tableWidth = (width: number): number =>
   hasPane(width) ? Math.max(80, Math.floor(width * 0.62)) : width;
 

@@ -1,4 +1,4 @@
-// Keys and the mouse while somebody looks around: moving, opening, sorting, marking, and the actions on rows.
+// Handles keys and the mouse in browse mode: moving, opening, sorting, marking and actions.
 
 import { isKind } from '../../src/model/kinds.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
@@ -46,7 +46,7 @@ export function browseKey(state: State, key: string): void {
   }
 }
 
-/** The filter, the marks, the place: whichever is there first. At the very bottom, home. */
+/** Clears the filter, or else the marks, or else goes back, and finally to Pulse. */
 function takeBack(state: State): void {
   const { list, view } = state.place;
   if (list.filter !== undefined) return setFilter(list, '');
@@ -183,7 +183,7 @@ function sortBeside(state: State, { columns }: TableLayout, by: 1 | -1): void {
   state.sortBy(columns[next]?.title ?? '', sort?.descending ?? false);
 }
 
-/** What Enter means on a row: its children, or what people want to see of such an object first. */
+/** Enter toggles the children of a row, or opens the default view of its kind. */
 function open(state: State, shown: Shown | undefined): void {
   if (shown === undefined) return;
   const { row } = shown;
@@ -194,7 +194,7 @@ function open(state: State, shown: Shown | undefined): void {
   state.go(kindView(ref.kind).opens ?? 'describe', (ref.kind === 'Event' && regarding(state, ref)) || ref);
 }
 
-/** What an event is about, while it is there. */
+/** The object of an event, if it still exists. */
 function regarding({ world }: State, ref: Ref): Ref | undefined {
   const event = world.events.get(ref.name);
   if (event === undefined) return undefined;
@@ -204,7 +204,7 @@ function regarding({ world }: State, ref: Ref): Ref | undefined {
   return objectOf(world, found) === undefined ? undefined : found;
 }
 
-/** The action of `key` on the marked rows, else on the selected one, else on what the view is about. */
+/** Runs the action of `key`. */
 function act(state: State, key: string): void {
   const offer = offerFor(key, targetsOf(state), state.world);
   if (offer === undefined) return;
@@ -212,7 +212,7 @@ function act(state: State, key: string): void {
   state.settle(isRefused ? say(`${offer.hint}: this screen is read-only`) : offer.outcome);
 }
 
-/** What actions act on now. */
+/** The marked rows, or else the selected row, or else the subject of the view. */
 export function targetsOf(state: State): readonly Ref[] {
   const { layout, place } = state;
   if (layout?.kind !== 'table') return place.subject === undefined ? noObject : [place.subject];

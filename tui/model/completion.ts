@@ -1,11 +1,11 @@
-// Completion of command lines: views and verbs first, then what the words of that verb stand for.
+// Completes command lines: views and verbs first, then their arguments.
 
 import { isActive } from '../../src/model/jobs/jobs.ts';
 import { objectNames, verbs } from '../../src/views/model/verbs.ts';
 import type { View } from '../../src/views/model/view.ts';
 import type { World } from '../../src/views/model/world.ts';
 
-/** What the last word of `text` may become, the likeliest first. */
+/** The completions of the last word, the shortest first. */
 export function completions(
   text: string,
   world: World,

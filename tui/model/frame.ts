@@ -1,5 +1,4 @@
-// The frame around every view: who and how fresh, the Raft strip, the banner, the title, and below the line of hints or
-// of typing.
+// Paints the frame around every view: the connection, the Raft status, the banner, the title, and the line of hints or input.
 
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { type Line, lineWidth, type Span, span, type Tone, wrapWords } from '../../src/views/model/cells.ts';
@@ -25,7 +24,7 @@ export interface FrameFacts {
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
   readonly readOnly: boolean;
-  /** Id or URL of the peer that answers. */
+  /** The id or URL of the connected peer. */
   readonly peer: string | undefined;
   readonly live: boolean;
   readonly banner: Banner | undefined;
@@ -34,12 +33,12 @@ export interface FrameFacts {
   /** Rows of the table; undefined in a text. */
   readonly count: { readonly shown: number; readonly all: number; readonly marked: number } | undefined;
   readonly filter: string | undefined;
-  /** What is special about the view now. */
+  /** A status note after the title. */
   readonly note: string | undefined;
   readonly hints: readonly (readonly [string, string])[];
   readonly flash: { readonly text: string; readonly tone: Tone } | undefined;
   readonly mode: Mode;
-  /** What Tab would make of the command. */
+  /** The text that Tab would append. */
   readonly suggestion: string;
 }
 
@@ -120,7 +119,7 @@ function titleLine({ view, path, count, filter, note, glyphs }: FrameFacts, widt
   return [...left, span(glyphs.horizontal.repeat(rule), 'dim'), ...tabs];
 }
 
-/** The views with their digits, where there is room for all of them. */
+/** The views with their digits, if all of them fit. */
 function viewTabs(current: ViewId, space: number): Line {
   const tabs = views
     .filter((view) => view.digit !== undefined)
@@ -179,7 +178,7 @@ function hintLine(hints: readonly (readonly [string, string])[], width: number):
   return spans;
 }
 
-/** `left` and `right` at the two ends of `width` cells; the left gives way. */
+/** Aligns `left` and `right` to the edges; drops `right` if both do not fit. */
 function spread(left: Line, right: Line, width: number): Line {
   const space = width - lineWidth(left) - lineWidth(right);
   return space >= 0 ? [...left, span(' '.repeat(space)), ...right] : left;

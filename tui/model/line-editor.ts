@@ -1,4 +1,4 @@
-// One line of text being typed: for commands, filters and numbers. Keys in, text out.
+// A single-line editor for commands, filters and prompts.
 
 import { characters, widthOf } from '../../src/views/model/cells.ts';
 
@@ -10,7 +10,7 @@ export interface Editor {
 
 export const editorWith = (text: string): Editor => ({ text, at: characters(text).length });
 
-/** The editor after `key`; the same one when the key is none of typing. */
+/** The editor after `key`. Other than editing keys leave it unchanged. */
 export function typed(editor: Editor, key: string): Editor {
   const letters = characters(editor.text).map((one) => one.text);
   const { at } = editor;
@@ -57,7 +57,7 @@ export const cursorColumn = ({ text, at }: Editor): number =>
       .join(''),
   );
 
-/** A key that is the very character it types. */
+/** Whether the key is a printable character. */
 const isText = (key: string): boolean => characters(key).length === 1 && widthOf(key) > 0;
 
 function spliced(letters: readonly string[], from: number, remove: number, insert: string): Editor {

@@ -1,4 +1,4 @@
-// What the keyboard is for at this moment: the view, a line that is being typed, or an answer.
+// The input mode: browsing, typing a line, or confirming.
 
 import type { Question } from '../../src/views/model/outcome.ts';
 import type { Outcome } from '../../src/views/model/outcome.ts';
@@ -6,9 +6,9 @@ import type { Editor } from './line-editor.ts';
 
 export type Mode =
   | { readonly kind: 'browse' }
-  /** `back`: how many old commands up. */
+  /** `back` is the position in the command history. */
   | { readonly kind: 'command'; readonly editor: Editor; readonly back: number }
-  /** `before` comes back with Esc. */
+  /** Esc restores `before`. */
   | { readonly kind: 'filter'; readonly editor: Editor; readonly before: string }
   | {
       readonly kind: 'prompt';

@@ -1,9 +1,9 @@
-// The screen as a machine without a terminal: keys, data and time in, effects and rows of cells out.
+// The terminal UI as a pure state machine: keys, data and time in, effects and cells out.
 //
-// M1. No promise, timer, socket or clock inside: the same inputs give the same screens.
-// M2. An input is taken in one step and answered by effects; nothing is drawn until somebody asks for the screen.
-// M3. A key acts on what the keys before it led to, also when they came too fast to be painted between.
-// M4. Data that comes late (of a log that was closed, of a service that nobody looks at) changes nothing.
+// M1. It has no promise, timer, socket or clock: the same inputs give the same screens.
+// M2. An input is handled in one step that returns effects. Nothing is painted until `screen` is called.
+// M3. A key acts on the result of the keys before it, even if no paint happened between them.
+// M4. Late data, such as lines of a closed log, changes nothing.
 
 import { unreachable } from '../../src/lib/assert.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
@@ -25,22 +25,22 @@ import { type ModelOptions, State } from './state.ts';
 import { suggestionOf, typeKey } from './typing.ts';
 import { viewOf } from './views.ts';
 
-/** The least that is drawn; smaller terminals get a line that says so. */
+/** Smaller terminals get only a notice. */
 const smallest = { width: 40, height: 8 };
 
 export class Model {
   readonly #state: State;
-  /** URL of the peer that was heard last. */
+  /** The URL of the last connected peer. */
   #lastPeer: string | undefined;
   #query: UsageQuery = { now: false, history: undefined };
-  /** What is laid out is from before the last key. */
+  /** The layout predates the last key. */
   #isOld = false;
 
   constructor(options: ModelOptions, now: Now) {
     this.#state = new State(options, now);
   }
 
-  /** Takes one input. Answers what is to be done now. */
+  /** Handles one input and returns the effects to perform. */
   step(input: Input, now: Now): readonly Effect[] {
     this.#state.now = now;
     const isUserInput = input.kind === 'key' || input.kind === 'mouse';
@@ -51,7 +51,7 @@ export class Model {
     return this.#state.takeEffects();
   }
 
-  /** Only what is on the screen is asked for. */
+  /** Polls only the usage that is on the screen. */
   #updateUsageQuery(): void {
     const { place, world, width } = this.#state;
     const isTop = place.view === 'top';
@@ -132,7 +132,7 @@ export class Model {
     if (outcome !== undefined) this.#state.settle(outcome);
   }
 
-  /** A move to another peer is told, however quick it was. */
+  /** Reports every switch to another peer, however brief. */
   #takePeer(event: PeerEvent): void {
     const state = this.#state;
     if (event.kind === 'open') {
@@ -162,7 +162,7 @@ export class Model {
     this.#state.effect({ kind: 'revisions', service: subject.name });
   }
 
-  /** What is to be seen at `now`. */
+  /** Paints the screen at `now`. */
   screen(now: Now): Canvas {
     const state = this.#state;
     state.now = now;
@@ -249,7 +249,7 @@ export class Model {
     return `${logs.before === undefined ? '' : 'before its last start, '}${logs.lines.length} lines, ${end}${logs.wrapped ? ', wrapped' : ''}`;
   }
 
-  /** Keys that mean something here and now. */
+  /** The keys that apply to the current selection. */
   #hints(): readonly (readonly [string, string])[] {
     const state = this.#state;
     const general: readonly (readonly [string, string])[] = [

@@ -1,7 +1,7 @@
-// Where somebody is: a stack of places, each with its own list, so that Esc leads back to what was there before.
+// The navigation stack. Each place keeps its list state, so that Esc returns to the previous screen.
 //
-// P1. There is always a place, and the lowest one is a view that is about nothing in particular.
-// P2. A view comes back as it was left: selection, filter, order.
+// P1. The stack is never empty, and its root is a view without a subject.
+// P2. A view reopens with its previous selection, filter and order.
 
 import { assert, present } from '../../src/lib/assert.ts';
 import { type ListState, newListState } from '../../src/views/model/list-state.ts';
@@ -18,7 +18,7 @@ export interface Place {
   readonly logs: LogSession | undefined;
 }
 
-/** Deeper than anybody finds back from. */
+/** Beyond this depth, the oldest places are dropped. */
 const depthMax = 32;
 
 export class Places {
@@ -57,7 +57,7 @@ export class Places {
     });
   }
 
-  /** Begins anew with a view of all. Answers the places that are left. */
+  /** Replaces the stack with a view without a subject. Returns the closed places. */
   jump(view: ViewId): readonly Place[] {
     assert(viewOf(view).about === undefined, 'a view of all');
     const left = this.#stack;
@@ -66,14 +66,14 @@ export class Places {
     return left;
   }
 
-  /** Goes one deeper. Answers the place that nobody finds back to any more, if there is one. */
+  /** Opens a place. Returns the place that was dropped to make space, if any. */
   push(view: ViewId, subject: Ref | undefined, logs?: LogSession): readonly Place[] {
     const left = this.#stack.length >= depthMax ? this.#stack.splice(1, 1) : [];
     this.#stack.push(this.#make(view, subject, logs));
     return left;
   }
 
-  /** Goes back. Answers the place that is left. */
+  /** Goes back, and returns the closed place. */
   pop(): Place {
     assert(this.isDeep, 'the lowest place stays');
     const place = present(this.#stack.pop(), 'there is always a place');

@@ -1,4 +1,4 @@
-// Everything that the screen depends on, and the few ways in which it changes as a whole.
+// The state of the terminal UI, and the transitions that several input modes share.
 
 import { unreachable } from '../../src/lib/assert.ts';
 import { logSubjectOf } from '../../src/protocol/agent/logs.ts';
@@ -24,18 +24,18 @@ export interface ModelOptions {
   readonly height: number;
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
-  /** Nothing that writes. */
+  /** Refuses all writes. */
   readonly readOnly: boolean;
   /** Draw with ASCII alone. */
   readonly ascii: boolean;
   readonly memory: Memory;
 }
 
-/** Lines of a log to begin with, of each replica. */
+/** The initial log lines of each replica. */
 const tail = 500;
-/** For what a replica wrote before its last start, all that a reader may ask for. */
+/** The API's maximum, for logs from before the last restart. */
 const tailPrevious = 10_000;
-/** How long a message stands in place of the hints, in milliseconds. */
+/** How long a message replaces the hints. */
 const flashMs = 6_000;
 
 export class State {
@@ -82,7 +82,6 @@ export class State {
     this.#flash = { text, tone, untilMs: this.now.monotonicMs + flashMs };
   }
 
-  /** What was said was read: somebody goes on. */
   clearFlash(): void {
     this.#flash = undefined;
   }
@@ -100,7 +99,7 @@ export class State {
     return effects;
   }
 
-  /** Does what a key or a command came to. */
+  /** Carries out the outcome of a key or command. */
   settle(outcome: Outcome): void {
     switch (outcome.kind) {
       case 'go':
@@ -180,7 +179,7 @@ export class State {
     this.effect({ kind: 'remember', memory });
   }
 
-  /** Ends all streams, and says so: nothing is left open behind a screen that ends. */
+  /** Saves the state and exits. */
   quit(): void {
     this.remember();
     this.effect({ kind: 'quit' });

@@ -1,5 +1,4 @@
-// How a table is drawn: widths of columns, the heading, the rows between top and bottom.
-// Answers what lies where, so that a click finds its row or its column.
+// Paints a table: column widths, heading and visible rows. Returns the layout, so that a click can find its row or column.
 
 import { type Canvas, type Area } from '../../src/views/model/canvas.ts';
 import {
@@ -31,7 +30,7 @@ interface Placed {
 
 export interface TableLayout {
   readonly shown: readonly Shown[];
-  /** Of these: rows that stand below no other, and marked ones. */
+  /** The numbers of top-level rows and of marked rows. */
   readonly count: number;
   readonly marked: number;
   readonly selected: Row | undefined;
@@ -101,7 +100,7 @@ function placeColumns(
   });
 }
 
-/** Widths that together take at most `room`: the widest give first, and rigid ones last. */
+/** Shrinks the widths to fit `room`: the widest columns first, rigid ones last. */
 function squeezed(
   asked: readonly { readonly width: number; readonly rigid: boolean }[],
   room: number,
@@ -142,7 +141,7 @@ function headingOf(columns: readonly Placed[], { sort }: ListState, glyphs: Glyp
 
 interface RowStyle {
   readonly marks: ReadonlySet<string>;
-  /** Some rows can be opened: the others keep that sign's room. */
+  /** Some rows can be expanded; the others are indented to match. */
   readonly isTree: boolean;
   readonly glyphs: Glyphs;
 }

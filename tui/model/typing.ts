@@ -1,4 +1,4 @@
-// Keys while a line is being typed, or an answer is awaited.
+// Handles keys while the user types a line or a confirmation is open.
 
 import { unreachable } from '../../src/lib/assert.ts';
 import { writesOf } from '../../src/views/model/dialog.ts';
@@ -76,7 +76,7 @@ function recall(state: State, mode: Of<'command'>, back: number): void {
   state.mode = { ...mode, editor: editorWith(text), back };
 }
 
-/** Each key is at once seen in what is shown. */
+/** The filter applies with every key. */
 function inFilter(state: State, mode: Of<'filter'>, key: string): void {
   const { list, logs } = state.place;
   switch (key) {
@@ -110,7 +110,7 @@ function inPrompt(state: State, mode: Of<'prompt'>, key: string): void {
   state.settle(mode.onText(mode.editor.text));
 }
 
-/** Only `y` does it. Keys that may have been meant for what was there before the question answer nothing. */
+/** Only `y` confirms. Other keys, which may have been meant for the previous screen, are ignored. */
 function inQuestion(state: State, { question }: Of<'ask'>, key: string): void {
   if (key === 'y' || key === 'Y') {
     const writes = writesOf(question, state.world.plans);

@@ -1,4 +1,4 @@
-// All views, one table: what the keys, the commands, the help and the documentation know of.
+// The table of all views, used by keys, commands and the help.
 
 import { present } from '../../src/lib/assert.ts';
 import { shownKinds, type ViewId } from '../../src/views/model/view-ids.ts';

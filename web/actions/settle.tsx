@@ -1,4 +1,4 @@
-// Carries out the outcome of an action of `tui/model`: a navigation, a question, a write or a message.
+// Carries out the outcome of an action: a navigation, a confirmation, a write or a message.
 
 import type { VNode } from 'preact';
 import { writesOf } from '../../src/views/model/dialog.ts';

@@ -1,4 +1,4 @@
-// The answer to an apply or its dry run: the objects that change, field by field, and where their replicas go.
+// The response to an apply or its dry run: the objects that change, field by field, and where their replicas go.
 
 import type { VNode } from 'preact';
 import { collectionOf } from '../../src/model/kinds.ts';

@@ -8,7 +8,7 @@ import { store } from './store.ts';
 
 const refreshMs = 10_000;
 
-/** Asks again when `key` changes, and every few seconds. The last answer stays until the next one arrives, and during an outage. */
+/** Requests again when `key` changes, and every few seconds. The last response stays until the next one, and during an outage. */
 export function useResponse<T>(ask: () => Promise<T>, key?: unknown): Fetched<T> {
   const [response, setResponse] = useState<Fetched<T>>(undefined);
   const round = Math.floor(performance.now() / refreshMs); // needs no timer: a visible tab renders every second

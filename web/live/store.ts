@@ -57,7 +57,7 @@ class Store {
     };
   }
 
-  /** The argument of the views in `tui/model`. */
+  /** The context of the views in `src/views`. */
   context(subject?: Ref): ViewContext {
     const { world, freshness, wallMs } = this;
     const now = { wallMs, monotonicMs: performance.now() };

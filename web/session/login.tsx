@@ -1,4 +1,4 @@
-// The login view of a locked cluster.
+// The login view of a secure cluster.
 
 import './login.css';
 import type { VNode } from 'preact';

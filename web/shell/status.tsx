@@ -1,4 +1,4 @@
-// How current the page is: the peer that it hears, the age of its data, and trouble with the cluster.
+// Shows how current the page is: the connected peer, the age of the data, and cluster warnings.
 
 import type { VNode } from 'preact';
 import { printable } from '../../src/views/text.ts';

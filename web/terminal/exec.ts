@@ -1,4 +1,4 @@
-// Connects a terminal with a program beside a replica, over a tunnel (src/protocol/agent/tunnel.ts).
+// Connects a terminal to a program in a replica, over a tunnel (src/protocol/agent/tunnel.ts).
 
 import type { Terminal } from '@xterm/xterm';
 import { limits } from '../../src/lib/limits.ts';

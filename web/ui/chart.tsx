@@ -1,4 +1,4 @@
-// A graph over time, with deployments marked. Its caption has the figures as text.
+// A graph over time, with deployments marked. Its caption has the values as text.
 
 import 'uplot/dist/uPlot.min.css';
 import type { VNode } from 'preact';

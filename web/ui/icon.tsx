@@ -1,4 +1,4 @@
-// Line icons on a grid of 16. Each stands beside a label, so screen readers skip it.
+// Line icons on a grid of 16. Each is next to a label, so screen readers skip it.
 
 import type { VNode } from 'preact';
 import { type IconName, iconPaths } from '../../src/views/icons.ts';

@@ -39,7 +39,7 @@ export function Tile(props: {
   );
 }
 
-/** Decoration: the figures always stand beside it as text. */
+/** Decorative: the numbers are always shown next to it as text. */
 export function Bar({
   parts,
   whole,

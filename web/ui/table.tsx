@@ -1,4 +1,4 @@
-// A table of `tui/model` as HTML. Filter, order and page are in the URL. Only the rows of one page are rendered.
+// Renders a table of `src/views` as HTML. Filter, order and page are in the URL. Only the rows of one page are rendered.
 
 import type { ComponentChildren, VNode } from 'preact';
 import { parseFilter } from '../../src/views/model/filter.ts';

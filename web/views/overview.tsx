@@ -1,4 +1,4 @@
-// The cluster at a glance: problems first, then totals, the boxes with their replicas, and the latest events.
+// The cluster at a glance: problems first, then totals, the nodes with their replicas, and the latest events.
 
 import type { VNode } from 'preact';
 import type { Node } from '../../src/model/objects.ts';

@@ -1,4 +1,4 @@
-// Colour for people at a terminal, and nowhere else: what is piped, or read by a program, stays plain.
+// Colours the output on a terminal. Piped output stays plain.
 
 import type { Writable } from 'node:stream';
 import { escaped } from '../../views/text.ts';
@@ -6,7 +6,7 @@ import { isTerminal } from '../is-terminal.ts';
 
 export type Tone = 'good' | 'warning' | 'bad' | 'faint';
 
-/** `text` in the colour that `tone` has here; as it is without one. */
+/** Colours `text`, or returns it unchanged without a tone. */
 export type Paint = (text: string, tone: Tone | undefined) => string;
 
 const codes: Readonly<Record<Tone, number>> = { good: 32, warning: 33, bad: 31, faint: 2 };

@@ -1,4 +1,4 @@
-// What a dry run answers, for people: what would change, field by field, where new replicas would go, and what is odd.
+// Renders the response to a dry run: changed fields, the placement of new replicas, and warnings.
 
 import type { ApplyResponse } from '../../protocol/api/api.ts';
 import type { ObjectDiff, PlannedReplica } from '../../protocol/api/dry-run.ts';
@@ -7,7 +7,7 @@ import { objectName } from '../kinds.ts';
 import type { Paint } from './colour.ts';
 import type { TableStyle } from './table.ts';
 
-/** A value that takes more is cut: whoever wants it all asks for JSON. */
+/** Longer values are truncated; `-o json` has them in full. */
 const valueCharsMax = 100;
 
 /** `service/web updated`, and below it `  ~ spec.replicas: 2 -> 3`; empty when nothing differs. */
@@ -18,7 +18,7 @@ export function renderDiff({ changes, diff = [] }: ApplyResponse, { paint }: Tab
     .join('');
 }
 
-/** What is deleted is named, and not told field by field. */
+/** A deleted object is named without its fields. */
 function blockOf(
   { kind, name, action }: ApplyResponse['changes'][number],
   diff: readonly ObjectDiff[],
@@ -49,7 +49,7 @@ export function placeText({ service, index, node, reason }: PlannedReplica): str
   return `${objectName('service', service)}: replica ${index} ${where}\n`;
 }
 
-/** Every service with what would change of it, then placements and warnings. */
+/** The changes of each object, then placements and warnings. */
 export function renderDryRun(
   { changes, diff = [], placement = [], warnings = [] }: ApplyResponse,
   { paint }: TableStyle,

@@ -1,22 +1,22 @@
-// Tables on narrow terminals: which columns stand there, and how wide. A line that is broken by the terminal is read by
-// nobody; what is left out is told by `-o wide`, and by whatever is piped.
+// Fits tables to narrow terminals by truncating or dropping columns, because wrapped rows are unreadable. `-o wide` and piped output have
+// everything.
 
 import type { Writable } from 'node:stream';
 import { isTerminal } from '../is-terminal.ts';
 
-/** What a column of texts is cut to at most, in cells, unless its title is wider. */
+/** A column is not truncated below this width, or that of its title. */
 const cutCellsMin = 24;
 /** Between two columns, in cells. */
 export const gapCells = 2;
 
 export interface Fitting {
-  /** Where there is no room it is left out, the highest first; absent: it stays, whatever that costs. */
+  /** Columns are dropped in descending order of this number. Absent: never dropped. */
   readonly leaves?: number | undefined;
-  /** Texts that may be cut, before anything is left out. */
+  /** May be truncated, which happens before any column is dropped. */
   readonly isCut?: true;
 }
 
-/** What there is of the table on a terminal that is `cells` wide: the width of each column, undefined for one that is left out. */
+/** The width of each column on a terminal of `cells`; undefined for a dropped one. */
 export function fitted(
   columns: readonly Fitting[],
   widths: readonly number[],
@@ -44,13 +44,13 @@ export function fitted(
   return fit;
 }
 
-/** Of all columns that are shown, with what stands between them. */
+/** The width of all shown columns with their gaps. */
 function total(widths: readonly (number | undefined)[]): number {
   const shown = widths.filter((width) => width !== undefined);
   return shown.reduce((sum, width) => sum + width + gapCells, -gapCells);
 }
 
-/** Of the terminal that `stream` is; undefined for anything else, and for one that does not say. */
+/** Undefined if `stream` is not a terminal or reports no size. */
 export function terminalSize(stream: Writable, side: 'columns' | 'rows'): number | undefined {
   if (!isTerminal(stream)) return undefined;
   const size: unknown = Reflect.get(stream, side);

@@ -1,5 +1,4 @@
-// What to do about a refusal, for people at a command line: a peer speaks to programs, of requests, routes and headers.
-// A code without an entry keeps the peer's own words.
+// Replaces the API's help, which is written for programs, with hints for the command line. A code without an entry keeps the peer's text.
 
 import type { ErrorCode, OrionError } from '../../lib/errors.ts';
 import { ProblemError } from '../../protocol/api/problem.ts';
@@ -8,7 +7,7 @@ const again = 'Run it again in a moment.';
 const checkPeers = 'Check the peers: orion cluster status.';
 const otherVersion = 'The peer may run another version: see orion version.';
 
-/** Empty: what happened says it all, as most messages do. */
+/** Empty: the message needs no hint. */
 const hints: Readonly<Partial<Record<ErrorCode, string>>> = {
   MALFORMED: '',
   USAGE: '',
@@ -41,10 +40,10 @@ const hints: Readonly<Partial<Record<ErrorCode, string>>> = {
   NO_QUORUM: checkPeers,
 };
 
-/** Before the remedy of a write that was refused for now. */
+/** Precedes the hint for a write that may be retried. */
 const nothingApplied = 'Nothing was applied.';
 
-/** What happened, and what to do about it. */
+/** The error message followed by its hint. */
 export function messageFor(error: OrionError): string {
   const hint = hints[error.code];
   if (!(error instanceof ProblemError) || hint === undefined) return error.message;

@@ -1,6 +1,6 @@
-// Lines that change as something goes on: redrawn in place on a terminal, told once each elsewhere.
+// Progress lines: redrawn in place on a terminal, and printed once per change elsewhere.
 //
-// L1. What is written into a file or a pipe holds no control sequence, and no line twice in a row for the same key.
+// L1. Output to a file or pipe has no control sequences, and never repeats the last line of a key.
 
 import type { Writable } from 'node:stream';
 import { clipped, printable } from '../../views/text.ts';
@@ -9,13 +9,13 @@ import { type Paint, plain, type Tone } from './colour.ts';
 import { terminalSize } from './fit.ts';
 
 export interface LiveLine {
-  /** What the line is about: a line that is shown again under its key takes the place of the one before. */
+  /** A line replaces the previous one with the same key. */
   readonly key: string;
   readonly text: string;
   readonly tone?: Tone | undefined;
 }
 
-/** Of a terminal that says nothing of its size. */
+/** For a terminal that reports no size. */
 const columnsDefault = 80;
 const rowsDefault = 24;
 
@@ -24,7 +24,7 @@ export class LiveLines {
   readonly #isTerminal: boolean;
   readonly #paint: Paint;
   readonly #reported = new Map<string, string>();
-  /** What stands at the end of the terminal, and how many lines it takes. */
+  /** The block at the bottom of the terminal, and its height. */
   #block: readonly LiveLine[] = [];
   #drawn = 0;
 
@@ -35,7 +35,7 @@ export class LiveLines {
     this.#isTerminal = isTerminal(stream);
   }
 
-  /** The state of everything that is followed, as of now. */
+  /** Shows the current state of all lines. */
   show(lines: readonly LiveLine[]): void {
     if (this.#isTerminal) return this.#draw(lines);
     for (const { key, text } of lines) {
@@ -45,7 +45,7 @@ export class LiveLines {
     }
   }
 
-  /** Lines that stay, above whatever is drawn. */
+  /** Prints permanent lines above the block. */
   note(text: string): void {
     this.#stream.write(`${this.#erased()}${text.split('\n').map(printable).join('\n')}\n`);
     if (this.#isTerminal) this.#draw(this.#block);
@@ -62,7 +62,7 @@ export class LiveLines {
     this.#drawn = texts.length;
   }
 
-  /** Takes the block back: the cursor to its start, and everything from there cleared. */
+  /** The escape sequence that erases the block. */
   #erased(): string {
     const lines = this.#drawn;
     this.#drawn = 0;

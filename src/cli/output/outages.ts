@@ -1,8 +1,7 @@
-// What people hear of a watch that nobody serves for a while: it goes on by itself, but they should know why nothing moves.
+// Reports when a watch loses its peers and when it resumes, so that users know why the output has paused.
 
 import type { WatchPeer } from '../../client/watch.ts';
 
-/** Says when nobody answers any more, and when somebody does again. */
 export class Outages {
   readonly #say: (text: string) => void;
   #isOut = false;

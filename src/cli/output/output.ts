@@ -10,7 +10,7 @@ import type { TableStyle } from './table.ts';
 export type OutputFormat = 'table' | 'wide' | 'json' | 'yaml' | 'name';
 export const outputFormats: readonly OutputFormat[] = ['table', 'wide', 'json', 'yaml', 'name'];
 
-/** How a value looks to people, and what the objects in it are called. */
+/** Renders a value as a table, and as a list of object names. */
 export interface Views<T> {
   readonly table: (value: T, style: TableStyle) => string;
   /** `KIND/NAME` each. */

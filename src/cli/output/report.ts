@@ -1,13 +1,13 @@
-// What a failure looks like on standard error: what happened, every problem with its place, and the way out.
+// Formats a failure for standard error: the message, a hint, and each issue with its location.
 
 import { messageOf, OrionError, type Issue } from '../../lib/errors.ts';
 import { printable } from '../../views/text.ts';
 import { messageFor } from './hints.ts';
 
-/** Several lines, without a trailing newline. A bug is shown with its stack: somebody has to find it. */
+/** Several lines, without a trailing newline. An internal error includes its stack. */
 export function describeError(error: unknown): string {
   if (error instanceof OrionError) {
-    // A message may tell its issues itself; nobody reads them twice.
+    // Skip issues that the message already includes.
     const message = messageFor(error);
     const issues = error.issues.filter((issue) => !message.includes(issue.message));
     return ['error: ' + lines(message), ...issues.map((issue) => `  ${describeIssue(issue)}`)].join('\n');

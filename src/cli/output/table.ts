@@ -16,7 +16,7 @@ export interface TableStyle {
   readonly isWide: boolean;
   readonly hasTitles: boolean;
   readonly paint: Paint;
-  /** Cells of the terminal that the table is to fit into; undefined: as wide as it is. */
+  /** The terminal width to fit. Undefined: no limit. */
   readonly cells?: number | undefined;
 }
 
@@ -31,11 +31,11 @@ export function renderTable<T>(
   return new Table(columns, style).render(items);
 }
 
-/** A table that goes on: rows that come later stand under the columns of the first ones. */
+/** A streaming table: later rows keep the column widths of the first ones. */
 export class Table<T> {
   readonly #columns: readonly Column<T>[];
   readonly #style: TableStyle;
-  /** Of each column, undefined for one that is left out; nothing is known before the first rows. */
+  /** The width of each column, undefined for a dropped one. Set by the first rows. */
   #widths: readonly (number | undefined)[] | undefined;
 
   constructor(columns: readonly Column<T>[], style: TableStyle) {
@@ -72,7 +72,7 @@ export class Table<T> {
       const width = this.#widths?.[i];
       if (width === undefined) continue;
       const column = this.#columns[i];
-      // The last one has all that is left: rows that come later may need more than the first ones.
+      // The last column gets the remaining width, since later rows may need more.
       const most = i === last ? Math.max(width, space - used) : width;
       const text = space !== Infinity && column?.isCut === true ? clipped(cell, most) : cell;
       const gap = i === last ? '' : ' '.repeat(Math.max(0, width - widthOf(text)));

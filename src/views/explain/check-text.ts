@@ -1,8 +1,7 @@
-// Health checks in words. Apart from their schemas, so that commands need not load those.
+// Formats a health check. Separate from its schema, so that the CLI need not load zod.
 
 import type { Check } from '../../model/services/health.ts';
 
-/** What a check asks, for people. */
 export function checkText({ http, tcp, command, message, port }: Check): string {
   if (http !== undefined) return `GET ${http}${port === undefined ? '' : ` on port ${port}`}`;
   if (tcp !== undefined) return `connection to port ${tcp}`;

@@ -1,4 +1,4 @@
-// Jobs and runs in words, the same in the command line, the terminal UI and the dashboard.
+// Formats jobs and runs for the CLI, the terminal UI and the dashboard.
 
 import type { Attempt, MissedTick } from '../../model/jobs/job-schema.ts';
 import { isActive, jobDefaults, missedWords, overlapOf } from '../../model/jobs/jobs.ts';
@@ -37,7 +37,7 @@ export const nodesText = ({ status }: Run): string =>
 export const runReason = ({ status }: Run): string =>
   status.state === 'succeeded' ? '' : (status.message ?? '');
 
-/** Of an active run, the time so far. */
+/** For an active run, the time so far. */
 export function runSeconds(run: Run, nowMs: number): number | undefined {
   const { durationSeconds, startedAt } = run.status;
   if (!isActive(run) || startedAt === undefined) return durationSeconds;

@@ -1,4 +1,4 @@
-// Changes of labels as people type them, on the command line and in the terminal UI.
+// Parses the label changes that users type in the CLI and the UIs.
 
 import { OrionError } from '../../lib/errors.ts';
 

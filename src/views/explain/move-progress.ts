@@ -1,4 +1,4 @@
-// How the move of one replica goes, read from the assignments.
+// Derives the progress of a replica's move from the assignments.
 
 import { OrionError } from '../../lib/errors.ts';
 import type { Assignment } from '../../model/objects.ts';
@@ -11,7 +11,7 @@ export const isReplacement = (
 ): boolean =>
   spec.service === service && spec.index === index && spec.node === to && metadata.name !== assignment;
 
-/** Throws CONFLICT if `replacement`, which has been there, does not run. */
+/** Throws CONFLICT if the replacement has failed or disappeared. */
 export function assertReplacement(
   { assignment, to }: PlannedMove,
   replacement: Assignment | undefined,

@@ -1,4 +1,4 @@
-// What a route leads to right now, for people. The command line and the terminal UI use the same functions, so that they agree.
+// The target of a route and its readiness, shared by the CLI and the UIs.
 
 import { servicePorts } from '../../model/network/published-ports.ts';
 import type { Route, Service } from '../../model/objects.ts';
@@ -27,7 +27,7 @@ export function unreadyText(
   return spec.stopped === true ? `the service "${name}" is stopped` : `no replica of "${name}" is ready`;
 }
 
-/** Why clients get 503 instead of an answer; undefined when they do not, as far as services tell. */
+/** Why clients get 503, judging by the services; undefined if they do not. */
 export function routeProblem(spec: Route['spec'], serviceOf: ServiceOf): string | undefined {
   const { service: name, port, maintenance } = spec;
   if (maintenance === true) return 'maintenance';

@@ -1,4 +1,4 @@
-// What a service asks for around its replicas, in words. Apart from the schemas, so that commands need not load those.
+// Formats the policies and limits of a service. Separate from the schemas, so that the CLI need not load zod.
 
 import type { Service, ServiceSpec } from '../../model/objects.ts';
 import { mebibytes } from '../../model/quantity.ts';
@@ -9,7 +9,7 @@ interface TitledText {
   readonly text: string;
 }
 
-/** Scaling, rollout policy, priority, dependencies and isolation; what is at its default is left out. */
+/** Scaling, rollout policy, priority, dependencies and isolation. Defaults are omitted. */
 export function requestsOf({ scale, rollout, priority, dependsOn, onIsolation }: ServiceSpec): TitledText[] {
   return [
     { title: 'Scale', text: scale === undefined ? '' : scaleText(scale) },

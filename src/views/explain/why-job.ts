@@ -129,7 +129,7 @@ function causeProblems({ spec, status }: Job, { jobs, wallMs }: JobObjects): rea
   return problems;
 }
 
-/** What starts the next run. */
+/** The triggers of the next run. */
 function causes({ metadata, spec, status }: Job): readonly string[] {
   const { schedule, after, triggers = [] } = spec;
   const awaited = after?.filter((name) => status.succeeded?.includes(name) !== true);

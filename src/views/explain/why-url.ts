@@ -1,5 +1,4 @@
-// The explanation of a URL that answers with an error, or not at all: what it leads to, and what is wrong on the way.
-// Pure, from objects of the API, as why.ts.
+// Explains why a URL fails: the route or service that it reaches, and the problems on the way. Computed from API objects, like why.ts.
 
 import { servicePorts } from '../../model/network/published-ports.ts';
 import { routeFor } from '../../model/network/route-choice.ts';
@@ -10,11 +9,11 @@ import { isAsleep, sleepText } from '../../model/services/sleep.ts';
 import { routeProblem, targetOfRoute, unreadyText } from './route-state.ts';
 
 export interface WhyUrl {
-  /** What answers, in one sentence. */
+  /** The route or service that handles the URL, in one sentence. */
   readonly answer: string;
   /** The service behind it. */
   readonly service?: string | undefined;
-  /** What is wrong, one sentence for each; empty when nothing is. */
+  /** One sentence for each problem. */
   readonly problems: readonly string[];
 }
 
@@ -88,7 +87,7 @@ function certificateProblems(
     : [`certificate ${certificate.metadata.name}: ${ready.message}`];
 }
 
-/** What the proxies of nodes cannot serve; `beginning`: of what counts. */
+/** The problems that proxies report, if they start with `beginning`. */
 const proxyProblems = (nodes: readonly Node[], beginning: string): readonly string[] =>
   nodes
     .filter(({ status }) => status.conditions.some(({ type }) => type === proxyType))

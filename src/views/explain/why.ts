@@ -19,17 +19,16 @@ import {
   type ShownState,
 } from '../../model/services/replica.ts';
 
-/** Of the event of a peer that lacks files of services. */
+/** The reason of the event that a peer lacks uploaded files. */
 export const filesMissingReason = 'FilesMissing';
 
-/** What one node says to one more replica. */
+/** Whether one more replica fits a node. */
 export interface NodeVerdict {
   readonly node: string;
   readonly fits: boolean;
   readonly filters: readonly FitVerdict[];
 }
 
-/** One replica, and how it fares. */
 export interface ReplicaState {
   readonly assignment: string;
   readonly index: number;
@@ -37,12 +36,11 @@ export interface ReplicaState {
   readonly node: string;
   readonly desired: Assignment['spec']['desired'];
   readonly state: ShownState;
-  /** Whether it serves. */
   readonly ready: boolean;
   readonly restarts: number;
   readonly exitCode: number | null;
   readonly reason: string;
-  /** What failed, and the last lines it wrote. */
+  /** The failure and the last lines of output. */
   readonly message: string;
 }
 
@@ -51,19 +49,19 @@ export interface Why {
   readonly name: string;
   /** Of the service. */
   readonly conditions: readonly Condition[];
-  /** Indexes that no live assignment of the current revision holds; of a service alone. */
+  /** Indexes without a live assignment of the current revision. Empty when a replica is explained. */
   readonly missing: readonly number[];
   /** One line for each replica that is bound to a node by its data. */
   readonly bindings: readonly string[];
   /** In the order of indexes. */
   readonly replicas: readonly ReplicaState[];
-  /** What each node says to one more replica; of an assignment, what its node and the others would say to it anew. */
+  /** Whether one more replica fits each node; for an assignment, whether it would fit if placed again. */
   readonly nodes: readonly NodeVerdict[];
-  /** About the service, its assignments and their nodes; the one last seen first. */
+  /** The events of the service, its assignments and their nodes, newest first. */
   readonly events: readonly Event[];
 }
 
-/** The objects that an answer is read from. */
+/** The input of an explanation. */
 export interface WhyObjects {
   /** Milliseconds since 1970. */
   readonly wallMs: number;
@@ -73,7 +71,7 @@ export interface WhyObjects {
   readonly events: readonly Event[];
 }
 
-/** The answer for the service called `name`, else for the assignment of that name; undefined when there is neither. */
+/** Explains the service called `name`, or else the assignment. Undefined if neither exists. */
 export function whyOf(name: string, objects: WhyObjects): Why | undefined {
   const service = objects.services.find((one) => one.metadata.name === name);
   if (service !== undefined) return whyService(service, objects);
@@ -156,10 +154,7 @@ function eventsOn(
     .toSorted((a, b) => (a.status.lastSeen < b.status.lastSeen ? 1 : -1));
 }
 
-/**
- * What each of `nodes` says to one more replica of `service`, in the order of names. `assignments` are all that there are;
- * `freed` is one that the replica would take the place of.
- */
+/** Checks one more replica of `service` against each node, by name. Pass all `assignments`; `freed` is one that it would replace. */
 export function checkNodes(
   service: Asking,
   nodes: Iterable<Node>,
@@ -183,10 +178,7 @@ export function checkNodes(
     });
 }
 
-/**
- * As {@link checkNodes}, with one verdict more where a replica of `service` could not start for a reason of a node: what failed
- * there, and until when the node is avoided.
- */
+/** Like {@link checkNodes}, and adds the start failures on each node and until when the node is avoided. */
 export function validatePlaces(
   service: Service,
   { nodes, assignments, wallMs }: Pick<WhyObjects, 'nodes' | 'assignments' | 'wallMs'>,

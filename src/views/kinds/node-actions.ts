@@ -112,7 +112,7 @@ export function drain(world: World, nodes: readonly string[], time?: string): Ou
   const [node] = nodes;
   const whom = nodes.length === 1 ? `node/${node}` : plural(nodes.length, 'node');
   const question = { title: `Drain ${whom}`, lines, writes };
-  // Of several nodes the leader would answer as if each were drained alone.
+  // The leader plans for one node at a time, which would mislead for several.
   if (node === undefined || nodes.length > 1) return { kind: 'ask', question };
   return {
     kind: 'ask',
@@ -133,7 +133,7 @@ function drainLine(world: World, name: string): Text {
   };
 }
 
-/** The moves are shown before; while they are made, it ends them. */
+/** Shows the planned moves for confirmation. During a rebalance, stops it. */
 export function rebalance(world: World): Outcome {
   if (world.plans.rebalance.isRunning) return { kind: 'halt' };
   return {
@@ -172,7 +172,7 @@ export function label(node: string, words: readonly string[]): Outcome {
   }
 }
 
-/** Those that people gave are typed over; those of its agent stay. */
+/** Edits the labels that users set; those of the agent are kept. */
 function editLabels(world: World, node: string): Outcome {
   const before = world.nodes.get(node)?.spec.labels ?? {};
   return {

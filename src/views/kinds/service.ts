@@ -181,7 +181,7 @@ function restarts(replicas: readonly Assignment[]): string {
   return String(replicas.reduce((sum, one) => sum + one.status.restarts, 0));
 }
 
-/** Ready replicas of the current revision, then those that run already, then what is missing. */
+/** Ready replicas of the current revision, then other running ones, then missing ones. */
 function rolloutBar({ status }: Service, glyphs: Glyphs): Line {
   const { desired, ready, running } = status;
   if (desired === 0) return [span('-', 'dim')];

@@ -1,5 +1,5 @@
-// What a failure says on the screen: what happened, and what to do about it there. A peer speaks to programs, of requests and
-// routes; one of a later version may know codes that are not known here, and keeps its own words.
+// Turns an error into a message for a UI. The API's help is written for programs, so it is replaced by advice that fits the screen. A code
+// that this version does not know keeps the peer's text.
 
 import { type ErrorCode, messageOf } from '../../lib/errors.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
@@ -22,7 +22,7 @@ const maybeApplied: Advice = {
   page: 'It may have been applied: check before you try again.',
 };
 
-/** Without an entry what happened says it all. */
+/** Codes without an entry need no advice. */
 const advice: Readonly<Partial<Record<ErrorCode, Advice>>> = {
   TIMEOUT: again,
   BUSY: again,

@@ -1,10 +1,8 @@
-// What the cluster tells, as inputs of the model: objects and figures by one watch, logs by one stream, revisions when
-// somebody looks at them.
+// Turns the cluster's data into inputs of the model: objects and stats from one watch, logs from streams, and revisions on demand.
 //
-// F1. Nothing polls but usage, while it is shown. What comes is what a peer sends; only while it sends no news of a leader, it is
-//     asked what it knows itself.
-// F2. A peer that has itself lost the leader is left for another one, from the last version on: what is on the screen stays.
-// F3. Nothing here throws: what fails becomes an input, and is seen.
+// F1. Only usage is polled, and only while it is shown. A peer is asked for its local status only while it reports no leader.
+// F2. If the peer has lost the leader, the watch resumes on another peer from the last version, so the screen keeps its data.
+// F3. Nothing here throws: a failure becomes an input.
 
 import type { OrionClient } from '../../client/client.ts';
 import { unreachable } from '../../lib/assert.ts';
@@ -20,17 +18,17 @@ import { shownKinds } from '../model/view-ids.ts';
 import { failureText } from './failure-text.ts';
 import { UsageFeed } from './usage-feed.ts';
 
-/** Of a peer without news of a leader, before another one is tried, in milliseconds. */
+/** How long a peer may be without a leader before another peer is tried. */
 const patienceMs = 5_000;
-/** Without a leader's figures for this long, what the peer itself knows is asked for, in milliseconds. */
+/** After this long without the leader's stats, the peer's local status is polled. */
 const pollAfterMs = 3_000;
-/** Lines of logs are handed on together, this often, in milliseconds. */
+/** Log lines are delivered in batches at this interval. */
 const logBatchMs = 50;
 
 export interface FeedOptions {
   /** URLs of peers. */
   readonly peers: readonly string[];
-  /** The client that asks these peers of the cluster. */
+  /** Creates a client for these peers. */
   readonly openClient: (peers: readonly string[]) => OrionClient;
   readonly onInput: (input: Input) => void;
   /** The kinds to watch. Default: those that the terminal UI shows. */
@@ -48,14 +46,14 @@ export class Feed {
   #watch = new AbortController();
   #peer: string | undefined;
   #version: string | undefined;
-  /** The cluster that the version is of. */
+  /** The cluster that `#version` belongs to. */
   #clusterId: string | undefined;
-  /** Since when the peer has had no news of a leader, by the monotonic clock. */
+  /** When the peer lost contact with the leader, by the monotonic clock. */
   #lostSinceMs: number | undefined;
-  /** When a leader's figures came last. */
+  /** When the leader's stats last arrived. */
   #freshMs = performance.now();
   #isPolling = false;
-  /** Undefined: those that every peer knows. */
+  /** Undefined: the kinds that every release supports. */
   #kinds: readonly ObjectKind[] | undefined;
 
   constructor(options: FeedOptions) {
@@ -109,7 +107,7 @@ export class Feed {
       },
     });
     for await (const update of updates) {
-      if (signal.aborted) return; // a list that was under way
+      if (signal.aborted) return; // a list was in flight
       switch (update.type) {
         case 'RESET':
           this.#version = update.resourceVersion;
@@ -164,7 +162,7 @@ export class Feed {
         this.#isPolling = false;
         if (cluster.leader === null) this.#onInput({ kind: 'view', cluster });
       },
-      () => (this.#isPolling = false), // the watch tells that nobody answers
+      () => (this.#isPolling = false), // the watch reports unreachable peers
     );
   }
 

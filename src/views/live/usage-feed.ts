@@ -1,16 +1,16 @@
-// Usage, asked for as long as the screen shows it.
+// Polls resource usage while the screen shows it.
 //
-// U1. The next question waits for the answer to the last one, and for new figures.
-// U2. Nothing here throws: a failure is an answer, too.
+// U1. The next request waits for the previous response, and until new samples exist.
+// U2. Nothing here throws: a failure becomes an input.
 
 import type { OrionClient } from '../../client/client.ts';
 import type { Input } from '../model/messages.ts';
 import type { UsageQuery } from '../model/usage.ts';
 import { failureText } from './failure-text.ts';
 
-/** How often there are new figures of what is used now, and new values in a history, in milliseconds. */
+/** The intervals at which current usage and histories get new samples. */
 const freshMs = { now: 5_000, history: 10_000 };
-/** While somebody moves through a list, the wish changes with each row: it is asked for once it stays, in milliseconds. */
+/** The query changes with each row while the user scrolls, so it is debounced. */
 const settleMs = 150;
 
 const failed = (error: unknown): { readonly error: string } => ({ error: failureText(error) });
@@ -25,7 +25,7 @@ export class UsageFeed {
     this.#onInput = onInput;
   }
 
-  /** In place of the wish before. */
+  /** Replaces the previous query. */
   query({ now, history }: UsageQuery): void {
     this.stop();
     this.#queries = new AbortController();

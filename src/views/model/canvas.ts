@@ -1,4 +1,4 @@
-// A screen as cells: what the model answers, and what the terminal is made to show.
+// A screen as a grid of cells: the output of the model, which the terminal displays.
 
 import { assert } from '../../lib/assert.ts';
 import { type Cell, characters, type Ground, type Line, type Tone, widthOf } from './cells.ts';
@@ -16,7 +16,7 @@ export class Canvas {
   readonly width: number;
   readonly height: number;
   readonly rows: readonly Cell[][];
-  /** Where the cursor blinks, while somebody types. */
+  /** The cursor position while the user types. */
   cursor: { readonly x: number; readonly y: number } | undefined;
   readonly #ascii: boolean;
 
@@ -28,7 +28,7 @@ export class Canvas {
     this.rows = Array.from({ length: this.height }, () => Array.from({ length: this.width }, () => blank));
   }
 
-  /** Writes `line` from `(x, y)` on, never beyond `width` cells; the rest of them is blank, on the same ground. */
+  /** Writes `line` at `(x, y)`, clipped or padded to `width` cells. */
   put(
     at: { readonly x: number; readonly y: number },
     line: Line,
@@ -39,7 +39,7 @@ export class Canvas {
     if (row === undefined) return;
     const end = Math.min(this.width, at.x + width);
     assert(at.x >= 0, 'a line begins on the screen');
-    if (row[at.x]?.text === '') blank(row, at.x - 1); // of a wide character, no half is left
+    if (row[at.x]?.text === '') blank(row, at.x - 1); // never leave half of a wide character
     if (row[end]?.text === '') blank(row, end);
     let x = at.x;
     for (const { text, tone } of line) x = this.#write(row, text, { x, end, tone, ground });

@@ -1,15 +1,14 @@
-// Text in terminal cells: what a screen is made of before it knows any terminal.
+// Styled text measured in terminal cells, independent of any terminal.
 //
-// C1. A cell holds one character of width 1 or 2, with the marks drawn onto it; the right half of a wide one is empty text.
-// C2. Nothing that comes from outside can move the cursor, colour the terminal, or make a row wider than it is counted:
-//     control characters become spaces; what joins, varies or flags emoji is taken out, so that terminals that know these
-//     and terminals that do not draw the same width.
-// C3. In ASCII every cell is one of 95 characters.
+// C1. A cell holds one character of width 1 or 2 with its combining marks. The right half of a wide character is empty text.
+// C2. Data cannot move the cursor, change colours or widen a row. Control characters become spaces. Emoji joiners, modifiers and flags are
+//     removed, so that all terminals draw the same width.
+// C3. In ASCII mode every cell is one of the 95 printable characters.
 
-/** What a piece of text means; the screen decides how that looks, with 256 colours, 16, or none. */
+/** The meaning of a piece of text. The theme maps it to a colour. */
 export type Tone = 'plain' | 'dim' | 'strong' | 'good' | 'warn' | 'bad' | 'accent' | 'title' | 'key';
 
-/** What it stands on. */
+/** The background. */
 export type Ground = 'none' | 'selected' | 'marked' | 'bar' | 'alarm' | 'dialog';
 
 export interface Span {
@@ -29,7 +28,7 @@ export const span = (text: string, tone: Tone = 'plain'): Span => ({ text, tone 
 
 const plainAscii = /^[\x20-\x7e]*$/;
 const control = /[\p{Cc}\u2028\u2029]/gu;
-/** Joiners, directions, variation selectors, tags, skin tones: nothing of its own is drawn for them. */
+/** Joiners, direction marks, variation selectors, tags and skin tones, which have no glyph. */
 const invisible = /\p{Cf}|\p{Variation_Selector}|\p{Emoji_Modifier}|\u115f|\u1160|\u3164/gu;
 /** Two of these are drawn as one flag, or as two letters, or as boxes. */
 const regional = /[\u{1f1e6}-\u{1f1ff}]/gu;
@@ -37,7 +36,7 @@ const drawnOnto = /^[\p{Mn}\p{Me}]$/u;
 const wide =
   /^[\u1100-\u115e\u2e80-\u303e\u3041-\ua4cf\ua960-\ua97c\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff01-\uff60\uffe0-\uffe6\u{1f300}-\u{1faff}\u{20000}-\u{3fffd}\p{Emoji_Presentation}]$/u;
 
-/** `text` with nothing in it that a terminal would obey, or draw as wide as it likes (C2). */
+/** Removes what a terminal would interpret or draw with an unpredictable width (C2). */
 export function clean(text: string): string {
   if (plainAscii.test(text)) return text;
   return text
@@ -67,7 +66,7 @@ export function widthOf(text: string): number {
 
 export const lineWidth = (line: Line): number => line.reduce((sum, one) => sum + widthOf(one.text), 0);
 
-/** `text` in at most `width` cells; where something is left out, `ellipsis` (one cell) ends it. */
+/** Truncates `text` to `width` cells with `ellipsis`, which takes one cell. */
 export function cut(text: string, width: number, ellipsis: string): string {
   if (widthOf(text) <= width) return clean(text);
   if (width <= 0) return '';
@@ -106,12 +105,12 @@ export function window(line: Line, from: number, width: number): Line {
   return shown;
 }
 
-/** A line broken into lines of at most `width` cells: anywhere; all of it is there. */
+/** Breaks a line at any character into lines of at most `width` cells. */
 export function wrap(line: Line, width: number): readonly Line[] {
   return broken(line, width, { indent: 0, atSpaces: false });
 }
 
-/** The same at spaces, where there are any; all lines but the first begin with `indent` spaces. */
+/** Like {@link wrap}, but breaks at spaces where possible, and indents continuation lines. */
 export function wrapWords(line: Line, width: number, indent: number): readonly Line[] {
   return broken(line, width, { indent, atSpaces: true });
 }

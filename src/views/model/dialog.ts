@@ -1,4 +1,4 @@
-// A question in the middle of the screen: whom it strikes and what it does, before it is done.
+// Paints a confirmation dialog, which lists the targets and effects of an action.
 
 import type { Canvas } from './canvas.ts';
 import { type Line, span, widthOf, wrapWords } from './cells.ts';
@@ -7,7 +7,7 @@ import type { Write } from './messages.ts';
 import type { Question } from './outcome.ts';
 import type { Plans } from './plans.ts';
 
-/** Of the further lines of a long text, in cells. */
+/** The indent of continuation lines, in cells. */
 const indent = 4;
 
 export function paintQuestion(canvas: Canvas, question: Question, plans: Plans, glyphs: Glyphs): void {
@@ -30,7 +30,7 @@ export function paintQuestion(canvas: Canvas, question: Question, plans: Plans, 
   canvas.put({ x: x + 2, y: y + height - 2 }, choicesOf(question, plans), width - 4, 'dialog');
 }
 
-/** What `y` does now; nothing while the leader has not answered, and if there is nothing to do. */
+/** The writes that `y` sends. Empty while the plan is pending, or if there is nothing to do. */
 export const writesOf = ({ writes, planned }: Question, plans: Plans): readonly Write[] => [
   ...writes,
   ...(planned?.(plans).writes ?? []),

@@ -1,4 +1,4 @@
-// The drain of a node in words: what is left on it, what blocks that, and when it is stopped.
+// Describes the drain of a node: the remaining replicas, their obstacles and the deadline.
 
 import type { Node } from '../../model/objects.ts';
 import { drainedType, partsOfDrain } from '../../model/scheduling/node.ts';

@@ -1,11 +1,11 @@
-// What `/` takes: `text` (a regular expression, any case; taken literally where it is none), `!text` for what does not
-// match, `-l key=value,key!=value,key` for labels. `-l` and a text may stand together.
+// Parses the filter of `/`: `text` is a case-insensitive regular expression, or a literal if it is invalid; `!text` negates it; `-l
+// key=value,key!=value,key` selects labels and may be combined with a text.
 
 export interface Filter {
   readonly source: string;
   /** `text` is what the row shows; `labels` those of its object. */
   matches(text: string, labels: Readonly<Record<string, string>>): boolean;
-  /** The part that is sought in text; undefined when it only asks for labels, or for what is not there. */
+  /** The pattern to highlight. Undefined for a negated or label-only filter. */
   readonly highlight: RegExp | undefined;
 }
 
@@ -34,7 +34,7 @@ function patternOf(text: string): RegExp {
   try {
     return new RegExp(text, 'iu');
   } catch {
-    return new RegExp(text.replaceAll(/[.*+?^${}()|[\]\\/-]/g, String.raw`\$&`), 'i'); // half-typed, or meant as it stands
+    return new RegExp(text.replaceAll(/[.*+?^${}()|[\]\\/-]/g, String.raw`\$&`), 'i'); // incomplete, or meant literally
   }
 }
 

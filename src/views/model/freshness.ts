@@ -1,12 +1,12 @@
-// How true the screen is: when the cluster was last heard, by which peer, and what to say when that is too long ago.
+// Tracks how current the displayed data is, and builds the banner for stale data.
 //
-// F1. Data has an age: the time since it came, and what it was old by then (a peer may itself have lost the leader).
-// F2. Nothing is hidden for being old: the banner says how old, and who is being tried.
+// F1. The age of data is the time since it arrived plus its age on arrival, since the peer may have lost the leader.
+// F2. Stale data stays visible. The banner shows its age and the peer that is being tried.
 
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 
-/** What the connection to the peers has to tell. */
+/** A change in the connection to the peers. */
 export type PeerEvent =
   | { readonly kind: 'trying'; readonly peer: string; readonly reason?: string }
   | { readonly kind: 'open'; readonly peer: string };
@@ -16,15 +16,15 @@ export interface Banner {
   readonly text: string;
 }
 
-/** Age from which on the screen calls itself stale, in milliseconds: three figures have not come. */
+/** Data is stale once three stats messages are missing. */
 const staleMs = 3_000;
-/** A connection that is gone for no longer than this is not worth a banner, in milliseconds. */
+/** A shorter interruption shows no banner. */
 const flickerMs = 300;
 
 export class Freshness {
   #stats: Stats | undefined;
   #statsAtMs: number | undefined;
-  /** What the peer itself knows, since it has had no news of a leader. */
+  /** The peer's local status, while it has no contact with a leader. */
   #view: ClusterView | undefined;
   #event: PeerEvent | undefined;
   #sinceMs: number;
@@ -35,7 +35,7 @@ export class Freshness {
     this.#sinceMs = nowMs;
   }
 
-  /** URL of the peer that answers; undefined while none does. */
+  /** The URL of the connected peer. */
   get peer(): string | undefined {
     return this.#event?.kind === 'open' ? this.#event.peer : undefined;
   }
@@ -55,18 +55,18 @@ export class Freshness {
     this.#view = view;
   }
 
-  /** Of what is shown, in milliseconds (F1). */
+  /** The age of the displayed data (F1). */
   ageMs(nowMs: number): number {
     if (this.#statsAtMs === undefined) return nowMs - this.#createdMs;
     return nowMs - this.#statsAtMs + (this.#stats?.ageMs ?? 0);
   }
 
-  /** True while all is as new as it can be. */
+  /** True while connected and not stale. */
   isLive(nowMs: number): boolean {
     return this.#event?.kind === 'open' && this.ageMs(nowMs) < staleMs;
   }
 
-  /** What must be said before everything else (F2). */
+  /** The most important warning, if any (F2). */
   banner(nowMs: number, nameOf: (url: string) => string): Banner | undefined {
     const age = `${Math.floor(this.ageMs(nowMs) / 1_000)} s`;
     const event = this.#event;
@@ -80,7 +80,7 @@ export class Freshness {
     return this.#clusterBanner(nowMs, age, nameOf(event.peer));
   }
 
-  /** The peer that is heard is new, or silent, or has itself no news. */
+  /** The peer is newly connected, is silent, or has lost the leader. */
   #whyOld(nowMs: number, self: string, leader: string): string {
     const receivedAtMs = this.#statsAtMs ?? this.#createdMs;
     if (receivedAtMs < this.#sinceMs) return `, switched to ${self}`;

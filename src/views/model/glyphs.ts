@@ -1,4 +1,4 @@
-// The few signs with which screens are drawn, in Unicode and in ASCII, and what is drawn with them: bars, sparklines.
+// The drawing characters in Unicode and ASCII, and the bars and sparklines made of them.
 
 import type { Span, Tone } from './cells.ts';
 
@@ -90,7 +90,7 @@ export function sparkline(glyphs: Glyphs, values: readonly number[], top: number
   return columns.join('').padStart(width);
 }
 
-/** How a share of something that can run out is to be seen: 0.9 and more is bad, 0.75 and more a warning. */
+/** The tone of a utilisation between 0 and 1. */
 export function loadTone(share: number): Tone {
   if (share >= 0.9) return 'bad';
   return share >= 0.75 ? 'warn' : 'good';

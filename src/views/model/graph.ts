@@ -2,7 +2,7 @@
 
 import type { Glyphs } from './glyphs.ts';
 
-/** As many values as the leader keeps: a shorter list is of something younger. */
+/** The number of samples that the leader keeps. A younger replica has fewer. */
 const slots = 90;
 
 export type Series = readonly (number | null)[];

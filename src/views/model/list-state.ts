@@ -1,5 +1,4 @@
-// Where somebody is in a list or a text: what is selected, how far it is scrolled, sorted, filtered, marked.
-// It belongs to a place, so that whoever comes back finds it as it was.
+// The selection, scroll position, order, filter and marks of a list or text. Each place keeps one, so that going back restores it.
 
 import { type Filter, parseFilter } from './filter.ts';
 import type { Sort } from './memory.ts';
@@ -7,7 +6,7 @@ import type { Sort } from './memory.ts';
 export interface ListState {
   /** Key of the selected row. It stays selected wherever it moves to. */
   selected: string | undefined;
-  /** Where it was last: its neighbour is selected once it is gone. */
+  /** Its last index. If the row disappears, its neighbour is selected. */
   index: number;
   /** First row, and first column of a text, that is shown. */
   top: number;
@@ -15,9 +14,9 @@ export interface ListState {
   filter: Filter | undefined;
   sort: Sort | undefined;
   readonly marks: Set<string>;
-  /** Keys of rows that are unlike the others of their view: opened, or closed. */
+  /** Keys of rows that the user expanded or collapsed, against the view's default. */
   readonly toggled: Set<string>;
-  /** Widths that columns have had: they don't jump while rows pass by. */
+  /** The widest that each column has been, so that columns do not jump while scrolling. */
   widths: Map<string, number>;
 }
 

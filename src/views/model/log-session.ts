@@ -1,8 +1,7 @@
-// One stream of log lines and how it is looked at: followed or held, wrapped or not, searched.
+// One log stream and its display state: following or paused, wrapping and search.
 //
-// L1. At most `linesMax` lines are kept; the oldest go.
-// L2. Following shows the newest line always. Whoever scrolls up holds still: new lines come in below, and what is on the
-//     screen stays there until it falls out of the ring.
+// L1. At most `linesMax` lines are kept; the oldest are dropped.
+// L2. Following always shows the newest line. Scrolling up pauses: the visible lines stay until they leave the ring.
 
 import { type LogLevel, levelOf } from '../../protocol/agent/log-level.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
@@ -13,22 +12,22 @@ import { Ring } from './ring.ts';
 export const linesMax = 10_000;
 
 export interface LogSession {
-  /** Number of the stream: lines of a stream that was closed are passed over. */
+  /** Identifies the stream. Lines of a closed stream are ignored. */
   stream: number;
   readonly service: string;
   readonly replica: number | undefined;
-  /** Only lines before this moment (RFC 3339): what the run before wrote. */
+  /** Shows only lines before this time (RFC 3339): the output of the previous process. */
   readonly before: string | undefined;
   readonly lines: Ring<LogLine>;
   /** The stream's end: an error, or nothing more to come. */
   ended: { readonly error: string | undefined } | undefined;
   /** Shows the newest line (L2). */
   following: boolean;
-  /** Position of the last line shown while held: counted from the first line ever, so that it outlives the ring's turns. */
+  /** The last visible line while paused. Counted from the first line ever, so it stays valid when lines are dropped. */
   bottom: number;
   wrapped: boolean;
   left: number;
-  /** All lines are shown, those that match among them; else only those that match. */
+  /** True: all lines are shown and matches are highlighted. False: only matches are shown. */
   searching: boolean;
 }
 
@@ -110,14 +109,14 @@ const toneOfLevel: Readonly<Record<LogLevel, Tone>> = {
   fatal: 'bad',
 };
 
-/** Of lines that are not JSON with a level. */
+/** Guesses the level of lines that are not structured. */
 const words: readonly { readonly pattern: RegExp; readonly tone: Tone }[] = [
   { pattern: /\b(?:fatal|panic|error|err|exception)\b/i, tone: 'bad' },
   { pattern: /\bwarn(?:ing)?\b/i, tone: 'warn' },
   { pattern: /\b(?:debug|trace)\b/i, tone: 'dim' },
 ];
 
-/** Signs of a terminal in a line are for another terminal. */
+/** Escape sequences, which are stripped. */
 // oxlint-disable-next-line no-control-regex
 const escapes = /\u001b(?:\[[0-9;?]*[ -/]*[@-~]|\][^\u0007\u001b]*(?:\u0007|\u001b\\)|[@-_])/g;
 
@@ -134,7 +133,7 @@ function styledLine({ index, time, line }: LogLine, showReplica: boolean, filter
   return [...head, ...highlighted(text, tone, filter?.highlight)];
 }
 
-/** Where `pattern` is found, the text stands out. */
+/** Highlights the matches of `pattern`. */
 export function highlighted(text: string, tone: Tone, pattern: RegExp | undefined): readonly Span[] {
   if (pattern === undefined) return [span(text, tone)];
   const spans: Span[] = [];

@@ -1,4 +1,4 @@
-// What is remembered from one start to the next: where somebody was, how tables were sorted, what was typed.
+// The state that the terminal UI keeps between starts: the view, sort orders and command history.
 
 import { isViewId, type ViewId } from './view-ids.ts';
 
@@ -21,7 +21,7 @@ export const commandsMax = 100;
 
 export const emptyMemory: Memory = { view: 'pulse', sorts: {}, commands: [], wrap: false };
 
-/** What `text` remembers; whatever in it is not understood is forgotten. */
+/** Invalid fields fall back to their defaults. */
 export function parseMemory(text: string): Memory {
   const value = jsonOf(text);
   if (value === undefined) return emptyMemory;

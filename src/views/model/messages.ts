@@ -1,4 +1,4 @@
-// What the model takes and what it asks for: the whole of its dealings with the outside.
+// The inputs of the model and the effects that it requests. It has no other contact with the outside.
 
 import type { OrionClient } from '../../client/client.ts';
 import type { OrionObject } from '../../model/objects.ts';
@@ -13,7 +13,7 @@ import type { Fetched } from './response.ts';
 import type { UsageQuery } from './usage.ts';
 import type { Change } from './world.ts';
 
-/** A key as people name it: `a`, `S`, `enter`, `escape`, `up`, `pagedown`, `ctrl-d`, `shift-left`, `space`; pasted text is many. */
+/** A key name: `a`, `S`, `enter`, `escape`, `up`, `pagedown`, `ctrl-d`, `shift-left`, `space`. Pasted text arrives as many keys. */
 export type Key = string;
 
 export interface Mouse {
@@ -22,7 +22,7 @@ export interface Mouse {
   readonly y: number;
 }
 
-/** Two clocks, in milliseconds: the wall clock for ages of objects, the monotonic one for everything that has to wait. */
+/** The wall clock is for the ages of objects, the monotonic clock for timeouts. */
 export interface Now {
   readonly wallMs: number;
   readonly monotonicMs: number;
@@ -36,10 +36,10 @@ export type Input =
   | { readonly kind: 'reset'; readonly items: readonly OrionObject[]; readonly resourceVersion: string }
   | { readonly kind: 'changes'; readonly changes: readonly Change[]; readonly resourceVersion: string }
   | { readonly kind: 'stats'; readonly stats: Stats }
-  /** What a peer without news of a leader knows itself. */
+  /** The local status of a peer that has no contact with a leader. */
   | { readonly kind: 'view'; readonly cluster: ClusterView }
   | { readonly kind: 'log.lines'; readonly stream: number; readonly lines: readonly LogLine[] }
-  /** `error` undefined: everything that was asked for was sent. */
+  /** Without `error`, the stream is complete. */
   | { readonly kind: 'log.end'; readonly stream: number; readonly error: string | undefined }
   | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
   | { readonly kind: 'loss'; readonly node: string; readonly response: Fetched<LossResponse['placement']> }
@@ -66,13 +66,13 @@ export type Effect =
   | { readonly kind: 'revisions'; readonly service: string }
   /** Where the replicas of a node would go without it. */
   | { readonly kind: 'loss'; readonly node: string }
-  /** Which moves would make nodes even. */
+  /** Plans a rebalance. */
   | { readonly kind: 'moves' }
-  /** Until the next wish. */
+  /** Polls usage until the next query. */
   | { readonly kind: 'usage'; readonly query: UsageQuery }
-  /** The user's editor takes the terminal for a while. */
+  /** Hands the terminal to the user's editor. */
   | { readonly kind: 'edit'; readonly service: string }
-  /** So does a shell in a replica. */
+  /** Hands the terminal to a shell in a replica. */
   | { readonly kind: 'shell'; readonly service: string; readonly replica: number }
   | {
       readonly kind: 'logs.open';

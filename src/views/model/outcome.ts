@@ -1,4 +1,4 @@
-// What a key or a command comes to, before the model does it.
+// The result of a key or command, which each UI then carries out.
 
 import type { Tone } from './cells.ts';
 import type { Effect, Write } from './messages.ts';
@@ -11,14 +11,14 @@ export interface Text {
   readonly tone: Tone;
 }
 
-/** Asked before something that cannot be taken back: what it does to whom. */
+/** A confirmation that lists the targets and effects of an action. */
 export interface Question {
   readonly title: string;
   readonly lines: readonly Text[];
   readonly writes: readonly Write[];
   /** Its writes stop and delete nothing, so the dashboard shows no red button. */
   readonly isHarmless?: true;
-  /** What the leader was asked for it adds to both, once it has answered. */
+  /** More lines and writes, once the leader has returned its plan. */
   readonly planned?: (plans: Plans) => {
     readonly lines: readonly Text[];
     readonly writes: readonly Write[];
@@ -46,7 +46,7 @@ export type Outcome =
       readonly onText: (text: string) => Outcome;
     }
   | { readonly kind: 'do'; readonly effects: readonly Effect[] }
-  /** No further move of a rebalance. */
+  /** Stops a rebalance after the current move. */
   | { readonly kind: 'halt' }
   | { readonly kind: 'sort'; readonly column: string; readonly descending: boolean }
   | { readonly kind: 'filter'; readonly text: string }

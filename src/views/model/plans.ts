@@ -1,4 +1,4 @@
-// What the leader answers to "what if": where the replicas of a node would go without it, and which moves make nodes even.
+// The leader's plans for the loss of a node and for a rebalance, and their texts.
 
 import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
@@ -9,7 +9,7 @@ import { moveText, plural } from './wording.ts';
 
 type Placement = LossResponse['placement'];
 
-/** Replicas and moves that a question lists. */
+/** The most replicas or moves that a confirmation lists. */
 const listedMax = 8;
 
 export class Plans {

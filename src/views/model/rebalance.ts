@@ -1,8 +1,8 @@
-// A rebalance that somebody confirmed: one move after another, until nodes are even.
+// Drives a confirmed rebalance: one move at a time, until the nodes are balanced.
 //
-// B1. Each move is planned anew on what there is then, so that other changes meanwhile do no harm.
-// B2. A move is over when the replaced replica is gone. If its replacement fails or goes, nothing more moves.
-// B3. It lasts as long as this screen. The cluster completes the move that is under way.
+// B1. Each move is planned again from the current state, so concurrent changes are harmless.
+// B2. A move is complete when the old replica is gone. If its replacement fails or disappears, the rebalance stops.
+// B3. It runs only while the UI is open. The cluster completes the current move.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
@@ -25,9 +25,9 @@ export const moveWrite = (move: PlannedMove): Write => ({
 
 type Phase =
   | { readonly kind: 'idle' }
-  /** The cluster was asked for a move. */
+  /** The request for a move is in flight. */
   | { readonly kind: 'sending' }
-  /** The leader was asked for the next move. */
+  /** The request for the next plan is in flight. */
   | { readonly kind: 'planning' }
   | { readonly kind: 'moving'; readonly move: PlannedMove; readonly hasReplacement: boolean };
 
@@ -74,7 +74,7 @@ export class Rebalance {
     if (this.#phase.kind !== 'moving') return undefined;
     const { move, hasReplacement } = this.#phase;
     const replacement = world.assignmentsOfService(move.service).find((one) => isReplacement(move, one));
-    if (replacement === undefined && !hasReplacement) return undefined; // the watch is behind the answer
+    if (replacement === undefined && !hasReplacement) return undefined; // the watch lags behind the response
     try {
       assertReplacement(move, replacement);
     } catch (error) {
@@ -90,7 +90,7 @@ export class Rebalance {
     return { kind: 'do', effects: [{ kind: 'moves' }] };
   }
 
-  /** What is under way, for the frame; undefined while nothing is. */
+  /** The progress, for the title line. Undefined while idle. */
   get note(): string | undefined {
     if (!this.isRunning) return undefined;
     const moving = this.#phase.kind === 'moving' ? `, ${moveText(this.#phase.move)}` : '';

@@ -1,12 +1,12 @@
-// What the leader answered to a question of this screen.
+// The result of a request that a view is waiting for.
 
-/** An answer, or why there is none; undefined while it is awaited. */
+/** A value or an error; undefined while the request is in flight. */
 export type Fetched<T> = { readonly value: T } | { readonly error: string } | undefined;
 
 export const valueOf = <T>(response: Fetched<T>): T | undefined =>
   response !== undefined && 'value' in response ? response.value : undefined;
 
-/** Of a table without rows. `none`: that the answer has none. */
+/** The text of a table without rows. `none` is shown for an empty result. */
 export function emptyText(response: Fetched<unknown>, none: string): string {
   if (response === undefined) return 'waiting for the leader';
   return 'error' in response ? response.error : none;

@@ -1,4 +1,4 @@
-// The last so many of something: figures for a sparkline, lines of a log. The oldest goes first.
+// A ring buffer for samples and log lines. When it is full, the oldest item is dropped.
 
 import { assert } from '../../lib/assert.ts';
 
@@ -17,7 +17,7 @@ export class Ring<T> {
     return this.#items.length;
   }
 
-  /** How many have fallen out: with it, a position stays the same while others go. */
+  /** The number of dropped items, from which callers compute stable positions. */
   get dropped(): number {
     return this.#dropped;
   }

@@ -1,4 +1,4 @@
-// How a service is, for people: one word, and one line for what is wrong or what it waits for.
+// Summarises a service as one word, and one line about its problem or what it waits for.
 
 import type { Condition } from '../../model/metadata.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
@@ -12,18 +12,18 @@ interface ServiceState {
   readonly word: string;
   readonly tone: Tone;
   readonly why: string;
-  /** One of its replicas may say more than `why`. */
+  /** A replica may have a more specific message than `why`. */
   readonly isVague?: true;
 }
 
-/** Of a rollout that goes as it was asked to. */
+/** The words for a rollout that is waiting by design. */
 const heldWords: Readonly<Record<string, string>> = {
   DependencyMissing: 'waiting',
   Paused: 'paused',
   Canary: 'canary',
 };
 
-/** From its status alone: thousands of services are counted by it. */
+/** Reads no replicas, because it runs for thousands of services. */
 export function serviceState({ spec, status }: Service): ServiceState {
   const { conditions, desired, ready, running } = status;
   if (spec.stopped === true) {
@@ -52,7 +52,7 @@ export function serviceState({ spec, status }: Service): ServiceState {
   return { word: ready === 0 ? 'not ready' : word, tone, why, isVague: true };
 }
 
-/** The most telling condition that does not hold: no place, then what failed. */
+/** The most relevant false condition. */
 function firstFailed(conditions: readonly Condition[]): Condition | undefined {
   for (const type of ['Placed', progressingType, 'Available']) {
     const found = conditions.find((one) => one.type === type && one.status === 'False');
@@ -61,7 +61,7 @@ function firstFailed(conditions: readonly Condition[]): Condition | undefined {
   return undefined;
 }
 
-/** Why it is as it is: what one of its replicas says, such as the last answer to its check, or what its conditions say. */
+/** The message of an unready replica, such as its last check result, or else that of the conditions. */
 export function whyOfService(service: Service, world: World): string {
   const { why, isVague } = serviceState(service);
   if (isVague !== true) return why;
@@ -75,6 +75,6 @@ const isInformative = (one: Assignment): boolean => isLive(one) && !isReady(one)
 export const reasonText = (one: Assignment): string =>
   [one.status.reason, firstLineOf(one)].filter(Boolean).join(': ');
 
-/** What a replica says of itself, without the lines that it wrote. */
+/** The replica's message without its output. */
 const firstLineOf = (one: Assignment): string =>
   (messageOfReplica(one).split('\n')[0] ?? '').replace(/; it wrote last:$/, '');

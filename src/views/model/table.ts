@@ -1,8 +1,6 @@
-// Tables: columns over items of one kind, turned into rows that know nothing of that kind any more.
-// Owns: what is shown (filtered, sorted, opened) and in which order. Painting is table-painting.ts's.
+// Turns columns and items into untyped rows, and filters, sorts and expands them. tui/model/table-painting.ts paints them.
 //
-// T1. Only what is asked for is computed: with thousands of rows, one column to sort by and the rows on the screen. Rows below another
-//     are made when that one is open, or filtered.
+// T1. Cells are computed lazily: only the sort column and the visible rows. Child rows are built when their parent is expanded or filtered.
 
 import type { Line } from './cells.ts';
 import type { ListState } from './list-state.ts';
@@ -11,14 +9,14 @@ import type { Ref } from './refs.ts';
 export interface Column<T> {
   readonly title: string;
   readonly cell: (item: T) => Line | string;
-  /** What is compared; absent = the text shown. */
+  /** The sort key. Default: the text. */
   readonly sort?: (item: T) => string | number;
   readonly align?: 'right';
-  /** Shown from this width of the table on; absent = always. */
+  /** The table width from which it is shown. Default: always. */
   readonly from?: number;
-  /** The widest it gets, in cells; absent = what the others leave. */
+  /** The maximum width in cells. Default: the remaining space. */
   readonly max?: number;
-  /** Cut only when nothing else can give: a bar or a figure that says nothing in part. */
+  /** Truncated last, because part of a bar or number is useless. */
   readonly rigid?: true;
 }
 
@@ -40,16 +38,15 @@ export interface TableBody {
   readonly rows: readonly Row[];
   /** Rows with children are open unless toggled. Default: closed unless toggled. */
   readonly open?: boolean;
-  /** Said when there is no row. */
+  /** Shown if there is no row. */
   readonly empty: string;
 }
 
-/** What a row is beside its cells. */
+/** The identity and children of a row. */
 export interface RowFacts {
   readonly key: string;
   readonly ref?: Ref | undefined;
   readonly labels?: Readonly<Record<string, string>>;
-  /** Absent: nothing stands below it. */
   readonly children?: (() => readonly Row[]) | undefined;
 }
 
@@ -72,7 +69,7 @@ interface ItemTable<T> {
   readonly children: (item: T) => RowFacts['children'];
 }
 
-/** T1: it costs next to nothing until somebody asks for a part of it. */
+/** Computes each part on demand (T1). */
 class ItemRow<T> implements Row {
   readonly #table: ItemTable<T>;
   readonly #item: T;
@@ -112,7 +109,7 @@ class ItemRow<T> implements Row {
   }
 }
 
-/** A row below another: one line, found by its text. */
+/** A child row: one line across all columns, which filters match as a whole. */
 export function lineRow(facts: RowFacts, line: () => Line): Row {
   const { key, ref, labels = {}, children } = facts;
   return { key, ref, labels, ...below(children), cell: () => [], line, sortValue: () => key };
@@ -130,17 +127,17 @@ const toLine = (content: Line | string): Line =>
 
 export const textOf = (line: Line): string => line.map((one) => one.text).join('');
 
-/** A row where it stands. */
+/** A row with its position in the tree. */
 export interface Shown {
   readonly row: Row;
   readonly depth: number;
   readonly isLast: boolean;
-  /** For each row above it but the first: whether more follow below that one. */
+  /** For each ancestor except the root: whether it has later siblings. */
   readonly trunks: readonly boolean[];
   readonly isOpen: boolean;
 }
 
-/** The rows as `state` wants them: filtered, sorted, children below those that are open. */
+/** The visible rows: filtered, sorted, and with the children of expanded rows. */
 export function arrange(body: TableBody, state: ListState): readonly Shown[] {
   const shown: Shown[] = [];
   place({ body, state, shown }, body.rows, []);
@@ -153,7 +150,7 @@ interface Arranging {
   readonly shown: Shown[];
 }
 
-/** `trunks` holds one more than rows above: whether more follow below each. */
+/** `trunks` has an entry for each ancestor: whether it has later siblings. */
 function place(to: Arranging, rows: readonly Row[], trunks: readonly boolean[]): void {
   const { body, state, shown } = to;
   const depth = trunks.length;
@@ -168,7 +165,7 @@ function place(to: Arranging, rows: readonly Row[], trunks: readonly boolean[]):
   }
 }
 
-/** A row stays for itself or for any below it. */
+/** A row is kept if it or a descendant matches. */
 function isKept(body: TableBody, state: ListState, row: Row): boolean {
   if (state.filter === undefined) return true;
   const text =
@@ -193,7 +190,7 @@ function compare(a: string | number, b: string | number): number {
   return typeof a === 'number' ? -1 : 1;
 }
 
-/** Keeps the selection on its row, or on its neighbour once it is gone. Answers its index; -1 in an empty table. */
+/** Keeps the selection on its row, or on a neighbour if it is gone. Returns its index, or -1 in an empty table. */
 export function selectedIndex(shown: readonly Shown[], state: ListState): number {
   const isThere = shown[state.index]?.row.key === state.selected; // most often
   const found = isThere ? state.index : shown.findIndex(({ row }) => row.key === state.selected);

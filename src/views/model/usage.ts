@@ -1,11 +1,11 @@
-// What replicas and nodes use, as far as the screen shows it now: the leader is asked for nothing else.
+// The resource usage that the screen shows. Nothing else is requested from the leader.
 
 import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usage.ts';
 import { type Fetched, valueOf } from './response.ts';
 
-/** What to ask the leader for, again and again. */
+/** The usage to poll. */
 export interface UsageQuery {
-  /** Current figures of all replicas and nodes. */
+  /** The current usage of all replicas and nodes. */
   readonly now: boolean;
   /** The last 15 minutes of this service or node. */
   readonly history: { readonly kind: 'Service' | 'Node'; readonly name: string } | undefined;
@@ -14,7 +14,7 @@ export interface UsageQuery {
 export const isSameQuery = (a: UsageQuery, b: UsageQuery): boolean =>
   a.now === b.now && a.history?.kind === b.history?.kind && a.history?.name === b.history?.name;
 
-/** The last answers. Of histories only one service and one node are kept: those that were looked at last. */
+/** The latest responses. Only the histories of the last viewed service and node are kept. */
 export class UsageStats {
   now: Fetched<Usage>;
   service: { readonly name: string; readonly response: Fetched<ServiceUsage> } | undefined;

@@ -1,4 +1,4 @@
-// Command mode: views by name, and verbs with what they act on. Completion knows the same tables.
+// Command mode: opens views by name and runs verbs. Completion uses the same tables.
 
 import { cancelRuns, runJobs, runsNamed } from '../kinds/job-actions.ts';
 import { kindNames, kindView, nameOf } from '../kinds/list.ts';
@@ -30,7 +30,7 @@ export interface Verb {
   readonly usage: string;
   readonly description: string;
   readonly aliases: readonly string[];
-  /** What its words stand for, in order. */
+  /** The types of its arguments, in order. */
   readonly words: readonly Word[];
   readonly writes: boolean;
   readonly run: (words: readonly string[], world: World) => Outcome;
@@ -234,7 +234,7 @@ export const verbs: readonly Verb[] = [
   },
 ];
 
-/** What a command line comes to. `readOnly`: nothing that writes. */
+/** Interprets a command line. `readOnly` refuses verbs that write. */
 export function runCommand(
   text: string,
   world: World,
@@ -297,7 +297,7 @@ function onObject(world: World, text: string, act: (ref: Ref) => Outcome): Outco
   return ref === undefined ? say(text === '' ? 'name an object' : `there is no ${text}`) : act(ref);
 }
 
-/** `service/hello`, `hello`, `hello/0`: kinds in the order in which people mean them. */
+/** Accepts `service/hello`, `hello` and `hello/0`. */
 function findObject(world: World, text: string): Ref | undefined {
   return objectNames(world).find(({ short, long }) => short === text || long === text)?.ref;
 }

@@ -1,4 +1,4 @@
-// Names of the views: what places, memory and commands call them by.
+// The ids of views, as used in navigation, commands and the saved state.
 
 import { type Collection, objectKinds, kinds, type ObjectKind } from '../../model/kinds.ts';
 import { kindView } from '../kinds/list.ts';
@@ -8,7 +8,7 @@ export const shownKinds: readonly ObjectKind[] = objectKinds.filter(
   (kind) => kindView(kind).role === undefined,
 );
 
-/** Beside the lists, of which each kind of objects has one. */
+/** The views other than the list of each kind. */
 const otherIds = [
   'pulse',
   'raft',

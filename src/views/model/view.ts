@@ -1,4 +1,4 @@
-// What a view is: a name, ways to it, and a function from what is known to a body.
+// A view: its names, its shortcut, and a function from the cluster's state to its body.
 
 import type { RevisionView } from '../../protocol/api/api.ts';
 import type { Line } from './cells.ts';
@@ -17,13 +17,13 @@ export interface ViewContext {
   readonly freshness: Freshness;
   readonly now: Now;
   readonly glyphs: Glyphs;
-  /** Cells that the body has. */
+  /** The size of the body in cells. */
   readonly width: number;
   readonly height: number;
-  /** What the view is about, where it is about one thing. */
+  /** The object that the view shows, if it shows one. */
   readonly subject: Ref | undefined;
   readonly list: ListState;
-  /** Of the services that somebody looked at; absent = not here yet. */
+  /** By service. Absent until loaded. */
   readonly revisions: ReadonlyMap<string, readonly RevisionView[]>;
   readonly logs: LogSession | undefined;
 }
@@ -31,7 +31,7 @@ export interface ViewContext {
 export interface TextBody {
   readonly kind: 'text';
   readonly lines: readonly Line[];
-  /** Lines too long for the screen go on in the next, behind so many spaces; absent = they are scrolled to the side. */
+  /** Wraps long lines with this indent. Absent: they scroll sideways. */
   readonly wrap?: number;
 }
 
@@ -49,7 +49,7 @@ export interface View {
   readonly digit?: string;
   /** Other names in command mode. */
   readonly aliases: readonly string[];
-  /** What it is about: any object, a service or a node; absent = it shows all of a kind. */
+  /** The type of its subject. Absent: it needs none. */
   readonly about?: 'object' | 'service' | 'node';
   /** One line for the help. */
   readonly description: string;

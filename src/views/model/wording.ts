@@ -1,4 +1,4 @@
-// Words and figures as every view writes them: states with their tones, ages, sizes, shares.
+// Formats states, ages, sizes and percentages for all views.
 
 import type { Assignment, Node } from '../../model/objects.ts';
 import { shownNodeState, type ShownNodeState } from '../../model/scheduling/node.ts';
@@ -51,7 +51,7 @@ export const moveText = ({ service, index, from, to }: PlannedMove): string =>
 /** `34 %` */
 export const percent = (share: number): string => `${Math.round(share * 100)} %`;
 
-/** `4 ms`, `1.2 s`; nothing for what is not known. */
+/** `4 ms`, `1.2 s`, or `-` if unknown. */
 export function duration(ms: number | null | undefined): string {
   if (ms === null || ms === undefined) return '-';
   if (ms >= 10_000) return `${Math.round(ms / 1_000)} s`;
@@ -76,7 +76,7 @@ export const pairs = (values: Readonly<Record<string, string | number>>): string
     .map(([key, value]) => `${key}=${value}`)
     .join(',');
 
-/** `restarts` of a replica: many are a warning. */
+/** Any restart is a warning. */
 export const restartsSpan = ({ status }: Assignment): Span => ({
   text: String(status.restarts),
   tone: status.restarts > 0 ? 'warn' : 'plain',

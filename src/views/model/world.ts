@@ -1,8 +1,7 @@
-// The objects of the cluster as the watch tells them, and the figures that come beside: what all views are drawn from.
+// The objects and stats from the watch, from which all views are rendered.
 //
-// W1. An object is never replaced by an older one, and one that was deleted does not come back by an older message: lists
-//     and changes may overlap.
-// W2. Figures are a ring: however long somebody watches, nothing grows but with the cluster.
+// W1. Lists and changes may overlap, so an older message never replaces an object or restores a deleted one.
+// W2. Stats are kept in rings, so memory grows only with the cluster, not with time.
 
 import { type ObjectKind, objectKinds } from '../../model/kinds.ts';
 import type { Assignment, ObjectOf, OrionObject, Run } from '../../model/objects.ts';
@@ -17,7 +16,7 @@ export interface Change {
   readonly object: OrionObject;
 }
 
-/** Shares of what a node has, 0 to 1, one a second. */
+/** The utilisation of a node, from 0 to 1, sampled once a second. */
 export interface Load {
   readonly cpu: Ring<number>;
   readonly memory: Ring<number>;
@@ -25,7 +24,7 @@ export interface Load {
 
 type Objects = { readonly [Kind in ObjectKind]: Map<string, ObjectOf[Kind]> };
 
-/** Seconds for which figures are kept: more than a wide terminal shows. */
+/** Seconds of samples to keep: more than a wide terminal shows. */
 const loadsMax = 240;
 
 export class World {
@@ -46,14 +45,14 @@ export class World {
   readonly plans = new Plans();
   readonly usage = new UsageStats();
   stats: Stats | undefined;
-  /** As the leader sees it; as the peer does that is heard, while that has no news of a leader. */
+  /** The leader's view, or the connected peer's while it has no contact with a leader. */
   cluster: ClusterView | undefined;
-  /** The log index that the objects are as of. */
+  /** The log index that the objects reflect. */
   version = 0;
-  /** True once the objects are there. */
+  /** True once the objects have been listed. */
   listed = false;
 
-  /** What is, instead of whatever was. */
+  /** Replaces all objects. */
   reset(items: readonly OrionObject[], version: number): void {
     for (const kind of objectKinds) this.objects[kind].clear();
     this.#ofService.clear();
@@ -157,7 +156,7 @@ export class World {
   }
 }
 
-/** How people call a replica: `hello/0`. */
+/** The name that users know: `hello/0`. */
 export const replicaName = ({ spec }: Assignment): string => `${spec.service}/${spec.index}`;
 
 const shareOf = (part: number, whole: number): number => (whole <= 0 ? 0 : part / whole);

@@ -1,9 +1,9 @@
-// YAML as people read it, of plain JSON values. Why not the yaml package: it costs more than the first paint may take, and
-// nothing here is parsed. A test holds that package against it.
+// Renders JSON values as highlighted YAML. Why not the yaml package: loading it would delay the first paint, and nothing is parsed here. A
+// test checks the output against that package.
 
 import type { Line } from './cells.ts';
 
-/** Plain text that YAML reads as this very text. */
+/** Text that needs no quotes. */
 const bare = /^[A-Za-z_/.][\w/.@+-]*(?: [\w/.@+-]+)*$/;
 const otherwise = /^(?:true|false|null|yes|no|on|off|y|n|~|\.inf|\.nan)$/i;
 

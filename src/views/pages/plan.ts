@@ -1,4 +1,4 @@
-// Plan: where the replicas of a node would go without it, those without a place first.
+// Plan: where the replicas of a node would go without it. Those that fit nowhere come first.
 
 import type { PlannedReplica } from '../../protocol/api/dry-run.ts';
 import { span } from '../model/cells.ts';
@@ -28,7 +28,7 @@ export const planView: View = {
 const unplacedFirst = (a: PlannedReplica, b: PlannedReplica): number =>
   Number(a.node !== null) - Number(b.node !== null);
 
-/** The replica that it is about, while that is there. */
+/** Undefined if the replica no longer exists. */
 function refOfReplica({ service, index }: PlannedReplica, { world }: ViewContext): Ref | undefined {
   const found = world.assignmentsOfService(service).find(({ spec }) => spec.index === index);
   return found === undefined ? undefined : { kind: 'Assignment', name: found.metadata.name };

@@ -1,4 +1,4 @@
-// Pulse: the whole cluster at a glance. What is wrong stands before what is well.
+// Pulse: an overview of the cluster, with its load, problems and latest events.
 
 import { type ShownNodeState, shownNodeState } from '../../model/scheduling/node.ts';
 import { type Line, lineWidth, type Span, span, window } from '../model/cells.ts';

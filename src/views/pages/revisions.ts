@@ -1,4 +1,4 @@
-// Revisions of a service: who made each, what came of it, what it changed. `U` brings back the selected one.
+// The revisions of a service, each with its author, result and changed fields.
 
 import type { RevisionView } from '../../protocol/api/api.ts';
 import { span, type Tone } from '../model/cells.ts';

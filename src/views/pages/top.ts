@@ -1,4 +1,4 @@
-// Top: what replicas use now, the busiest first. About a service, also each replica's last 15 minutes.
+// Top: the current usage of replicas, the busiest first. For one service, also the last 15 minutes.
 
 import type { ReplicaUsage, ServiceUsage } from '../../protocol/agent/usage.ts';
 import { type Line, span } from '../model/cells.ts';
@@ -10,7 +10,7 @@ import type { View, ViewContext } from '../model/view.ts';
 import { duration } from '../model/wording.ts';
 import { bytesOf, coresOf } from '../text.ts';
 
-/** Later than this is felt by those who wait for an answer, in milliseconds. */
+/** From this event-loop lag on, clients notice the delay. */
 const lateMs = 100;
 
 export const topView: View = {

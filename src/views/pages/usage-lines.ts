@@ -16,7 +16,7 @@ interface ReplicaSeries {
 }
 
 const graphMax = 45;
-/** Beside the graph, in cells: the title, and `49.5Mi, peak 120.5Mi`. */
+/** Cells next to the graph: the title, and `49.5Mi, peak 120.5Mi`. */
 const besideGraph = 36;
 
 /** All its replicas together. */
@@ -55,7 +55,7 @@ export function nodeUsageLines({ metadata, status }: Node, context: Context): re
   ];
 }
 
-/** Nothing where nothing is known. `top`: what there is of it; absent = the peak. */
+/** Empty without samples. `top` is the capacity; default: the peak. */
 function graphLine(
   title: string,
   series: Series,

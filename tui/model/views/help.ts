@@ -1,4 +1,4 @@
-// Help: every view and every key, from the same tables that make them work.
+// Help: all views, keys and commands, generated from the tables that implement them.
 
 import { kindNames, kindView } from '../../../src/views/kinds/list.ts';
 import { commonActions, keyText } from '../../../src/views/model/actions.ts';

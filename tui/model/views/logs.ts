@@ -1,4 +1,4 @@
-// Logs: what a service, or one replica of it, writes.
+// Logs: the output of a service, a replica, a job or a run.
 
 import { span } from '../../../src/views/model/cells.ts';
 import type { View } from '../../../src/views/model/view.ts';

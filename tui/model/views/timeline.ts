@@ -1,4 +1,4 @@
-// Timeline: events on an axis of time, a lane for each object, so that what happened together stands together.
+// Timeline: events on a time axis, with one lane per object, so that simultaneous events line up.
 
 import type { Event } from '../../../src/model/objects.ts';
 import { type Line, pad, type Span, span, type Tone } from '../../../src/views/model/cells.ts';
@@ -6,7 +6,7 @@ import type { Glyphs } from '../../../src/views/model/glyphs.ts';
 import type { View, ViewContext } from '../../../src/views/model/view.ts';
 import { eventsOf, latestFirst, regardingText } from '../../../src/views/pages/events.ts';
 
-/** Spans of time that the axis may show, in milliseconds: the first that holds all events of the last day. */
+/** The axis uses the shortest of these spans that contains all events. */
 const spansMs = [10, 60, 6 * 60, 24 * 60].map((minutes) => minutes * 60_000);
 const nameWidth = 22;
 
@@ -71,7 +71,7 @@ function axisLine(spanMs: number, width: number): Line {
   ];
 }
 
-/** The marks of a lane, and below them its latest word. */
+/** The marks of a lane, and its latest event below them. */
 function laneLines(lane: Lane, axis: Axis, glyphs: Glyphs): readonly Line[] {
   const columns: (Span | undefined)[] = Array.from({ length: axis.width });
   for (const event of lane.events.toReversed()) mark(columns, event, axis, glyphs);

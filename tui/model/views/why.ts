@@ -1,5 +1,4 @@
-// Why: what every node says to one more replica, filter by filter; for a replica, also why it is how it is.
-// For a job or a run: what starts the job, and what prevents that.
+// Why: the result of each scheduling filter on each node, and the state of a replica. For a job or run: its triggers, and what blocks them.
 
 import { asService } from '../../../src/model/jobs/jobs.ts';
 import type { Assignment, Job, Service } from '../../../src/model/objects.ts';

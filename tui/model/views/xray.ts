@@ -1,4 +1,4 @@
-// XRay: from a service through its replicas to the nodes under them, in one tree.
+// XRay: services, their replicas and their nodes in one tree.
 
 import type { Assignment, Service } from '../../../src/model/objects.ts';
 import { shownState } from '../../../src/model/services/replica.ts';

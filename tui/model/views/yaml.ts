@@ -1,4 +1,4 @@
-// YAML: an object exactly as the API answers it.
+// YAML: an object exactly as the API returns it.
 
 import { span } from '../../../src/views/model/cells.ts';
 import { itemOf, refText } from '../../../src/views/model/refs.ts';

@@ -1,4 +1,4 @@
-// `orion describe KIND NAME`: one object for people, with what belongs to it and what happened to it.
+// `orion describe KIND NAME`: the facts of one object, with its related objects and events.
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
@@ -130,7 +130,7 @@ function renderDescription(description: Description, style: TableStyle): string 
   return sections.filter((text) => text !== '').join('\n');
 }
 
-/** Nothing where there is nothing to show. */
+/** Empty without items. */
 function section<T>(title: string, items: readonly T[], render: (items: readonly T[]) => string): string {
   return items.length === 0 ? '' : `${title}:\n${render(items)}`;
 }

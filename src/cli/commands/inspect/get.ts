@@ -1,4 +1,4 @@
-// `orion get KIND [NAME]`: what is, as of now, and with `-w` what becomes of it.
+// `orion get KIND [NAME]`: lists objects, and with `-w` follows their changes.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';

@@ -1,4 +1,4 @@
-// What `get KIND`, `events` and `setting ls` share: objects of one kind as a list, and what becomes of them.
+// The base of `get KIND`, `events` and `setting ls`: lists or watches the objects of one kind.
 
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { List } from '../../../protocol/api/api.ts';
@@ -13,7 +13,7 @@ import { renderTable } from '../../output/table.ts';
 import { followObjects } from './follow.ts';
 
 export abstract class KindCommand extends ListCommand {
-  /** All objects of `kind` that are selected, or with `-w` those and what becomes of them. */
+  /** Prints the selected objects of `kind`, and with `-w` their changes. */
   protected async showAll(format: OutputFormat, kind: ObjectKind, fields?: string): Promise<void> {
     const { fieldSelector, ...others } = this.selectors();
     const all = [fieldSelector, fields].filter((one) => one !== undefined).join(',');
@@ -47,7 +47,7 @@ export abstract class KindCommand extends ListCommand {
   }
 }
 
-/** How a list of one kind looks. */
+/** The output formats of a list. */
 export function listViews(
   { name, singular }: Pick<Kind, 'name' | 'singular'>,
   serviceOf?: ServiceOf,
@@ -59,7 +59,7 @@ export function listViews(
   };
 }
 
-/** How one of them looks. */
+/** The output formats of one object. */
 export function oneViews(kind: Pick<Kind, 'name' | 'singular'>, serviceOf?: ServiceOf): Views<Listed> {
   const { table, names } = listViews(kind, serviceOf);
   return {
