@@ -48,8 +48,8 @@ export const certificateBodySchema = z.strictObject({
 export type CertificateBody = z.infer<typeof certificateBodySchema>;
 
 const certificateSchema = z.strictObject({
-  kind: z.literal('Certificate').describe('What sort of object it is.'),
-  metadata: metadataSchema.describe('Who it is, and since when it is as it is.'),
+  kind: z.literal('Certificate').describe('The kind of the object.'),
+  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
   spec: certificateSpecSchema.describe('The desired state.'),
   status: z
     .strictObject({
