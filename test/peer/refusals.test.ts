@@ -46,7 +46,7 @@ function lifeWith(facts: {
     links: { identity: (storeId: string) => (facts.linked?.includes(storeId) === true ? {} : undefined) },
     alarms: {
       list: () => alarms,
-      stands: (asked: string) => alarms.some(({ kind }) => kind === asked),
+      isActive: (asked: string) => alarms.some(({ kind }) => kind === asked),
     },
   } as unknown as Lifecycle;
 }
