@@ -18,6 +18,8 @@ interface Bug {
   readonly symptom: RegExp;
   readonly scenario: ScenarioName;
   readonly fault: FaultName;
+  /** How long to repeat the fault, if a single step can miss the bug. */
+  readonly seconds?: number;
 }
 
 /** Some broken builds never recover: these bounds end their runs sooner. */
@@ -84,6 +86,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
       "isHeldBack ? 'stopped' : unit.forgotten ? 'running' : unit.desired;",
     ],
     symptom: /these should run/,
+    seconds: 100, // The isolated node must have a replica that no rollout stops before the node is declared down.
     scenario: 'services',
     fault: 'isolate-node',
   },

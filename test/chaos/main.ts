@@ -92,7 +92,7 @@ async function runBroken(name: CheckName, options: Options): Promise<void> {
       name: `broken-${name}`,
       command: commandOf({ broken: name }, options),
       keep: options.keep,
-      length: isOneRound(options.length) ? { seconds: 5 } : options.length,
+      length: isOneRound(options.length) ? { seconds: bug.seconds ?? 5 } : options.length,
       mainFile: buildWith(bug, build),
       bounds: brokenBounds,
       score: (verdicts) => [
