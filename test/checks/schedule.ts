@@ -7,17 +7,12 @@ export async function schedule<Job>(
   slotsOf: (job: Job) => number,
   run: (job: Job) => Promise<void>,
 ): Promise<void> {
-  const running = new Set<Promise<void>>();
-  let free = slotsMax;
+  const running = new Map<Promise<void>, number>();
+  const slotsInUse = (): number => [...running.values()].reduce((sum, slots) => sum + slots, 0);
   for (const job of jobs) {
-    const slots = slotsOf(job);
-    while (free < slots && running.size > 0) await Promise.race(running);
-    free -= slots;
-    const done: Promise<void> = run(job).finally(() => {
-      free += slots;
-      running.delete(done);
-    });
-    running.add(done);
+    while (running.size > 0 && slotsInUse() + slotsOf(job) > slotsMax) await Promise.race(running.keys());
+    const done: Promise<void> = run(job).finally(() => void running.delete(done));
+    running.set(done, slotsOf(job));
   }
-  await Promise.all(running);
+  await Promise.all(running.keys());
 }

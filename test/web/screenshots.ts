@@ -39,15 +39,19 @@ async function takeScreenshots(shop: Shop, browser: Browser, directory: string):
   return errors;
 }
 
-const shop = await startShop();
-try {
-  await deploy(shop, '2.4.0');
-  await deploy(shop, '2.4.1');
-  const browser = await launchBrowser();
-  const errors = await takeScreenshots(shop, browser, join(projectRoot, 'docs/images')).finally(() =>
-    browser.close(),
-  );
-  if (errors.length > 0) throw new Error(`the dashboard reported errors:\n${errors.join('\n')}`);
-} finally {
-  await shop.cluster.stop();
+async function main(): Promise<void> {
+  const shop = await startShop();
+  let browser: Browser | undefined;
+  try {
+    await deploy(shop, '2.4.0');
+    await deploy(shop, '2.4.1');
+    browser = await launchBrowser();
+    const errors = await takeScreenshots(shop, browser, join(projectRoot, 'docs/images'));
+    if (errors.length > 0) throw new Error(`the dashboard reported errors:\n${errors.join('\n')}`);
+  } finally {
+    await browser?.close();
+    await shop.cluster.stop();
+  }
 }
+
+await main();
