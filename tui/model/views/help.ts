@@ -41,11 +41,8 @@ const actionLines = (): readonly Line[] =>
   kindNames.flatMap((kind) => {
     const { page, role, actions } = kindView(kind);
     if (role !== undefined || actions === undefined) return [];
-    return [
-      [],
-      heading(page.title),
-      ...actions.map(({ key, description }) => entry(keyText(key), description)),
-    ];
+    const entries = actions.map(({ key, description }) => entry(keyText(key), description));
+    return [[], heading(page.title)].concat(entries);
   });
 
 function helpLines(views: readonly View[]): readonly Line[] {
