@@ -131,14 +131,14 @@ describe.skipIf(!canDraw)('the screen', () => {
     screen.keys('S', 'BSpace', '3', 'Enter');
     await screen.shows(/echo +3\/3 +█+ +ready/);
     screen.keys('R');
-    await screen.shows('service/echo: 3 replicas replaced');
+    await screen.shows(/service\/echo: .* will replace 3 replicas/);
     screen.keys('y');
     await screen.shows(/echo +3\/3 +█+ +ready +2/);
     screen.keys('e');
     await screen.shows(/echo +1\/1 +█+ +ready +3/);
     expect((await service('echo')).spec.args).toEqual(['again']);
     screen.keys('U');
-    await screen.shows('service/echo: from revision 3 back to the revision before it');
+    await screen.shows('service/echo: from revision 3 back to the previous revision');
     screen.keys('y');
     await screen.shows(/echo +1\/1 +█+ +ready +4/);
     expect((await service('echo')).spec.args).toEqual([]);
@@ -189,7 +189,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     await screen.shows(new RegExp(`${id} +follower +yes`));
     await screen.shows('4/4 voters');
     screen.keys('C-d');
-    await screen.shows(`peer/${id} leaves the cluster for good`);
+    await screen.shows(`peer/${id} is removed permanently`);
     await screen.shows('voters 4 to 3, can lose 1 before, 1 after');
     screen.keys('y');
     await screen.shows(`remove peer/${id}: done, can lose 1; stop it now`);
