@@ -18,7 +18,7 @@ import type { ArchiveName } from './api/archives.ts';
 const magic = 'ORIONBAK';
 /**
  * 1: objects alone. 2: records, too (src/model/records.ts), and the window of changes, a row each. 3: many of them in a row.
- * Operations of format 2 do not go on in a cluster that begins from it (offline/carry-over.ts). Above 3: of a state at level 2 and higher.
+ * Operations of format 2 are not carried over to a cluster restored from it (offline/carry-over.ts). Above 3: of a state at level 2 and higher.
  */
 export const backupFormatAt = (level: number): number => formatAt(3, level);
 const newestFormat = backupFormatAt(supportedLevel);

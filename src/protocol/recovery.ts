@@ -28,11 +28,11 @@ export interface RecoverOptions {
   /** Which peer the directory belongs to. */
   readonly id: string;
   readonly dataDir: string;
-  /** False: only tell. */
+  /** False: report without changing anything. */
   readonly apply: boolean;
 }
 
-/** What a directory holds, as far as it matters to whoever chooses among several. */
+/** What an operator needs to choose among several data directories. */
 export interface Survivor {
   readonly id: string;
   readonly storeId: string;
@@ -52,6 +52,6 @@ export interface Survivor {
 
 export interface Recovery {
   readonly found: Survivor;
-  /** Where it begins anew; undefined when nothing was changed. */
+  /** Where it starts again; undefined when nothing was changed. */
   readonly begun: { readonly index: number; readonly epoch: number } | undefined;
 }

@@ -8,7 +8,7 @@ import { networkRowsSchema } from '../../model/network/network-rows.ts';
 import { hookEndSchema } from '../../model/services/hooks.ts';
 import { assignedSchema, deliveredSecretSchema, setVersionSchema } from './agent.ts';
 
-/** A process, told from any later one with the same pid. */
+/** A process, distinguished from any later one with the same pid. */
 const processIdentitySchema = z.strictObject({
   pid: z.int().min(1),
   /** When the kernel started it, in the kernel's own words: clock ticks since boot on Linux. */
@@ -53,7 +53,7 @@ const replicaPhaseSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('launching') }),
   z.strictObject({ kind: z.literal('starting'), ...live }),
   z.strictObject({ kind: z.literal('running'), ...live }),
-  /** Asked to end; it goes on until the last process of its group is gone. `end`: why, unless it is not wanted any more. */
+  /** Asked to stop; this lasts until the last process of its group has exited. `end`: the reason, unless it is no longer desired. */
   z.strictObject({
     kind: z.literal('stopping'),
     ...live,

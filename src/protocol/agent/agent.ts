@@ -78,7 +78,7 @@ export const agentUpSchema = z.discriminatedUnion('type', [
         skipped: z.int().min(1).optional(),
       }),
     ),
-    /** Once, of a stream with `select` that goes on: what there was has been sent. */
+    /** Sent once on a following stream with `select`, after all existing lines. */
     current: z.literal(true).optional(),
     /** The stream is over: everything asked for was sent, or `error` says why not. */
     end: z.boolean(),
@@ -92,7 +92,7 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     gpus: z.array(gpuUsageSchema).max(64).optional(),
     replicas: z.array(measuredReplicaSchema),
   }),
-  /** Answers `usage.read` with the last minutes: of the replicas of a service, or of the node. */
+  /** Response to `usage.read`: the recent history of the replicas of a service, or of the node. */
   z.strictObject({
     type: z.literal('usage.history'),
     requestId: z.int(),
@@ -104,7 +104,7 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     type: z.literal('hook.end'),
     service: z.string(),
     assignmentId: z.string(),
-    /** Which run the leader asked for; absent: `beforeStart`, which is told once. */
+    /** Which run the leader asked for; absent: `beforeStart`, which is reported once. */
     run: z.string().optional(),
     end: hookEndSchema,
   }),
@@ -115,11 +115,11 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     /** Of the running proxy, for people. Null: it does not report its build. */
     build: z.string().max(64).nullish(),
   }),
-  /** Only to peers with `network`: what went through that proxy. Of several agents that share one, only one tells it. */
+  /** Only to peers with `network`: what went through that proxy. Of several agents that share one, only one reports it. */
   z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
   /** Only to peers with `network`: the on-demand services that this proxy uses. Said on each connection, and after a change. */
   z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
-  /** Answers `credentials.ask`: its public keys, and the proof that it has them. */
+  /** Response to `credentials.ask`: its public keys, and the proof that it has them. */
   z.strictObject({ type: z.literal('credentials.offer'), machine: newMachineSchema }),
   /** The agent stops; its services live on. */
   z.strictObject({ type: z.literal('goodbye') }),
@@ -233,7 +233,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
   }),
-  /** To agents with `previousLogs`: what earlier runs and replaced replicas of a service wrote on this node; answered as `logs.open`. */
+  /** To agents with `previousLogs`: what earlier runs and replaced replicas of a service wrote on this node; handled like `logs.open`. */
   z.strictObject({
     type: z.literal('logs.previous'),
     streamId: z.int(),
@@ -245,7 +245,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
   }),
-  /** To agents with `network`: the access log of a service on this node; answered as `logs.open`. */
+  /** To agents with `network`: the access log of a service on this node; handled like `logs.open`. */
   z.strictObject({
     type: z.literal('logs.access'),
     streamId: z.int(),
@@ -279,7 +279,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     authorities: z.array(z.string()),
     crosses: z.array(z.string()),
   }),
-  /** Answers the agent's `shutdown`: the cluster knows it, and replaces the replicas of the node. */
+  /** Response to the agent's `shutdown`: the cluster has recorded it, and replaces the replicas of the node. */
   z.strictObject({ type: z.literal('shutdown') }),
 ]);
 

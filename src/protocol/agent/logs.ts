@@ -45,7 +45,7 @@ export interface LogRequest {
   readonly follow: boolean;
   /** Earlier runs and replaced replicas in place of what runs now, as far as their nodes keep them. Default false. */
   readonly previous?: boolean | undefined;
-  /** What proxies answered for the service, in place of what its replicas write; `index` tells the nodes apart. Default false. */
+  /** The proxies' access log instead of the replicas' output; `index` then identifies the node. Default false. */
   readonly access?: boolean | undefined;
   /** Only these lines. */
   readonly select?: LogSelection | undefined;
@@ -61,7 +61,7 @@ export interface LogSink {
 /** On the leader, where the agents are; anyone else asks the leader. */
 export interface LogSource {
   /**
-   * Opens a stream; the answer closes it. The sink is called later, never from within. Throws NO_LEADER (this peer has
+   * Opens a stream; the result closes it. The sink is never called synchronously. Throws NO_LEADER (this peer has
    * no agents) or BUSY (too many streams).
    */
   open(request: LogRequest, sink: LogSink): () => void;

@@ -59,7 +59,7 @@ export const toProxySchema = z.discriminatedUnion('type', [
   }),
   /** All that this node may open: by name. */
   z.strictObject({ type: z.literal('secrets'), secrets: z.record(z.string(), deliveredSecretSchema) }),
-  /** What the agent itself knows of the replicas on its node: true also while no peer answers. */
+  /** The agent's local view of its replicas, which stays correct while no peer is reachable. */
   z.strictObject({
     type: z.literal('replicas'),
     replicas: z.array(
@@ -101,7 +101,7 @@ export const fromProxySchema = z.discriminatedUnion('type', [
 
 /**
  * How Node runs the proxy. Its garbage is young and short-lived: threads that collect it cost more processor time than they save, up to a
- * quarter for large answers.
+ * quarter for large responses.
  */
 export const proxyNodeFlags = ['--single-threaded-gc'] as const;
 
@@ -114,7 +114,7 @@ export const linkVersionOf = (build: string): string => `${build}/2`;
 /** The last argument of a proxy that takes over from one of another user (proxy/adoption.ts). */
 export const adopterWord = 'adopter';
 
-/** What a courier tells that proxy first: the names of the sockets that will follow. */
+/** The courier's first message to that proxy: the names of the sockets that will follow. */
 export const offerSchema = z.object({
   relayPort: z.int().min(1).max(65_535).optional(),
   tcp: z.array(z.string()),

@@ -6,9 +6,9 @@ import { z } from 'zod';
 export const latencyBoundsMs = [5, 10, 25, 50, 100, 250, 500, 1_000, 2_500, 5_000, 10_000] as const;
 
 const serviceTrafficSchema = z.strictObject({
-  /** Answers by the first digit of their status, from 1 to 5. */
+  /** Responses by the first digit of their status, from 1 to 5. */
   answers: z.array(z.int().min(0)).length(5),
-  /** Requests until the end of their answer, by class of latency. */
+  /** Requests until the end of their response, by class of latency. */
   latencies: z.array(z.int().min(0)).length(latencyBoundsMs.length + 1),
   /** Sum of those latencies, in milliseconds. */
   latencyMs: z.number().min(0),

@@ -63,7 +63,7 @@ export const usageSchema = z.strictObject({
 /** `GET /api/usage`. */
 export type Usage = z.infer<typeof usageSchema>;
 
-/** What an agent tells of one replica every few seconds. */
+/** What an agent reports for one replica every few seconds. */
 export const measuredReplicaSchema = z.strictObject({
   assignmentId: z.string(),
   cpu: cpu.exactOptional(),
@@ -120,6 +120,6 @@ export type NodeHistory = z.infer<typeof nodeHistorySchema>;
 export interface UsageSource {
   now(): Usage;
   ofService(service: string): Promise<ServiceUsage>;
-  /** Undefined: its agent keeps none, or does not answer. */
+  /** Undefined: its agent keeps none, or does not respond. */
   ofNode(node: string): Promise<NodeHistory | undefined>;
 }

@@ -163,7 +163,7 @@ const beforeAndAfterSchema = z.strictObject({
   after: z.int().min(0).describe('once the change is complete, including promotions'),
 });
 
-/** Answers a change of members. */
+/** Response to a membership change. */
 export const membersResponseSchema = z.strictObject({
   configuration: configurationViewSchema,
   voters: beforeAndAfterSchema,
@@ -171,7 +171,7 @@ export const membersResponseSchema = z.strictObject({
 });
 export type MembersResponse = z.infer<typeof membersResponseSchema>;
 
-/** Answers a transfer. */
+/** Response to a leadership transfer. */
 export const transferResponseSchema = z.strictObject({
   ...membersResponseSchema.shape,
   before: z.string().describe('the leader at the time of the request'),
@@ -228,7 +228,7 @@ const alarmViewSchema = z.strictObject({
   sinceMs: z.number().min(0).describe('since when, in milliseconds since 1970'),
 });
 
-/** `GET /api/cluster`, answered from this peer's own knowledge alone. */
+/** `GET /api/cluster`, served from this peer's local state. */
 export const clusterViewSchema = z.strictObject({
   clusterId: z.string().nullable(),
   name: z.string(),

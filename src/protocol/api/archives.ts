@@ -3,11 +3,11 @@
 //   GET /api/archives                           what this peer holds
 //   GET /api/archives/DIGEST                    ArchiveStatus of this peer
 //   PUT /api/archives/DIGEST/content?offset=N&bytes=TOTAL
-//                                               appends the body; answers ArchiveStatus. `offset` is what `received` said before.
+//                                               appends the body; returns ArchiveStatus. `offset` is what `received` said before.
 //   GET /api/archives/DIGEST/content?offset=N   the tar file from there on
 //   POST /api/archives/DIGEST/copies?bytes=TOTAL
-//                                               has a majority of the voters copy it; answers how far that is (ArchiveCopies)
-//   POST /api/archives/DIGEST/fetch?bytes=TOTAL has this peer copy it from another one; answers ArchiveStatus at once
+//                                               has a majority of the voters copy it; returns the progress (ArchiveCopies)
+//   POST /api/archives/DIGEST/fetch?bytes=TOTAL has this peer copy it from another one; returns ArchiveStatus at once
 //
 // The bodies of PUT may be compressed (`Content-Encoding: gzip`); offsets always count uncompressed bytes. The peer compares the digest once
 // it has all bytes, and drops what does not match.

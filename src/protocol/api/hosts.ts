@@ -20,7 +20,7 @@ export interface RequestOrigin {
 }
 
 /**
- * A judge over requests. `allowedHosts` are host names, or the URLs of the peers' APIs that hold them. `ownApi`: the URL of this
+ * Returns a predicate for requests. `allowedHosts` are host names, or the URLs of the peers' APIs that hold them. `ownApi`: the URL of this
  * peer's API, if its address may change.
  */
 export function hostGuard(

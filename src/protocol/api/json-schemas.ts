@@ -63,7 +63,7 @@ function listSchemas(): Readonly<Record<ListName, z.ZodType>> {
   return Object.fromEntries(entries) as Record<ListName, z.ZodType>;
 }
 
-/** What a peer answers. */
+/** Response bodies. */
 const given = {
   ...objectSchemas,
   ...listSchemas(),
@@ -158,7 +158,7 @@ export type SchemaName = keyof typeof given | keyof typeof taken;
 
 export type JsonSchema = Readonly<Record<string, unknown>>;
 
-/** Where the schema called `name` stands in the document. */
+/** The location of the schema `name` in the document. */
 export const schemaPath = (name: string): string => `#/components/schemas/${name}`;
 
 export function jsonSchemas(): Readonly<Record<SchemaName, JsonSchema>> {

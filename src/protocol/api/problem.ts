@@ -3,13 +3,13 @@
 import { OrionError } from '../../lib/errors.ts';
 import type { Problem } from './api.ts';
 
-/** What a peer answered. Its parts stand apart, too: what to do about it is said otherwise at a command line. */
+/** An error response of a peer. Its parts are also kept separately, because the CLI gives its own hints. */
 export class ProblemError extends OrionError {
   /** What happened. */
   readonly detail: string;
   /** What to do about it, in words of the API; empty of a peer that says nothing of that. */
   readonly help: string;
-  /** Path under which it is told what became of it, where the outcome is not known. */
+  /** Path at which to look up a write whose outcome is unknown. */
   readonly operation: string | undefined;
 
   constructor(problem: Problem) {
@@ -20,7 +20,7 @@ export class ProblemError extends OrionError {
   }
 }
 
-/** The error that a peer's answer stands for. */
+/** Converts a peer's error response. */
 export function problemError(status: number, body: string): OrionError {
   const problem = parsedProblem(body);
   if (problem === undefined)

@@ -18,7 +18,7 @@ export interface WatchChanges {
 
 export type WatchMessage =
   | { readonly event: 'change'; readonly id: string; readonly data: WatchChanges }
-  /** Nothing of what is watched has changed up to here: a watch may go on from this `id`. */
+  /** No further watched changes up to here: a watch may resume from this `id`. */
   | { readonly event: 'bookmark'; readonly id: string; readonly data: { readonly resourceVersion: string } }
   | { readonly event: 'stats'; readonly data: Stats }
   /** Why the watch ends; the last message. */
@@ -35,7 +35,7 @@ export interface PeerStats extends DiskStats {
   readonly appliedIndex: number;
 }
 
-/** What a node uses, as its agent told last. */
+/** The usage of a node, as last reported by its agent. */
 export interface NodeStats {
   /** Cores. */
   readonly cpu: number;

@@ -30,7 +30,7 @@ type BodyQuestion =
   | { readonly kind: 'manifests'; readonly body: BodyText }
   | { readonly kind: 'newMember'; readonly body: BodyText }
   | { readonly kind: 'fields'; readonly body: BodyText; readonly names: FieldNames }
-  /** Where these paths stand in it. */
+  /** The lines of these paths in the body. */
   | { readonly kind: 'lines'; readonly body: BodyText; readonly paths: readonly string[] };
 
 /** An error as it crosses from one thread to the other, which an {@link OrionError} does not. */
@@ -194,7 +194,7 @@ class BodyThread {
 const busy = (): OrionError =>
   new OrionError('BUSY', 'too many large requests; retry later or split the request');
 
-/** What it means that the thread gave no answer; a bug of ours stays what it is. */
+/** Maps a failure of the worker to an error; bugs pass through unchanged. */
 function asRefusal(error: unknown): unknown {
   if (!(error instanceof Error)) return error;
   if (error.name === 'AbortError' || isInterruption(error)) return busy(); // B3
@@ -208,7 +208,7 @@ function asRefusal(error: unknown): unknown {
 const isInterruption = (error: unknown): boolean =>
   error instanceof Error && error.message === 'Terminating worker thread';
 
-/** What the thread answers. */
+/** The worker's reply. */
 export function outcomeOf(task: BodyTask): BodyOutcome {
   try {
     return { kind: 'read', value: readBody(task) };

@@ -84,12 +84,12 @@ export function callerHeaders(request: IncomingMessage): Record<string, string> 
   return kind !== 'machine' ? { [callerHeader]: `${role} ${name}` } : {};
 }
 
-/** Refusals in a row that are answered at once. */
+/** Consecutive rejections that are not delayed. */
 const freeRefusals = 5;
 const waitMsMax = 4_000;
 /** Clients look for a peer with `/api/cluster`. After a second they take it for dead, and never learn that the token is the cause. */
 const probeWaitMsMax = 200;
-/** After this time without a refusal, an address begins anew. */
+/** After this time without a rejection, the count of an address is reset. */
 const forgivenMs = 60_000;
 
 interface CallersOptions {
@@ -125,7 +125,7 @@ export class Callers {
     return this.#facts.isLocked();
   }
 
-  /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot judge yet, as a read does. */
+  /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot verify yet, the errors of a read. */
   async admit(request: IncomingMessage, access: Access): Promise<void> {
     if (access === 'public' || !this.isLocked) return;
     const credential = this.#credentials.find(request);

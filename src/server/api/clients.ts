@@ -18,7 +18,7 @@ export interface ClientSocket {
   setTimeout?(ms: number): unknown;
 }
 
-/** One client: whoever calls from one address. */
+/** One client: all callers from one address. */
 interface Client {
   connections: number;
   streams: number;
@@ -90,7 +90,7 @@ export class Clients {
     const client = this.#client(socket.remoteAddress);
     if (client.streams >= streamsPerClientMax) throw tooMany('streams', streamsPerClientMax);
     if (this.#streams.size >= streamsMax) throw peerFull('streams', streamsMax);
-    const told = (error: OrionError): void => onStop(error); // one of its own for each
+    const told = (error: OrionError): void => onStop(error); // a distinct function for each stream
     this.#streams.add(told);
     client.streams += 1;
     socket.setTimeout?.(0);
@@ -128,7 +128,7 @@ export class Clients {
     client.countedMs = nowMs;
   }
 
-  /** Who is not connected is forgotten with what is missing in its bucket: that many clients are not one that asks too much. */
+  /** Evicts clients without a connection, resetting their buckets: that many addresses are not a single abusive client. */
   #forgetIdle(): void {
     for (const [address, { connections }] of this.#clients)
       if (connections === 0) this.#clients.delete(address);

@@ -21,7 +21,7 @@ import type { Locking } from './resources/locking.ts';
 import type { Registrar } from './resources/security.ts';
 import type { Turns } from './turns.ts';
 
-/** What the API tells of its requests, and the page that it serves of them. */
+/** Records API requests, and renders the metrics page. */
 export interface MetricSink {
   readonly contentType: string;
   text(): Promise<string>;
@@ -39,7 +39,7 @@ export interface ApiContext {
   readonly usage: UsageSource;
   readonly archives: Archives;
   readonly log: Log;
-  /** How this peer and another one prove to each other who they are. Default: not at all. */
+  /** Mutual authentication with other peers. Default: none. */
   readonly securityToPeers?: () => Security | undefined;
   /** The text of a secret; undefined if this peer cannot open it. Default: it opens none. */
   readonly openSecret?: (name: string) => string | undefined;
@@ -74,7 +74,7 @@ export function sendJson(reply: FastifyReply, status: number, value: unknown): F
 /** An object's version as its ETag. */
 export const etagOf = (version: string): string => `"${version}"`;
 
-/** `version`: the one that goes with this answer, if the object may have another one by now. */
+/** `version`: the version for this response, if the object may have changed since. */
 export function sendObject(
   reply: FastifyReply,
   status: number,
@@ -85,13 +85,13 @@ export function sendObject(
   return sendJson(reply, status, object);
 }
 
-/** What the state answered, where it did not refuse: a refusal is thrown as the error it stands for. */
+/** Returns the result of an accepted command; throws the error of a rejected one. */
 export function accepted(result: CommandResult): Exclude<CommandResult, { kind: 'refused' }> {
   if (result.kind !== 'refused') return result;
   throw new OrionError(result.code, result.message, { issues: result.issues });
 }
 
-/** Answers a write that leaves an object behind. */
+/** Responds to a write that creates or updates an object. */
 export function sendWritten(reply: FastifyReply, applied: Applied): FastifyReply {
   const result = accepted(applied.result);
   if (result.kind !== 'object') throw new Error(`a write of an object answered ${result.kind}`);

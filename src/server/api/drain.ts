@@ -16,7 +16,7 @@ interface Requests {
 }
 
 export class Drain {
-  /** Requests that are not answered yet. */
+  /** Requests in flight. */
   #open = 0;
   #refusal: OrionError | undefined;
   #onDone: (() => void) | undefined;

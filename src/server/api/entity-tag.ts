@@ -2,7 +2,7 @@
 
 import type { FastifyReply } from 'fastify';
 
-/** Gives the answer its ETag. True when the request names it in `If-None-Match`: a tag, a list of them, or `*`. */
+/** Sets the ETag of the response. True when the request names it in `If-None-Match`: a tag, a list of them, or `*`. */
 export function isKnown(reply: FastifyReply, tag: string): boolean {
   reply.header('etag', tag);
   const known = reply.request.headers['if-none-match'];
@@ -12,10 +12,10 @@ export function isKnown(reply: FastifyReply, tag: string): boolean {
   return (known.match(/(W\/)?"[^"]*"/g) ?? []).some((one) => opaqueOf(one) === opaque);
 }
 
-/** Weak tags equal strong ones here: what is compared is whether the client may go on with what it has. */
+/** Weak comparison: it only matters whether the client can keep using its copy. */
 const opaqueOf = (tag: string): string => tag.replace(/^W\//, '');
 
-/** The answer that {@link isKnown} calls for. */
+/** The 304 response for a request that {@link isKnown} matched. */
 export function sendNotModified(reply: FastifyReply): FastifyReply {
   reply.code(304);
   reply.send();

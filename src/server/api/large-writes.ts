@@ -26,7 +26,7 @@ export class LargeWrites {
   /** What a write needs, in milliseconds: half as much again as the last one, never less at once than three quarters of before. */
   #neededMs: number = limits.commitReserveMs;
 
-  /** What `write` resolves with. `leftMs`: until its client must have an answer. Throws BUSY when it cannot begin in time. */
+  /** Runs `write` once admitted. `leftMs`: time until the request's deadline. Throws BUSY when it cannot begin in time. */
   async run<T>({ bytes, leftMs }: { bytes: number; leftMs: number }, write: () => Promise<T>): Promise<T> {
     const hasBegun = await new Promise<boolean>((resolve) => {
       const timer = setTimeout(() => waiting.settle(false), leftMs - limits.commitReserveMs);

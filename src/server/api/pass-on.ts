@@ -10,10 +10,10 @@ import { callerHeaders } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import { ReplyStream } from './reply-stream.ts';
 
-/** Names the peer that passed a request on: the next one answers it, or refuses. */
+/** Names the peer that forwarded a request. The receiver serves or rejects it, but never forwards it again. */
 export const forwardedHeader = 'x-orion-forwarded';
 
-/** Answers as the leader does, and no other peer. */
+/** Relays the leader's response. */
 export async function passOn(
   { controlPlane, clients, log, securityToPeers }: ApiContext,
   request: FastifyRequest,

@@ -2,7 +2,7 @@
 //
 // Q1. Such a request has the remote address `plugin/NAME`, which no socket can have. So no client can pose as a plugin.
 // Q2. The role holds in an open cluster, too.
-// Q3. An answer is one line of JSON, so routes that stream are refused.
+// Q3. A response is one line of JSON, so routes that stream are refused.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';

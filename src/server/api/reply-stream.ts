@@ -4,7 +4,7 @@ import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { OrionError } from '../../lib/errors.ts';
 import type { Clients, ClientSocket } from './clients.ts';
 
-/** One streamed answer. Until `start`, an error can still become a problem of its own; after it, only a broken end. */
+/** One streamed response. Before `start`, an error becomes a problem document; after it, the stream is aborted. */
 export class ReplyStream {
   readonly #reply: FastifyReply;
   readonly #socket: ClientSocket;

@@ -132,8 +132,8 @@ function bodyOf(bytes: Uint8Array, format: DocumentFormat): BodyText | undefined
 }
 
 /**
- * Bodies come in as text and are parsed by whoever knows what they should hold; other types are refused with 415. Whoever waits
- * with his (`Expect: 100-continue`) is told to go on once nothing else can be wrong.
+ * JSON and YAML bodies are read as text, and parsed by their route; other types get 415. A client that sends
+ * `Expect: 100-continue` gets the go-ahead only after all other checks have passed.
  */
 export function acceptBodies(app: FastifyInstance): void {
   app.removeAllContentTypeParsers();
@@ -157,7 +157,7 @@ export function acceptBodies(app: FastifyInstance): void {
   }
 }
 
-/** For routes that take other types of bodies: answers `Expect: 100-continue` whatever the type. */
+/** For routes that take other types of bodies: accepts `Expect: 100-continue` whatever the type. */
 export function alwaysContinue(scope: FastifyInstance): void {
   scope.addHook('preParsing', ({ headers, raw: { httpVersion } }, reply, payload, done) => {
     if (headers.expect !== undefined && httpVersion === '1.1') {

@@ -22,7 +22,7 @@ export function servingOptions(bounds: ServingLimits): FastifyHttpOptions<RawSer
     schemaController: { compilersFactory: { buildValidator: noCompiler, buildSerializer: noCompiler } },
     bodyLimit: limits.bodyBytesMax,
     forceCloseConnections: true,
-    // Not by the server's own means: what it answers then is no problem of ours.
+    // Fastify's own 503 would not be a problem document.
     return503OnClosing: false,
     // Names are far shorter: a longer one is just absent.
     routerOptions: { maxParamLength: bounds.headerBytesMax },
@@ -47,7 +47,7 @@ export function servingOptions(bounds: ServingLimits): FastifyHttpOptions<RawSer
   };
 }
 
-/** The request that came last over a connection, and its answer. */
+/** The latest request on a connection, and its response. */
 interface Exchange {
   readonly request: { readonly complete: boolean };
   readonly response: { readonly writableEnded: boolean; once(event: 'close', listener: () => void): unknown };
@@ -73,7 +73,7 @@ interface Server {
   on(event: 'checkExpectation', listener: (request: { readonly socket: Ending }) => void): unknown;
 }
 
-/** A connection that hears a last word. */
+/** A connection that gets a final response before it is closed. */
 interface Ending {
   readonly writable: boolean;
   on(event: 'error', listener: () => void): unknown;
@@ -82,12 +82,12 @@ interface Ending {
   destroy(): unknown;
 }
 
-/** The connection of this request stays open for `ms` without an answer: a small board signs slowly. */
+/** The connection of this request stays open for `ms` without a response: a small board signs slowly. */
 export function allowResponse(
   { raw }: { readonly raw: { readonly socket: Pick<ClientSocket, 'setTimeout'> } },
   ms: number,
 ): void {
-  raw.socket.setTimeout?.(ms); // until the answer is sent
+  raw.socket.setTimeout?.(ms); // until the response is sent
 }
 
 export function boundServer(server: Server, clients: Clients, bounds: ServingLimits): void {
@@ -103,7 +103,7 @@ export function boundServer(server: Server, clients: Clients, bounds: ServingLim
     ); // V3
   });
   server.on('checkContinue', (request, response) => {
-    server.emit('request', request, response); // it is told to go on when its body is wanted (request.ts)
+    server.emit('request', request, response); // 100 Continue is sent once the body is needed (request.ts)
   });
   server.on('checkExpectation', ({ socket }) => {
     endWith(socket, new OrionError('MALFORMED', 'Expect must be 100-continue or omitted.')); // V3
@@ -173,7 +173,7 @@ function refusalOf(code: string | undefined): OrionError {
   }
 }
 
-/** For a connection that has no request to answer. */
+/** A raw HTTP error response, for a connection without a parsed request. */
 function rawProblem(error: OrionError): string {
   const { status, title } = errorMeanings[error.code];
   const body = JSON.stringify(problemOf(error, 'GET'));

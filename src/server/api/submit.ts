@@ -60,7 +60,7 @@ function keyed(
   key: string,
 ): { readonly operation: string; readonly bodyDigest: string; readonly since: number | undefined } {
   const { method, headers } = request;
-  // A digest of a short secret would tell it.
+  // A digest of a short secret would reveal it.
   const isSecret = path.startsWith('/api/secrets/');
   const body = isSecret ? '' : ((request.body as BodyText | null | undefined)?.text ?? '');
   const said = [queryTextOf(request), headers['if-match'] ?? '', headers['if-none-match'] ?? '', body];

@@ -16,7 +16,7 @@ export class Turns {
     return Promise.resolve();
   }
 
-  /** Takes a turn for each step. The answer is what `steps` returns. */
+  /** Takes a turn for each step. Resolves with what `steps` returns. */
   async run<T>(steps: Generator<void, T>): Promise<T> {
     for (;;) {
       await this.take();

@@ -14,7 +14,7 @@ import { endWith } from './serving.ts';
 
 type Arguments = Parameters<WebSocketServer['handleUpgrade']>;
 
-/** Takes over a connection. What it throws, or rejects with, is answered. */
+/** Takes over a connection. Its errors are sent to the client. */
 export type Upgrade = (
   request: Arguments[0],
   socket: Arguments[1],
@@ -22,7 +22,7 @@ export type Upgrade = (
 ) => void | Promise<void>;
 
 export interface GuardedUpgrade {
-  /** Who may use it in a locked cluster. */
+  /** The access that it requires in a secure cluster. */
   readonly access: Access;
   readonly upgrade: Upgrade;
 }
@@ -63,7 +63,7 @@ export function routeUpgrades(
   options: {
     /** By path. */
     readonly routes: Readonly<Record<string, GuardedUpgrade>>;
-    /** Throws for who may not come in. */
+    /** Throws if the request is not admitted. */
     readonly admit: (request: Arguments[0]) => void;
     readonly callers: Pick<Callers, 'isLocked' | 'admit'>;
     readonly log: Log;
@@ -86,7 +86,7 @@ export function routeUpgrades(
   };
   server.on('upgrade', (request, socket, head) => {
     const onError = (): void => void socket.destroy();
-    socket.on('error', onError); // Nobody else may listen yet.
+    socket.on('error', onError); // There may be no other listener yet.
     Promise.resolve(serve(request, socket, head))
       .catch((error: unknown) => refuse(socket, error))
       .finally(() => socket.off('error', onError));

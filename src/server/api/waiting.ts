@@ -21,7 +21,7 @@ export interface WaitingApiOptions {
   /** As the file lists them, this one too. */
   readonly peers: readonly { readonly id: string; readonly api: string; readonly raft: string }[];
   readonly version: string;
-  /** What was tried, and failed for want of room. */
+  /** What was tried, and failed for lack of disk space. */
   readonly reason: string;
   /** Why nothing may be asked over this connection, or undefined. */
   readonly refusalOf: (socket: object) => OrionError | undefined;

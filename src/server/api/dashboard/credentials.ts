@@ -59,7 +59,7 @@ export class SessionCredentials {
       return link ?? listed('ticket', authorization, 'Ticket ');
     }
     const ticket = listed('ticket', protocols, ticketProtocol);
-    // On the default ports, only the scheme tells a page of plain HTTP from this peer's own.
+    // On the default ports, only the scheme distinguishes a plain HTTP page from this peer's own.
     const isOwnPage = !isCrossOrigin(request) && origin?.startsWith('http:') !== true;
     return ticket ?? (isOwnPage ? listed('cookie', cookie, `${this.#cookieName}=`) : undefined);
   }

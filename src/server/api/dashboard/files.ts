@@ -24,7 +24,7 @@ const types: Readonly<Record<string, string>> = {
 
 export class DashboardFiles {
   readonly #directory: string;
-  /** By URL path. A request only selects from this list, so it cannot name a file outside the folder. */
+  /** By URL path. A request only selects from this list, so it cannot name a file outside the directory. */
   #files: Promise<ReadonlyMap<string, () => Promise<DashboardFile>>> | undefined;
 
   constructor(directory: string) {
@@ -37,7 +37,7 @@ export class DashboardFiles {
       this.#files ??= list(this.#directory);
       return await (await this.#files).get(path)?.();
     } catch (error) {
-      this.#files = undefined; // An upgrade may have replaced the folder.
+      this.#files = undefined; // An upgrade may have replaced the directory.
       if ((error as NodeJS.ErrnoException).code === 'ENOENT') return undefined;
       throw error;
     }

@@ -17,7 +17,7 @@ export function isCrossOrigin({ headers }: IncomingMessage): boolean {
   return origin !== undefined && origin.replace(/^https?:\/\//, '') !== host;
 }
 
-/** WebSocket libraries also send an Origin, often `http://localhost`, and may go on doing so. */
+/** WebSocket libraries also send an Origin, often `http://localhost`, which stays allowed. */
 const isBrowser = ({ headers }: IncomingMessage): boolean =>
   headers['sec-fetch-site'] !== undefined || headers['user-agent']?.startsWith('Mozilla/') === true;
 
@@ -50,13 +50,13 @@ export class PageOrigins {
     );
   }
 
-  /** O1. A request without an Origin is a link that the user follows, or a read whose answer the page cannot see. */
+  /** O1. A request without an Origin is a link that the user follows, or a read whose response the page cannot see. */
   isForeign(request: IncomingMessage): boolean {
     if (request.headers.origin === undefined) return false;
     return isBrowser(request) && isCrossOrigin(request) && !this.isOfPeer(request);
   }
 
-  /** Lets the dashboard of a peer read the answer (CORS). Returns true if the request was a preflight, which is answered then. */
+  /** Lets the dashboard of a peer read the response (CORS). Returns true if it has responded to a preflight. */
   share({ raw: request }: FastifyRequest, reply: FastifyReply): boolean {
     const { origin, 'access-control-request-method': method } = request.headers;
     if (origin === undefined || !this.isOfPeer(request)) return false;

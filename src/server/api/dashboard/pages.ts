@@ -12,7 +12,7 @@ const mainViews =
 /** The names of these files contain a hash of their content. */
 const assets = '/assets/';
 
-/** Resolves with whether it has answered. */
+/** Resolves with whether it has responded. */
 export type ServePage = (request: FastifyRequest, reply: FastifyReply) => Promise<boolean>;
 
 export function dashboardPages(directory: string, origins: PageOrigins): ServePage {

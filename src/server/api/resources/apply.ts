@@ -47,7 +47,7 @@ function archivesIn({ manifests }: ApplyCommand): readonly ArchiveName[] {
   return [...new Map(sources.map((source) => [source.digest, source])).values()];
 }
 
-/** What only the state could judge, told with the line where it stands in the text; without, where that takes too long. */
+/** Adds manifest lines to the issues that apply found, unless looking them up takes too long. */
 async function withLines(bodies: Bodies, body: BodyText, result: CommandResult): Promise<CommandResult> {
   if (result.kind !== 'refused' || result.issues.length === 0) return result;
   const paths = result.issues.map(({ path }) => path);

@@ -40,7 +40,7 @@ export function backupRoutes(
       const header = await withArchives(source, [...before, ...archives.named()], archives);
       const content = writeBackup(header, source.chunks, ({ digest }) => contentOf(archives, digest));
       const stream = Readable.from(content, { objectMode: false });
-      stream.once('end', () => (isTaken = false)); // before whoever asked hears of its end
+      stream.once('end', () => (isTaken = false)); // before the client sees the end
       stream.once('close', () => {
         isTaken = false;
         source.close().catch((error: unknown) => log({ error: messageOf(error) }, 'a backup was not closed')); // A2

@@ -80,7 +80,7 @@ async function assertAdminRemains({ controlPlane }: ApiContext, id: string): Pro
   );
 }
 
-/** `to` of a transfer; a request without a body names nobody. */
+/** `to` of a transfer; undefined for a request without a body. */
 async function targetOf(request: FastifyRequest, bodies: Bodies): Promise<string | undefined> {
   const { to } = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['to'] });
   if (to === undefined || (typeof to === 'string' && to !== '')) return to;

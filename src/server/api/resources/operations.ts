@@ -46,7 +46,7 @@ function operationView({ kind: _kind, ...row }: OperationRow): OperationView {
   return { ...row, state: row.code === 'OK' ? 'applied' : 'refused' };
 }
 
-/** What a page before has answered as `continue`. Operations are never written in between: the log index is enough. */
+/** The `continue` of the previous page. Operations are never written in between: the log index is enough. */
 function indexOf(token: string): number {
   if (/^\d{1,15}$/.test(token)) return Number(token);
   throw new OrionError('MALFORMED', '"continue" must be the value returned with the previous page.');

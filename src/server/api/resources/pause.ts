@@ -1,4 +1,4 @@
-// The fault of `orion rehearse`: the leader stands still for some seconds, as under SIGSTOP.
+// The fault of `orion rehearse`: the leader freezes for some seconds, as under SIGSTOP.
 // It blocks its own thread with a time-out, so the pause ends without a further request, signal or supervisor, and nothing is stored.
 // Only the leader pauses, because only the leader knows whether all other voters are present.
 
@@ -35,7 +35,7 @@ export function pauseRoutes(app: FastifyInstance, { controlPlane, bodies, log }:
     requireSpareVoter(view);
     log({ seconds, actor, from }, 'pausing for a rehearsal');
     isPausing = true;
-    // The answer leaves first.
+    // Send the response first.
     setImmediate(() => {
       Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1_000);
       isPausing = false;

@@ -52,7 +52,7 @@ export function absent(collection: Collection, name: string): OrionError {
   return new OrionError('NOT_FOUND', `There is no "${name}" among the ${collection}.`);
 }
 
-/** The view that this request may read, once it may; its freshness goes into the answer's headers. */
+/** The view that this request may read, once it may; its freshness goes into the response headers. */
 export async function viewFor(
   request: FastifyRequest,
   reply: FastifyReply,

@@ -23,7 +23,7 @@ import { allowResponse } from '../serving.ts';
 import { keylessOrigin } from '../submit.ts';
 import { sparing } from '../token-connections.ts';
 
-/** Who admits machines (security/registrar.ts). */
+/** Admits machines (security/registrar.ts). */
 export interface Registrar {
   status(): SecurityResponse;
   invite(role: MachineRole, origin: Origin): Promise<InviteResponse>;

@@ -1,4 +1,4 @@
-// Which objects a list or a watch tells of: `labelSelector` (src/model/scheduling/label-selector.ts) and `fieldSelector`.
+// Selects the objects of a list or watch: `labelSelector` (src/model/scheduling/label-selector.ts) and `fieldSelector`.
 //
 //   fieldSelector=spec.node=pi-1,status.state!=running
 //

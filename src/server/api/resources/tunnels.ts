@@ -92,7 +92,7 @@ function nameIn({ url = '' }: Request): string {
   }
 }
 
-/** Rejects with what the leader answers instead, or NO_LEADER. */
+/** Rejects with the leader's error, or NO_LEADER. */
 async function openAtLeader(
   { controlPlane, securityToPeers }: ApiContext,
   request: Request,

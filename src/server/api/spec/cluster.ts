@@ -1,4 +1,4 @@
-// The routes of the cluster itself: members, health, figures, backups, and what describes the API.
+// The routes of the cluster itself: members, health, metrics, backups, and the API reference.
 
 import { consistency, fresh, jsonResponse, type Route, unavailable, writing } from './route.ts';
 

@@ -3,7 +3,7 @@
 import type { FastifyInstance } from 'fastify';
 import { queryOf } from '../request.ts';
 
-/** The page is HTML and style alone, and asks nobody for anything. */
+/** The page is only HTML and CSS, and loads no other resources. */
 const pagePolicy = "default-src 'none'; style-src 'unsafe-inline'";
 
 interface Documents {

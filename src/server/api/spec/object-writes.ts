@@ -38,7 +38,7 @@ export function deletion(
   };
 }
 
-/** Of an object whose content nobody can read again. */
+/** Of an object whose content cannot be read back. */
 export const sealedWrite = (kind: ObjectKind & SchemaName, body: SchemaName, words: Words): Route => ({
   method: 'put',
   path: `/api/${collectionOf(kind)}/{name}`,

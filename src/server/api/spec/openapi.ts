@@ -26,7 +26,7 @@ export interface Operation {
   readonly tags: readonly string[];
   /** Empty: no token is needed. */
   readonly security: readonly Readonly<Record<string, readonly string[]>>[];
-  /** Who may call it in a locked cluster. */
+  /** The access that it requires in a secure cluster. */
   readonly 'x-orion-access': Access;
   readonly parameters: readonly (Parameter & {
     readonly in: 'path' | 'query' | 'header';
@@ -146,7 +146,7 @@ function responseOf({ description, content, headers = [] }: Answer): Response {
   };
 }
 
-/** One response for each status; an error of the same status as an answer is another type of its content. */
+/** One response for each status; an error with the status of a regular response becomes another content type of it. */
 function responsesOf(route: Route): Record<string, Response> {
   const responses: Record<string, Response> = Object.fromEntries(
     Object.entries(route.responses).map(([status, answer]) => [status, responseOf(answer)]),
@@ -172,7 +172,7 @@ function operationIdOf({ method, path }: Route): string {
 /** Beside those of operations: of paths that have others, at the end of watches, and of what must never happen. */
 const codesElsewhere: readonly ErrorCode[] = ['METHOD_NOT_ALLOWED', 'SLOW_WATCHER', 'INTERNAL'];
 
-/** Which codes an answer has stands in the tables, not in a schema. */
+/** The codes of a response are listed in the tables, not in a schema. */
 function withCodes(problem: JsonSchema): JsonSchema {
   const { code, ...properties } = problem['properties'] as Readonly<Record<string, object>>;
   const codes = new Set([...routes.flatMap(errorsOf), ...codesElsewhere]);

@@ -1,7 +1,7 @@
-// What one route takes and answers, as data: the OpenAPI document, the page of it and the tests of the whole API are made of it.
+// The specification of a route, as data. The OpenAPI document, its page and the contract tests are derived from it.
 //
 // T1. A route that is served has an entry, and an entry is served (test/api/openapi.test.ts).
-// T2. Nothing is answered but what the entry names (test/contract: each answer of every test there is judged by it).
+// T2. A route sends only the responses that its entry lists (test/contract validates every response against it).
 
 import type { ErrorCode } from '../../../lib/errors.ts';
 import type { Access } from '../../../model/security/roles.ts';
@@ -13,7 +13,7 @@ export interface Route {
   /** As OpenAPI writes it: `{name}` is a parameter. */
   readonly path: string;
   readonly tag: string;
-  /** Who may call it in a locked cluster. */
+  /** The access that it requires in a secure cluster. */
   readonly access: Access;
   /** What it does, in a few words. */
   readonly summary: string;
@@ -49,7 +49,7 @@ export interface Answer {
   readonly headers?: readonly Parameter[];
 }
 
-/** Every code that the route may answer with. */
+/** Every code that the route may respond with. */
 export function errorsOf(route: Route): readonly ErrorCode[] {
   const codes = [
     ...(['FORBIDDEN', 'LOCKED'] as const),
@@ -64,7 +64,7 @@ export function errorsOf(route: Route): readonly ErrorCode[] {
   return [...new Set(codes)];
 }
 
-// ── Answers ──────────────────────────────────────────────────────────────────────────────────────────────
+// ── Responses ────────────────────────────────────────────────────────────────────────────────────────────
 
 export const jsonResponse = (schema: SchemaName, description: string): Answer => ({
   description,
@@ -91,7 +91,7 @@ export const unchangedResponse: Answer = {
 
 export const nothing = (description: string): Answer => ({ description });
 
-/** `answer`, with what says how fresh it is. */
+/** `answer`, with the freshness headers. */
 export const fresh = (answer: Answer): Answer => ({
   ...answer,
   headers: [

@@ -26,7 +26,7 @@ export class WatchText {
     this.#data = JSON.stringify(message.data);
   }
 
-  /** About what it takes in memory, once it was told in both forms. */
+  /** Its approximate size in memory, once serialised in both forms. */
   get size(): number {
     return this.#data.length * 3;
   }
@@ -56,7 +56,7 @@ export class WatchFeed {
   readonly #selects: Selector;
   readonly #sight: Sight | undefined;
   readonly #kept: WatchTexts;
-  /** Of the changes that are being told; none while a single reader would look at each only once. */
+  /** Of the changes that are being sent; none while a single reader would look at each only once. */
   readonly #texts: TextsOfFeed = new Map();
 
   constructor({ key, selects, sight }: Selection, kept: WatchTexts) {

@@ -27,7 +27,7 @@ export class WatchHub {
   readonly #watchers = new Set<Watcher>();
   readonly #feeds = new Map<string, WatchFeed>();
   readonly #texts: WatchTexts;
-  /** Those who may have something to hear. */
+  /** Watchers that may have pending events. */
   readonly #due = new Set<Watcher>();
   /** All watchers become due at the next turn: a write sets only this, however many there are. */
   #areAllDue = false;
@@ -55,7 +55,7 @@ export class WatchHub {
     this.#log = options.log;
   }
 
-  /** It is told where it stands, then changes; never from within this call. */
+  /** The watcher gets a bookmark and then changes, never synchronously. */
   open(request: WatchRequest, sink: WatchSink): Watcher {
     const { selection, from, wantsStats } = request;
     const feed = this.#feeds.get(selection.key) ?? new WatchFeed(selection, this.#texts);
@@ -181,7 +181,7 @@ export class WatchHub {
     if (isBookmark) for (const watcher of this.#watchers) watcher.bookmark();
     if (this.#isAsking) this.#tellStats();
     else this.#askForStats();
-    this.#wakeAll(); // who stalls is looked at, too
+    this.#wakeAll(); // also checks stalled watchers
   }
 
   // ── H4 ─────────────────────────────────────────────────────────────────────────────────────────────────
@@ -194,7 +194,7 @@ export class WatchHub {
       if (value !== undefined) this.#stats = { value, heardMs: this.#clock.monotonicMs() };
       this.#tellStats();
     };
-    this.#controlPlane.stats().then(onAnswer, () => onAnswer(undefined)); // nobody leads just now
+    this.#controlPlane.stats().then(onAnswer, () => onAnswer(undefined)); // no leader at the moment
   }
 
   #tellStats(): void {

@@ -12,7 +12,7 @@ import { watchKeys, type WatchRequest, watchRequestOf } from './request.ts';
 import { EventSink, eventStream, SocketSink } from './sinks.ts';
 import type { Watcher } from './watcher.ts';
 
-/** Of one message of a watcher, who has nothing to say. */
+/** Limit on a message from a watcher, which is not expected to send any. */
 const messageBytesMax = 1_024;
 
 /** Throws MALFORMED, EXPIRED or NO_LEADER. */

@@ -71,7 +71,7 @@ export class Watcher {
     return this.#isEnded;
   }
 
-  /** Tells what it may now, in its first turn where it stands; true when there is more to tell at once. */
+  /** Sends pending events, starting with a bookmark in its first turn. True if more are pending. */
   turn(nowMs: number): boolean {
     if (!this.#isGreeted) {
       this.#isGreeted = true;
@@ -106,7 +106,7 @@ export class Watcher {
     return false;
   }
 
-  /** Says how far it was told, so that it may go on from there. */
+  /** Sends its position, from which the client can resume. */
   bookmark(): void {
     const id = String(this.#position);
     this.tell(new WatchText({ event: 'bookmark', id, data: { resourceVersion: id } }));
