@@ -85,7 +85,7 @@ test.each([
   ],
   [
     'afterDeploy: { http: { url: "http://a.test", method: get, body: a } }',
-    '11: afterDeploy[0].http.body: a request by GET has none',
+    '11: afterDeploy[0].http.body: a GET request cannot have a body',
   ],
   ['afterDeploy: { command: a, timeout: 3 }', '11: afterDeploy[0].timeout: unknown key'],
   ['beforeStop: a', '11: beforeStop: unknown key'],

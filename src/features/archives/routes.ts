@@ -37,7 +37,7 @@ export function archiveRoutes(app: FastifyInstance, { archives, clients }: ApiCo
     const { socket } = request.raw;
     const content = Readable.from(await archives.read(digest, offset), { objectMode: false });
     try {
-      clients.openStream({ socket, answer: reply.raw, onStop: () => void reply.raw.destroy() });
+      clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
     } catch (error) {
       content.destroy();
       throw error;

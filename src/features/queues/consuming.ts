@@ -30,7 +30,7 @@ export function takeRoute(app: FastifyInstance, { clients }: ApiContext, polls: 
     const ended = new AbortController();
     clients.openStream({
       socket: request.raw.socket,
-      answer: reply.raw,
+      response: reply.raw,
       onStop: (error) => ended.abort(error),
     });
     reply.raw.once('close', () => ended.abort('closed'));

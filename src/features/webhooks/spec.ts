@@ -1,7 +1,7 @@
 // The OpenAPI entry of the webhook route.
 
 import {
-  type Answer,
+  type ResponseSpec,
   idempotencyKey,
   type Parameter,
   type Route,
@@ -14,7 +14,7 @@ const header = (name: string, description: string): Parameter => ({
   schema: { type: 'string' },
 });
 
-const names = (description: string, required: readonly string[]): Answer => ({
+const names = (description: string, required: readonly string[]): ResponseSpec => ({
   description,
   content: {
     type: 'application/json',

@@ -92,8 +92,9 @@ export function readManifests(
     if (resolvePath !== undefined) resolvePaths(document.value, resolvePath);
     const parsed = manifestSchema.safeParse(document.value, { error: inWords });
     const others = [...(parsed.success ? [] : schemaIssues(parsed.error, document)), ...ruleIssues(document)];
-    const isTold = ({ path }: Issue): boolean => ofForms.some((told) => isWithin(path, told.path));
-    issues.push(...ofForms, ...others.filter((issue) => !isTold(issue)));
+    const isReported = ({ path }: Issue): boolean =>
+      ofForms.some((reported) => isWithin(path, reported.path));
+    issues.push(...ofForms, ...others.filter((issue) => !isReported(issue)));
     if (!parsed.success) continue;
     const { metadata, spec } = parsed.data;
     const { routes = [], jobs = [] } = spec;

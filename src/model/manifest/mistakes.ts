@@ -139,8 +139,8 @@ function commandMistakes(
     if (message !== undefined) return [{ at, message }];
     if (at > 0 && scriptOption.test(words[at - 1] ?? '')) return [];
     const sign = shellSign(word, at === 0 && commandLength > 0, known);
-    const told = sign === undefined ? oddText(word) : `${sign}${hintFor(word, words, isShell)}`;
-    return told === undefined ? [] : [{ at, message: told }];
+    const warning = sign === undefined ? oddText(word) : `${sign}${hintFor(word, words, isShell)}`;
+    return warning === undefined ? [] : [{ at, message: warning }];
   });
   if (found.length > 0 || !isShell || words.length <= 3 || !/^[\w./-]+$/.test(script)) return found;
   const line = words.slice(2).join(' ');

@@ -40,17 +40,17 @@ export function resolvePages(
   return routesOf(document.value).flatMap((route, at) => {
     const page = isRaw(route) ? route['errorPage'] : undefined;
     if (typeof page !== 'string' || page.includes('<')) return [];
-    const tell = (message: string): readonly Issue[] => [
+    const reject = (message: string): readonly Issue[] => [
       issueAt(document, ['spec', 'routes', at, 'errorPage'], message),
     ];
-    if (readPage === undefined) return tell('HTML is expected here: only the command line reads files');
+    if (readPage === undefined) return reject('HTML is expected here: only the command line reads files');
     try {
       const text = readPage(page);
-      if (!text.includes('<')) return tell(`the file ${page} holds no HTML`);
+      if (!text.includes('<')) return reject(`the file ${page} holds no HTML`);
       Object.assign(route as object, { errorPage: text });
       return [];
     } catch (error) {
-      if (isOrionError(error)) return tell(error.message);
+      if (isOrionError(error)) return reject(error.message);
       throw error;
     }
   });

@@ -13,17 +13,16 @@ export function requireSpareVoter(view: ClusterView): void {
 
 function riskOf({ self, peers, quorum, alarms }: ClusterView): string | undefined {
   if (quorum.voters <= quorum.need) return 'it has no voter to spare; add peers until it has three';
-  const remedy = 'see "orion cluster status"';
+  const hint = 'see "orion cluster status"';
   const [alarm] = alarms;
-  if (alarm !== undefined) return `the alarm ${alarm.kind} is active; ${remedy}`;
+  if (alarm !== undefined) return `the alarm ${alarm.kind} is active; ${hint}`;
   // A new leader does not replicate to a paused predecessor, so two pauses cannot overlap.
   const absent = peers.find(
     ({ id, voter, role, replication }) =>
       voter && id !== self && (role !== 'follower' || replication !== 'replicate'),
   );
-  if (absent !== undefined) return `${absent.id} does not follow the leader; ${remedy}`;
-  if (quorum.have !== quorum.voters)
-    return `only ${quorum.have} of ${quorum.voters} voters answer; ${remedy}`;
+  if (absent !== undefined) return `${absent.id} does not follow the leader; ${hint}`;
+  if (quorum.have !== quorum.voters) return `only ${quorum.have} of ${quorum.voters} voters answer; ${hint}`;
   const old = peers.find(({ voter, level }) => voter && (level ?? 1) < 2);
   return old && `${old.id} runs an older release; finish the upgrade first`;
 }

@@ -75,27 +75,27 @@ export class Clients {
   }
 
   /**
-   * L3. Counts one more stream over `socket`, which may be silent from now on, until `answer` closes (that socket, or an
-   * answer over it); none where it has closed already, as it may while a request waits. `onStop` is called when the peer
+   * L3. Counts one more stream over `socket`, which may be silent from now on, until `response` closes (that socket, or a
+   * response over it); none where it has closed already, as it may while a request waits. `onStop` is called when the peer
    * stops (L4). Throws RATE_LIMITED or BUSY.
    */
   openStream(stream: {
     readonly socket: ClientSocket;
-    readonly answer: Pick<ClientSocket, 'once'> & { readonly destroyed: boolean };
+    readonly response: Pick<ClientSocket, 'once'> & { readonly destroyed: boolean };
     readonly onStop: (error: OrionError) => void;
   }): void {
-    const { socket, answer, onStop } = stream;
-    if (answer.destroyed) return;
+    const { socket, response, onStop } = stream;
+    if (response.destroyed) return;
     const { streamsMax, streamsPerClientMax } = this.#bounds;
     const client = this.#client(socket.remoteAddress);
     if (client.streams >= streamsPerClientMax) throw tooMany('streams', streamsPerClientMax);
     if (this.#streams.size >= streamsMax) throw peerFull('streams', streamsMax);
-    const told = (error: OrionError): void => onStop(error); // a distinct function for each stream
-    this.#streams.add(told);
+    const notify = (error: OrionError): void => onStop(error); // a distinct function for each stream
+    this.#streams.add(notify);
     client.streams += 1;
     socket.setTimeout?.(0);
-    answer.once('close', () => {
-      this.#streams.delete(told);
+    response.once('close', () => {
+      this.#streams.delete(notify);
       client.streams -= 1;
     });
   }
@@ -107,7 +107,7 @@ export class Clients {
 
   /** L4. */
   stop(error: OrionError): void {
-    for (const told of this.#streams) told(error);
+    for (const notify of this.#streams) notify(error);
   }
 
   #client(address = ''): Client {

@@ -11,7 +11,7 @@ import { servingLimits } from './limits.ts';
 interface Requests {
   on(
     event: 'request',
-    listener: (request: unknown, answer: { once(event: 'close', listener: () => void): unknown }) => void,
+    listener: (request: unknown, response: { once(event: 'close', listener: () => void): unknown }) => void,
   ): unknown;
 }
 
@@ -22,9 +22,9 @@ export class Drain {
   #onDone: (() => void) | undefined;
 
   constructor(server: Requests) {
-    server.on('request', (_request, answer) => {
+    server.on('request', (_request, response) => {
       this.#open += 1;
-      answer.once('close', () => {
+      response.once('close', () => {
         this.#open -= 1;
         if (this.#open === 0) this.#onDone?.();
       });

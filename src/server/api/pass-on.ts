@@ -25,9 +25,9 @@ export async function passOn(
   }
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, clients);
-  const answer = await leaderResponse({ target: leader, security: securityToPeers?.() }, request, gone);
-  stream.start(answer.status, passedHeaders(answer), () => gone.abort());
-  copyBody(answer, stream).catch((error: unknown) => {
+  const response = await leaderResponse({ target: leader, security: securityToPeers?.() }, request, gone);
+  stream.start(response.status, passedHeaders(response), () => gone.abort());
+  copyBody(response, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left
     log({ error: messageOf(error) }, 'log stream from the leader failed');
     stream.end(new OrionError('NO_LEADER', 'Lost the connection to the leader.', { cause: error }));

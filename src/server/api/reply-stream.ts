@@ -17,8 +17,8 @@ export class ReplyStream {
     this.#reply = reply;
     this.#socket = request.raw.socket;
     this.#clients = clients;
-    const { raw: answer } = reply;
-    clients.openStream({ socket: this.#socket, answer, onStop: (error) => this.end(error) });
+    const { raw: response } = reply;
+    clients.openStream({ socket: this.#socket, response, onStop: (error) => this.end(error) });
   }
 
   /** `onGone` is called when the reader goes away, or the stream has ended. */

@@ -44,8 +44,8 @@ export function buildWaitingApi(options: WaitingApiOptions): FastifyInstance {
     app.get(path, async (_request, reply) => sendJson(reply, 200, { status: 'ok' }));
   }
   for (const path of ['/ready', '/readyz']) {
-    const answer: ReadyResponse = { status: 'unavailable', reasons: [reason] };
-    app.get(path, async (_request, reply) => sendJson(reply, 503, answer));
+    const response: ReadyResponse = { status: 'unavailable', reasons: [reason] };
+    app.get(path, async (_request, reply) => sendJson(reply, 503, response));
   }
   const view = viewOf(options);
   app.get('/api/cluster', async (_request, reply) => sendJson(reply, 200, view));

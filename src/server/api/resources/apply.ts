@@ -35,9 +35,13 @@ export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
     await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
     const { index, result } = await submit(context, request, command);
     const located = await withLines(context.bodies, body, result);
-    const answer = responseOf('accepted', { index, result: located });
-    const warnings = [...stopped(context, answer), ...idleRoutes(context, answer), ...mistakesOf(command)];
-    return sendJson(reply, 202, warnings.length === 0 ? answer : { ...answer, warnings });
+    const response = responseOf('accepted', { index, result: located });
+    const warnings = [
+      ...stopped(context, response),
+      ...idleRoutes(context, response),
+      ...mistakesOf(command),
+    ];
+    return sendJson(reply, 202, warnings.length === 0 ? response : { ...response, warnings });
   });
 }
 
@@ -70,16 +74,16 @@ async function tried(
 ): Promise<ApplyResponse> {
   const { result, changes } = await controlPlane.dryRun(command, leftMs(body), role);
   const located = await withLines(bodies, body, result);
-  const answer = responseOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
+  const response = responseOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
   const { placement, warnings } = await turns.run(planner.dryRun(changes));
   return {
-    ...answer,
+    ...response,
     diff: diffOf(changes),
     placement,
     warnings: [
       ...warnings,
-      ...stopped({ controlPlane }, answer),
-      ...idleRoutes({ controlPlane }, answer),
+      ...stopped({ controlPlane }, response),
+      ...idleRoutes({ controlPlane }, response),
       ...mistakesOf(command),
     ],
   };

@@ -33,7 +33,7 @@ export function backupRoutes(
     try {
       await viewFor(request, reply, controlPlane);
       const { socket } = request.raw;
-      clients.openStream({ socket, answer: reply.raw, onStop: () => void reply.raw.destroy() });
+      clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
       clients.onWaiting(socket, true); // A2: it is never silent by itself
       const before = archives.named();
       const source = await controlPlane.openBackup();

@@ -61,8 +61,8 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
   for (const path of ['/ready', '/readyz']) {
     app.get(path, async (_request, reply) => {
       const reasons = controlPlane.notReady();
-      const answer: ReadyResponse = { status: reasons.length === 0 ? 'ok' : 'unavailable', reasons };
-      return sendJson(reply, reasons.length === 0 ? 200 : 503, answer);
+      const response: ReadyResponse = { status: reasons.length === 0 ? 'ok' : 'unavailable', reasons };
+      return sendJson(reply, reasons.length === 0 ? 200 : 503, response);
     });
   }
 }

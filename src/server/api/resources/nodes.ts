@@ -18,8 +18,8 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     const view = await viewFor(request, reply, controlPlane);
     const { name } = request.params;
     if (view.nodes.get(name) === undefined) throw absent('nodes', name);
-    const answer: LossResponse = { placement: await turns.run(planner.loss(name)) };
-    return sendJson(reply, 200, answer);
+    const response: LossResponse = { placement: await turns.run(planner.loss(name)) };
+    return sendJson(reply, 200, response);
   });
 
   for (const [verb, schedulable] of [

@@ -13,8 +13,8 @@ export function rebalanceRoutes(app: FastifyInstance, context: ApiContext): void
 
   app.get('/api/rebalance', async (request, reply) => {
     await viewFor(request, reply, controlPlane);
-    const answer: RebalanceResponse = { moves: await turns.run(planner.rebalance()) };
-    return sendJson(reply, 200, answer);
+    const response: RebalanceResponse = { moves: await turns.run(planner.rebalance()) };
+    return sendJson(reply, 200, response);
   });
 
   app.post<{ Params: { name: string } }>('/api/services/:name/move', async (request, reply) => {

@@ -77,10 +77,10 @@ export function securityRoutes(
     const asked = parseFields(rotateBodySchema, fields);
     allowResponse(request, limits.rotateMs);
     return sparing(request.raw.socket, async () => {
-      const answer = await registrar.rotate(asked, origin);
+      const response = await registrar.rotate(asked, origin);
       const own = controlPlane.view.table('token').get(callerOf(request.raw).name);
       const token = asked.finish && own !== undefined ? await access.tokenSigner()?.(own) : undefined;
-      return sendJson(reply, 200, { ...answer, ...(token !== undefined && { token }) });
+      return sendJson(reply, 200, { ...response, ...(token !== undefined && { token }) });
     });
   });
 }

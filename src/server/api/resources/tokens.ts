@@ -31,8 +31,8 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
       throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');
     }
     if (sign === undefined) {
-      const remedy = 'Lock it first: orion cluster lock.';
-      throw new OrionError('CONFLICT', `This cluster is open, and tokens have no effect. ${remedy}`);
+      const hint = 'Lock it first: orion cluster lock.';
+      throw new OrionError('CONFLICT', `This cluster is open, and tokens have no effect. ${hint}`);
     }
     const machine = context.access.machineOf(request.raw.socket);
     const isForMachine = machine?.role === 'peer' && request.headers.authorization === undefined;
@@ -41,9 +41,9 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
       ...asked,
       ...(isForMachine && { machine: machine.name }),
     });
-    const answer = accepted(result);
-    if (answer.kind !== 'object') throw new Error(`a token was made, and the answer is ${answer.kind}`);
-    const object = answer.object as Token;
+    const applied = accepted(result);
+    if (applied.kind !== 'object') throw new Error(`a token was made, and the answer is ${applied.kind}`);
+    const object = applied.object as Token;
     return sendJson(reply, 201, { token: await sign(object), object });
   });
 }

@@ -51,8 +51,11 @@ export function tunnelUpgrade(app: FastifyInstance, context: ApiContext, tunnels
     const replica = count(queryOf(request, ['replica']), 'replica', limits.replicasMax, undefined);
     const accept = (take: (client: WebSocket) => void): void => {
       let accepted: WebSocket | undefined;
-      const answer = request.socket;
-      clients.openStream({ socket: answer, answer, onStop: () => accepted?.terminate() });
+      clients.openStream({
+        socket: request.socket,
+        response: request.socket,
+        onStop: () => accepted?.terminate(),
+      });
       server.handleUpgrade(request, socket, head, (client) => {
         accepted = client;
         take(client);

@@ -14,7 +14,7 @@ export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
   const { view } = controlPlane;
 
   /** `read` is asked on the leader alone. */
-  const answer = async (
+  const serve = async (
     request: FastifyRequest,
     reply: FastifyReply,
     read: () => unknown,
@@ -24,10 +24,10 @@ export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
     return sendJson(reply, 200, await read());
   };
 
-  app.get('/api/usage', (request, reply) => answer(request, reply, () => usage.now()));
+  app.get('/api/usage', (request, reply) => serve(request, reply, () => usage.now()));
 
   app.get<Named>('/api/services/:name/usage', (request, reply) =>
-    answer(request, reply, () => {
+    serve(request, reply, () => {
       const { name } = request.params;
       if (view.services.get(name) === undefined) throw absent('services', name);
       return usage.ofService(name);
@@ -35,7 +35,7 @@ export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
   );
 
   app.get<Named>('/api/nodes/:name/usage', (request, reply) =>
-    answer(request, reply, async () => {
+    serve(request, reply, async () => {
       const { name } = request.params;
       if (view.nodes.get(name) === undefined) throw absent('nodes', name);
       const history = await usage.ofNode(name);

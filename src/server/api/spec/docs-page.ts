@@ -85,8 +85,9 @@ function schemaHtml(schema: JsonSchema): string {
     const must = Array.isArray(required) ? required : [];
     const fields = Object.entries(properties as Readonly<Record<string, JsonSchema>>).map(([name, field]) => {
       const optional = must.includes(name) ? '' : ' <i>optional</i>';
-      const told = typeof field['description'] === 'string' ? ` — ${escaped(field['description'])}` : '';
-      return `<li><code>${escaped(name)}</code> ${typeHtml(field)}${optional}${told}${schemaHtml(field)}</li>`;
+      const description =
+        typeof field['description'] === 'string' ? ` — ${escaped(field['description'])}` : '';
+      return `<li><code>${escaped(name)}</code> ${typeHtml(field)}${optional}${description}${schemaHtml(field)}</li>`;
     });
     return `<ul>${fields.join('')}</ul>`;
   }

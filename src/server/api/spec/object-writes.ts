@@ -17,14 +17,14 @@ interface Words {
   readonly description?: string;
 }
 
-/** `answer`: what is true after it. */
+/** `outcome`: the description of the 204 response. */
 export function deletion(
   kind: ObjectKind,
   words: Words,
   {
     access = 'developer',
-    answer = 'the object was deleted',
-  }: { readonly access?: Route['access']; answer?: string } = {},
+    outcome = 'the object was deleted',
+  }: { readonly access?: Route['access']; outcome?: string } = {},
 ): Route {
   return {
     method: 'delete',
@@ -33,7 +33,7 @@ export function deletion(
     tag: collectionOf(kind),
     ...words,
     headers: [ifMatch, idempotencyKey],
-    responses: { 204: nothing(answer) },
+    responses: { 204: nothing(outcome) },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
   };
 }

@@ -281,7 +281,7 @@ const nodes: readonly Route[] = [
   deletion(
     'Node',
     { summary: 'Delete a node that is down' },
-    { access: 'admin', answer: 'the node was deleted' },
+    { access: 'admin', outcome: 'the node was deleted' },
   ),
   {
     method: 'get',

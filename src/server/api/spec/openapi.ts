@@ -5,7 +5,7 @@ import type { Access } from '../../../model/security/roles.ts';
 import { version } from '../../../model/version.ts';
 import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import { type JsonSchema, jsonSchemas, schemaPath } from '../../../protocol/api/json-schemas.ts';
-import { type Answer, errorsOf, type Parameter, type Route } from './route.ts';
+import { type ResponseSpec, errorsOf, type Parameter, type Route } from './route.ts';
 import { routes } from './table.ts';
 
 /** As much of the form of OpenAPI as this document uses. */
@@ -124,7 +124,7 @@ const content = (type: string, schema: JsonSchema): Content => ({ [type]: { sche
 
 const reference = (name: string): JsonSchema => ({ $ref: schemaPath(name) });
 
-function responseOf({ description, content, headers = [] }: Answer): Response {
+function responseOf({ description, content, headers = [] }: ResponseSpec): Response {
   return {
     description,
     ...(headers.length === 0
@@ -149,7 +149,7 @@ function responseOf({ description, content, headers = [] }: Answer): Response {
 /** One response for each status; an error with the status of a regular response becomes another content type of it. */
 function responsesOf(route: Route): Record<string, Response> {
   const responses: Record<string, Response> = Object.fromEntries(
-    Object.entries(route.responses).map(([status, answer]) => [status, responseOf(answer)]),
+    Object.entries(route.responses).map(([status, response]) => [status, responseOf(response)]),
   );
   for (const code of errorsOf(route)) {
     const { status, title } = errorMeanings[code];

@@ -25,7 +25,7 @@ export interface Route {
   /** Type of a body that is no text. */
   readonly binaryBody?: string;
   /** By status. */
-  readonly responses: Readonly<Record<number, Answer>>;
+  readonly responses: Readonly<Record<number, ResponseSpec>>;
   /** Beside those that every route has: see {@link errorsOf}. */
   readonly errors: readonly ErrorCode[];
   /** The query is not looked at, so that whatever probes send is taken. */
@@ -42,7 +42,7 @@ export interface Parameter {
   readonly schema: JsonSchema;
 }
 
-export interface Answer {
+export interface ResponseSpec {
   readonly description: string;
   /** Absent: no body. */
   readonly content?: { readonly type: string; readonly schema: SchemaName | JsonSchema };
@@ -66,17 +66,17 @@ export function errorsOf(route: Route): readonly ErrorCode[] {
 
 // ── Responses ────────────────────────────────────────────────────────────────────────────────────────────
 
-export const jsonResponse = (schema: SchemaName, description: string): Answer => ({
+export const jsonResponse = (schema: SchemaName, description: string): ResponseSpec => ({
   description,
   content: { type: 'application/json', schema },
 });
 
-export const objectResponse = (schema: SchemaName, description: string): Answer => ({
+export const objectResponse = (schema: SchemaName, description: string): ResponseSpec => ({
   ...jsonResponse(schema, description),
   headers: [{ name: 'ETag', description: 'the resourceVersion, in quotes', schema: { type: 'string' } }],
 });
 
-export const listResponse = (schema: SchemaName, description: string): Answer => ({
+export const listResponse = (schema: SchemaName, description: string): ResponseSpec => ({
   ...jsonResponse(schema, description),
   headers: [
     { name: 'ETag', description: 'a weak ETag of the objects on this page', schema: { type: 'string' } },
@@ -84,18 +84,18 @@ export const listResponse = (schema: SchemaName, description: string): Answer =>
 });
 
 /** To a read whose If-None-Match names what there is. */
-export const unchangedResponse: Answer = {
+export const unchangedResponse: ResponseSpec = {
   description: 'not modified: the ETag in If-None-Match still matches',
   headers: [{ name: 'ETag', description: 'the same', schema: { type: 'string' } }],
 };
 
-export const nothing = (description: string): Answer => ({ description });
+export const nothing = (description: string): ResponseSpec => ({ description });
 
-/** `answer`, with the freshness headers. */
-export const fresh = (answer: Answer): Answer => ({
-  ...answer,
+/** `response`, with the freshness headers. */
+export const fresh = (response: ResponseSpec): ResponseSpec => ({
+  ...response,
   headers: [
-    ...(answer.headers ?? []),
+    ...(response.headers ?? []),
     {
       name: 'X-Orion-Index',
       description: 'the last log index that this peer had applied',

@@ -19,7 +19,7 @@ export const routesOfTokens: readonly Route[] = [
   deletion(
     'Token',
     { summary: 'Revoke an access token' },
-    { access: 'admin', answer: 'no connected peer accepts it any more' },
+    { access: 'admin', outcome: 'no connected peer accepts it any more' },
   ),
   {
     method: 'get',

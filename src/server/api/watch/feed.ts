@@ -77,14 +77,14 @@ export class WatchFeed {
   }
 
   #made({ index, changes }: Change): WatchText | undefined {
-    const told: WatchChange[] = [];
+    const selected: WatchChange[] = [];
     for (const { before, after } of changes) {
       const seen = this.#seen(before, after);
-      if (seen !== undefined) told.push(seen);
+      if (seen !== undefined) selected.push(seen);
     }
-    if (told.length === 0) return undefined;
+    if (selected.length === 0) return undefined;
     const id = String(index);
-    return new WatchText({ event: 'change', id, data: { resourceVersion: id, changes: told } });
+    return new WatchText({ event: 'change', id, data: { resourceVersion: id, changes: selected } });
   }
 
   #seen(wholeBefore: OrionObject | undefined, wholeAfter: OrionObject | undefined): WatchChange | undefined {

@@ -179,7 +179,7 @@ export class WatchHub {
     const { watchBookmarkMs, watchStatsMs } = this.#bounds;
     const isBookmark = this.#ticks % Math.ceil(watchBookmarkMs / watchStatsMs) === 0;
     if (isBookmark) for (const watcher of this.#watchers) watcher.bookmark();
-    if (this.#isAsking) this.#tellStats();
+    if (this.#isAsking) this.#sendStats();
     else this.#askForStats();
     this.#wakeAll(); // also checks stalled watchers
   }
@@ -189,19 +189,19 @@ export class WatchHub {
   #askForStats(): void {
     if (![...this.#watchers].some(({ wantsStats }) => wantsStats)) return;
     this.#isAsking = true;
-    const onAnswer = (value: LeaderStats | undefined): void => {
+    const onStats = (value: LeaderStats | undefined): void => {
       this.#isAsking = false;
       if (value !== undefined) this.#stats = { value, heardMs: this.#clock.monotonicMs() };
-      this.#tellStats();
+      this.#sendStats();
     };
-    this.#controlPlane.stats().then(onAnswer, () => onAnswer(undefined)); // no leader at the moment
+    this.#controlPlane.stats().then(onStats, () => onStats(undefined)); // no leader at the moment
   }
 
-  #tellStats(): void {
+  #sendStats(): void {
     if (this.#stats === undefined) return;
     const { value, heardMs } = this.#stats;
     const ageMs = Math.round(this.#clock.monotonicMs() - heardMs);
     const text = new WatchText({ event: 'stats', data: { ...value, ageMs } });
-    for (const watcher of this.#watchers) if (watcher.wantsStats) watcher.tell(text);
+    for (const watcher of this.#watchers) if (watcher.wantsStats) watcher.send(text);
   }
 }

@@ -31,15 +31,15 @@ export function watchRoutes(app: FastifyInstance, context: ApiContext, hub: Watc
   app.get('/api/watch', async (request, reply) => {
     const watch = asked(request.raw, context);
     if (request.method === 'HEAD') return reply.header('content-type', eventStream).send();
-    const { raw: answer } = reply;
+    const { raw: response } = reply;
     const { socket } = request.raw;
-    context.clients.openStream({ socket, answer, onStop: (error) => watcher.end(error) });
+    context.clients.openStream({ socket, response, onStop: (error) => watcher.end(error) });
     reply.hijack();
     const sink = new EventSink(reply);
     const watcher = hub.open(watch, sink);
-    answer.on('drain', () => hub.wake(watcher));
-    answer.on('close', () => hub.close(watcher));
-    if (answer.destroyed) hub.close(watcher);
+    response.on('drain', () => hub.wake(watcher));
+    response.on('close', () => hub.close(watcher));
+    if (response.destroyed) hub.close(watcher);
     else sink.start();
     return reply;
   });
@@ -59,8 +59,11 @@ export function watchUpgrade(app: FastifyInstance, context: ApiContext, hub: Wat
   return (request, socket, head) => {
     const watch = asked(request, context);
     let watcher: Watcher | undefined;
-    const answer = request.socket;
-    context.clients.openStream({ socket: answer, answer, onStop: (error) => watcher?.end(error) });
+    context.clients.openStream({
+      socket: request.socket,
+      response: request.socket,
+      onStop: (error) => watcher?.end(error),
+    });
     server.handleUpgrade(request, socket, head, (webSocket) => {
       const opened = hub.open(watch, new SocketSink(webSocket, socket, () => hub.wake(opened)));
       watcher = opened;

@@ -109,11 +109,11 @@ export class Watcher {
   /** Sends its position, from which the client can resume. */
   bookmark(): void {
     const id = String(this.#position);
-    this.tell(new WatchText({ event: 'bookmark', id, data: { resourceVersion: id } }));
+    this.send(new WatchText({ event: 'bookmark', id, data: { resourceVersion: id } }));
   }
 
   /** What is worth nothing later: left out while something waits. */
-  tell(text: WatchText): void {
+  send(text: WatchText): void {
     const mayTell = this.#isGreeted && !this.#isEnded && this.#stalledMs === undefined;
     if (mayTell && this.#sink.waiting <= this.#queueMax()) this.#sink.send([text.bytes(this.#sink.form)]);
   }
