@@ -1,7 +1,7 @@
-// Keeps the role `developer` away from privileged services and jobs (src/model/security/privileges.ts), in a secure cluster from level 3 on.
-//
-// Apply decides, and not the API, because the state may change between a check there and the entry. It looks at what a command changed
-// rather than at its kind, so that every way to write is covered.
+// Denies the role `developer` access to privileged services and jobs (src/model/security/privileges.ts), in a
+// secure cluster from level 3 on.
+// The check is in apply because the state may change between a check in the API and the entry. It examines
+// what a command changed rather than its kind, so that it covers every way to write.
 
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import { jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
@@ -27,7 +27,7 @@ type Owner = Service | Job;
 
 const isEnforced = (view: View): boolean => view.level >= 3 && view.security.cluster?.mode === 'locked';
 
-/** Refuses the command of a developer, which would make `changes` to `view`, if it needs `admin`. */
+/** Refuses a developer's command if it, or the `changes` that it would make to `view`, needs `admin`. */
 export function refusalForDeveloper(
   view: View,
   command: CommandBody,
@@ -43,12 +43,13 @@ export function refusalForDeveloper(
   return reason === undefined ? undefined : refused('FORBIDDEN', reason);
 }
 
-/** Why a developer may neither change nor enter `owner`; undefined if they may. */
+/** Why a developer may neither change `owner` nor run commands in it. Undefined if they may. */
 export function protectionOf(view: View, owner: Owner | undefined): string | undefined {
   if (owner === undefined || !isEnforced(view)) return undefined;
   const { kind, metadata, spec } = owner;
   const permitted = { directories: directoriesIn(view), inherited: inheritanceOf(metadata)?.mounts ?? [] };
-  // Hooks and `exec` reach replicas of older revisions, and a failed rollout goes back to the last complete one.
+  // Hooks and `exec` reach replicas of older revisions, and a failed rollout reverts to the last complete
+  // one.
   const replicas = view.assignmentsOfService(kind === 'Job' ? serviceNameOf(metadata.name) : metadata.name);
   const fallback =
     kind === 'Job'
@@ -89,7 +90,7 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
 function reasonForChange(view: View, { before, after }: RowChange): string | undefined {
   const row = after ?? before;
   if (row?.kind === 'Setting' || row?.kind === 'Secret') {
-    // Services get a new revision from it, and so are among the changes.
+    // Services that use it get a new revision, so they are already among the changes.
     const users = [...view.table('job').values()].filter((job) => uses(job, row.kind, row.metadata.name));
     return users.map((job) => protectionOf(view, job)).find((one) => one !== undefined);
   }
@@ -105,7 +106,7 @@ const askedOf = (owner: Owner): object => [
   owner.kind === 'Service' && owner.status.revision,
 ];
 
-/** An inherited mount that was taken out cannot be put back. */
+/** An inherited mount that was removed cannot be added again. */
 function reasonForSpec(view: View, next: Owner, old: Owner | undefined): string | undefined {
   const held = old === undefined ? [] : containerMounts(old.spec);
   const inherited = held.filter((mount) =>

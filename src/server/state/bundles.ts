@@ -34,14 +34,16 @@ interface Bundle {
   /** Log index of its first record. */
   readonly first: number;
   count: number;
-  /** Of its records' texts, with what parts them. */
+  /** Size of its records' texts, including separators. */
   bytes: number;
-  /** As it was made last, and the records that came since. */
+  /** The row as last encoded. `added` has the records appended since. */
   row: BundleRow | undefined;
   readonly added: string[];
-  /** Of its row, as the hash has it; 0 for none, undefined of one that was loaded and not looked at since. */
+  /**
+   * The digest included in the hash: 0 if none is, undefined if the bundle was loaded and not yet digested.
+   */
   digest: bigint | undefined;
-  /** A flush has taken it, or it was loaded: when it goes, its row has to go. */
+  /** It was flushed or loaded, so dropping it must delete its row. */
   isStored: boolean;
 }
 
@@ -52,11 +54,11 @@ export class Bundles {
   readonly #bundles: Bundle[] = [];
   #count = 0;
   #bytes = 0;
-  /** What the digests of rows have changed since that was taken. */
+  /** Change of the digest sum since the last `takeDelta`. */
   #delta = 0n;
-  /** The last bundle has records that the hash does not have. */
+  /** The last bundle has records that the hash does not include yet. */
   #isHashBehind = false;
-  /** To be written, and to be deleted. */
+  /** Bundles that the next flush writes. `#gone` has the keys that it deletes. */
   readonly #dirty = new Set<Bundle>();
   readonly #gone = new Set<RowKey>();
 
@@ -65,7 +67,7 @@ export class Bundles {
     this.#bounds = bounds;
   }
 
-  /** One more row of this kind as a disk holds it, behind those before. */
+  /** Appends a stored row. */
   load(row: BundleRow): void {
     assert(row.kind === this.#kind, 'bundles are of one kind');
     const { first, count } = row;
@@ -80,23 +82,23 @@ export class Bundles {
     return this.#count;
   }
 
-  /** Of all of them. */
+  /** Size of all bundles. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** Bundles. */
+  /** Number of bundles. */
   get length(): number {
     return this.#bundles.length;
   }
 
-  /** The next record begins a bundle. */
+  /** Whether the next record starts a new bundle. */
   get isLastFull(): boolean {
     const last = this.#bundles.at(-1);
     return last === undefined || this.#isFull(last);
   }
 
-  /** Of the oldest bundle; there is one. */
+  /** Requires at least one bundle. */
   get oldest(): { readonly first: number; readonly count: number } {
     return present(this.#bundles[0], 'there is a bundle');
   }
@@ -121,12 +123,12 @@ export class Bundles {
     return this.#rowOf(present(this.#bundles[position], 'there is a bundle at that position'));
   }
 
-  /** Position of the first that begins at `index` or behind it: `length` when none does. */
+  /** Position of the first bundle that starts at or after `index`, or `length` if there is none. */
   positionFrom(index: number): number {
     return firstWhere(this.#bundles, ({ first }) => first >= index);
   }
 
-  /** One more record, of the entry at `index`. */
+  /** Appends the record of the entry at `index`. */
   push(index: number, text: string): void {
     let bundle = this.#bundles.at(-1);
     if (bundle === undefined || this.#isFull(bundle)) {
@@ -157,7 +159,7 @@ export class Bundles {
     if (bundle.isStored) this.#gone.add(this.#keyOf(bundle));
   }
 
-  /** What the sum of digests (state-hash.ts) has changed by since this was asked last. */
+  /** Change of the digest sum (state-hash.ts) since the last call. */
   takeDelta(): bigint {
     this.#addUp();
     const delta = this.#delta;
@@ -165,7 +167,7 @@ export class Bundles {
     return delta;
   }
 
-  /** Puts what changed since the last call among `rows`. */
+  /** Adds the rows changed since the last call to `rows`. */
   takeDirty(rows: Map<RowKey, Row | undefined>): void {
     for (const key of this.#gone) rows.set(key, undefined);
     for (const bundle of this.#dirty) {
@@ -180,7 +182,7 @@ export class Bundles {
     return count >= this.#bounds.recordsMax || bytes >= this.#bounds.bytesMax;
   }
 
-  /** The hash has all of the last bundle; it always has all of the others. */
+  /** Brings the hash up to date with the last bundle. The others are always included. */
   #addUp(): void {
     if (!this.#isHashBehind) return;
     const bundle = present(this.#bundles.at(-1), 'what is behind is there');
@@ -204,7 +206,7 @@ export class Bundles {
     if (row !== undefined) added.unshift(recordsIn(row));
     const head = { kind: this.#kind, first, count };
     bundle.row = { kind: this.#kind, first, count, text: bundleText(head, added.join(',')) };
-    added.length = 0; // a list that is only dropped keeps its texts alive until the next full garbage collection
+    added.length = 0; // just dropping the array would keep its texts alive until the next full garbage collection
     return bundle.row;
   }
 }

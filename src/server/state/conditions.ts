@@ -14,7 +14,7 @@ export function withConditions(
   time: string,
 ): Condition[] {
   // Share the unchanged array between versions of an object: the change window keeps thousands of them.
-  if (updates.every((update) => conditions.some((one) => says(one, update)))) return conditions;
+  if (updates.every((update) => conditions.some((one) => matches(one, update)))) return conditions;
   const byType = new Map(conditions.map((condition) => [condition.type, condition]));
   for (const { type, status, reason, message } of updates) {
     const before = byType.get(type);
@@ -25,7 +25,7 @@ export function withConditions(
   return [...byType.values()].sort((a, b) => byCodeUnits(a.type, b.type));
 }
 
-const says = (condition: Condition, { type, status, reason, message }: ConditionUpdate): boolean =>
+const matches = (condition: Condition, { type, status, reason, message }: ConditionUpdate): boolean =>
   condition.type === type &&
   condition.status === status &&
   condition.reason === reason &&

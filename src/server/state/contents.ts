@@ -29,7 +29,7 @@ export interface Contents {
   security: SecurityRecords;
 }
 
-/** All of them, as a disk holds them. */
+/** All rows in their stored form. */
 export function* rowsOf(contents: Contents): Generator<Row> {
   const { tables, window, operations, revisions, level, security } = contents;
   for (const table of tableNames) {
@@ -43,10 +43,10 @@ export function* rowsOf(contents: Contents): Generator<Row> {
   yield* contents.queues.values();
 }
 
-/** Rows of objects in one step. */
-const rowsAStep = 1_000;
+/** Rows loaded between two yields. */
+const rowsPerStep = 1_000;
 
-/** `rows` in any order, in steps (C1). */
+/** Loads `rows`, given in any order, in steps (C1). */
 export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Contents> {
   let count = 0;
   const tables = makeTables();
@@ -92,14 +92,14 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
         putRow(tables, row);
     }
     count += 1;
-    if (count % rowsAStep === 0) yield;
+    if (count % rowsPerStep === 0) yield;
   }
   for (const head of heads) {
     const { kind: of, metadata } = head.object;
     const key = specKey(of, metadata.name);
     putRow(tables, joined(head, present(specs.get(key), 'an object has a spec')));
     count += 1;
-    if (count % rowsAStep === 0) yield;
+    if (count % rowsPerStep === 0) yield;
   }
   const window = new ChangeWindow((table, name) => tables[table].get(name));
   yield* window.load(changes.sort(oldestFirst));
@@ -116,10 +116,10 @@ export function* contentsInSteps(rows: Iterable<Row>): Generator<undefined, Cont
   };
 }
 
-/** As {@link contentsInSteps}, all at once. */
+/** Like {@link contentsInSteps}, without yielding. */
 export const contentsOf = (rows: Iterable<Row>): Contents => atOnce(contentsInSteps(rows));
 
-/** Takes all steps, one after the other. */
+/** Runs a generator to completion. */
 export function atOnce<T>(steps: Generator<undefined, T>): T {
   for (;;) {
     const { done, value } = steps.next();

@@ -1,15 +1,15 @@
-// Finds the log index of a recent operation by its id, without keeping the id: hash chains over a ring, as in a compressor's window.
-// Why not a Map: 100,000 strings that come and go cost 10 MB, cache misses, and long garbage collections.
-//
-// I1. Ids leave in the order in which they came, so a chain simply ends at the first one that has left.
-// I2. Different ids can have the same hash: the caller compares the record that it finds.
+// Finds the log index of a recent operation by its id without storing the id, using hash chains over a ring
+// as in a compressor's window.
+// A Map with a turnover of 100,000 strings would cost 10 MB, cache misses and long garbage collections.
+// I1. Ids are evicted in insertion order, so a chain simply ends at the first evicted one.
+// I2. Different ids can have the same hash, so the caller verifies the record that it finds.
 
 import { assert } from '../../lib/assert.ts';
 
 const firstCapacity = 256;
 
 export class IdIndex {
-  /** Ids are numbered from 1. These are the ones that are held, `[first, next)`. */
+  /** Ids are numbered from 1. The index holds `[first, next)`. */
   #first = 1;
   #next = 1;
   /** By number, modulo the capacity. */
@@ -31,12 +31,12 @@ export class IdIndex {
     assert(this.#first <= this.#next, 'only ids that are held leave');
   }
 
-  /** The first result of `look`, which is called with each log index at which `id` may stand (I2). */
-  find<Found>(id: string, look: (index: number, id: string) => Found | undefined): Found | undefined {
+  /** Calls `lookup` with each candidate log index of `id` (I2), and returns its first defined result. */
+  find<Found>(id: string, lookup: (index: number, id: string) => Found | undefined): Found | undefined {
     const hash = hashOf(id);
     const mask = this.#hashes.length - 1;
     for (let at = this.#newest[hash & mask] ?? 0; at >= this.#first; at = this.#older[at & mask] ?? 0) {
-      const found = this.#hashes[at & mask] === hash ? look(this.#indexes[at & mask] ?? 0, id) : undefined;
+      const found = this.#hashes[at & mask] === hash ? lookup(this.#indexes[at & mask] ?? 0, id) : undefined;
       if (found !== undefined) return found;
     }
     return undefined;

@@ -1,4 +1,4 @@
-// Bounds of the replicated state, each named with its unit.
+// Limits of the replicated state.
 
 export const stateLimits = {
   secretsMax: 1_000,
@@ -6,16 +6,16 @@ export const stateLimits = {
   tokensMax: 1_000,
   /** Logouts and used links that the state records for one token; beyond that, its oldest sessions end. */
   endedSessionsMax: 100,
-  /** Remembered of why a write was refused, in characters. */
+  /** Stored length of a refusal's message. */
   operationMessageCharsMax: 1_024,
-  /** Remembered of what one write changed; the rest is left out. */
+  /** Changes stored per operation. The rest are omitted. */
   operationChangesMax: 1_000,
-  /** Bindings of deleted services that a node remembers; the oldest are dropped. */
+  /** Bindings of deleted services kept per node. The oldest are dropped. */
   leftDataMax: 100,
   /** Invitations to join the cluster that are open at once. */
   invitesMax: 100,
   /** Cross-signed CA certificates that are kept at level 2. From level 3 on, there is one for each rotation that a token outlives. */
   crossCertificatesMax: 4,
-  /** Runs of hooks of one service whose end is not known; beyond it the oldest is forgotten. */
+  /** Unfinished hook runs per service. The oldest are dropped. */
   hookRunsMax: 8,
 } as const;

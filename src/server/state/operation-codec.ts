@@ -18,14 +18,14 @@ export function recordOf(row: OperationRow, before: OperationRow | undefined): s
   const record: unknown[] = [
     row.index,
     row.id,
-    told(row.time, before?.time),
-    told(row.actor, before?.actor),
-    told(row.method, before?.method),
-    told(row.path, before?.path),
-    told(row.from, before?.from),
-    told(row.agent, before?.agent),
-    told(row.code, before?.code),
-    told(row.status, before?.status),
+    unlessRepeated(row.time, before?.time),
+    unlessRepeated(row.actor, before?.actor),
+    unlessRepeated(row.method, before?.method),
+    unlessRepeated(row.path, before?.path),
+    unlessRepeated(row.from, before?.from),
+    unlessRepeated(row.agent, before?.agent),
+    unlessRepeated(row.code, before?.code),
+    unlessRepeated(row.status, before?.status),
   ];
   const { bodyDigest, changes, leader, members, message, object } = row;
   const more = { bodyDigest, changes, leader, members, message, object } satisfies Record<
@@ -36,7 +36,8 @@ export function recordOf(row: OperationRow, before: OperationRow | undefined): s
   return canonicalText(record);
 }
 
-const told = <Value>(value: Value, before: Value | undefined): Value | 0 => (value === before ? 0 : value);
+const unlessRepeated = <Value>(value: Value, before: Value | undefined): Value | 0 =>
+  value === before ? 0 : value;
 
 /** A bundle that contains only `row`. */
 export function operationBundle(row: OperationRow): BundleRow {

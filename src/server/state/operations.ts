@@ -29,9 +29,9 @@ export class Operations {
   readonly #bounds: OperationBounds;
   readonly bundles: Bundles;
   readonly #ids = new IdIndex();
-  /** Of the last bundle, while it has room. */
+  /** The operations of the last bundle, until it is full. */
   #open: OperationRow[] = [];
-  /** The bundle that was looked into last. */
+  /** The most recently decoded bundle. */
   #read: { readonly row: BundleRow; readonly rows: readonly OperationRow[] } | undefined;
 
   constructor(bounds: OperationBounds = limits) {
@@ -39,7 +39,10 @@ export class Operations {
     this.bundles = new Bundles('Operations', bounds.bundle);
   }
 
-  /** `rows` in the order of their records, a bundle a step; it is empty before, and whole after the last step. */
+  /**
+   * Loads `rows`, given in record order, one bundle per step. The store must be empty, and is usable after
+   * the last step.
+   */
   *load(rows: readonly BundleRow[]): Generator<undefined, void> {
     assert(this.size === 0, 'what is loaded comes first');
     for (const [position, row] of rows.entries()) {
@@ -54,19 +57,19 @@ export class Operations {
     return this.bundles.count;
   }
 
-  /** Operations up to here may be forgotten; 0 while none can be. */
+  /** Operations up to this index may have been evicted. 0 if none can have been. */
   get start(): number {
     const { operationsMax, operationsBytesMax, bundle = defaultBundle } = this.#bounds;
-    const room = bundle.bytesMax + recordBytesMax;
-    const isFull = this.size >= operationsMax || this.bundles.bytes > operationsBytesMax - room; // Q2
+    const headroom = bundle.bytesMax + recordBytesMax;
+    const isFull = this.size >= operationsMax || this.bundles.bytes > operationsBytesMax - headroom; // Q2
     return isFull ? this.bundles.oldest.first - 1 : 0;
   }
 
   get(id: string): OperationRow | undefined {
-    return this.#ids.find(id, this.#lookAt);
+    return this.#ids.find(id, this.#lookup);
   }
 
-  readonly #lookAt = (index: number, id: string): OperationRow | undefined =>
+  readonly #lookup = (index: number, id: string): OperationRow | undefined =>
     this.#at(this.bundles.positionFrom(index + 1) - 1).find((row) => row.id === id);
 
   /** At most `count` with an index below `index`, newest first. */
@@ -87,7 +90,7 @@ export class Operations {
     return this.bundles.countBefore(position - 1) + inside.length;
   }
 
-  /** One more, the newest; `get` knows none of its id. */
+  /** Appends an operation whose id must be new. */
   push(row: OperationRow): void {
     assert(this.get(row.id) === undefined, 'an operation is written once');
     this.bundles.push(row.index, recordOf(row, this.#open.at(-1)));
@@ -109,7 +112,7 @@ export class Operations {
     this.bundles.dropOldest();
   }
 
-  /** Those of the bundle at that position, oldest first. */
+  /** The operations of the bundle at `position`, oldest first. */
   #at(position: number): readonly OperationRow[] {
     if (position === this.bundles.length - 1 && this.#open.length > 0) return this.#open;
     const row = this.bundles.row(position);
@@ -118,10 +121,10 @@ export class Operations {
   }
 }
 
-/** What the names of all peers take, as they were and as they are, at most, in characters. */
+/** Upper bound for the names of all peers before and after a membership change. */
 const memberCharsMax = 8_192;
 
-/** The most that one record may take: one with as many changes as a request may ask for. Three bytes at most are a character. */
+/** Upper bound for one record, with the maximum number of changes. A character takes at most three bytes. */
 const recordBytesMax =
   3 *
   (1_024 +

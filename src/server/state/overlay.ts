@@ -43,7 +43,7 @@ interface RunningEntry {
   readonly time: number;
 }
 
-/** Of the cluster in which it runs, and who asked for it. */
+/** The cluster in which the command runs, and the actor that requested it. */
 interface Origin {
   readonly clusterId: string;
   readonly actor: string;
@@ -52,20 +52,25 @@ interface Origin {
 /** What an entry changes. */
 export interface Sealed {
   readonly changes: readonly RowChange[];
-  /** Active from the next entry on; undefined: as before. */
+  /** The level that is active from the next entry on. Undefined if unchanged. */
   readonly level: number | undefined;
   /** Revisions to put, and to delete. */
   readonly revisions: readonly { readonly row: RevisionRow; readonly isGone: boolean }[];
-  /** Takes the place of what there is; undefined: it stays. */
+  /** Replaces all security records. Undefined if unchanged. */
   readonly security: SecurityRecords | undefined;
   readonly messages: ReturnType<QueueOverlay['writes']>;
 }
 
-/** By table and name; undefined for a row that is deleted. Most entries write to one table: there are maps only of those. */
+/**
+ * By table and name; undefined for a deleted row. Maps are created lazily, because most entries write to one
+ * table.
+ */
 type Writes = { [Name in TableName]?: Map<string, RowOf[Name] | undefined> };
 
-/** Each entry has so many numbers for the fences of its replicas. Rows depend on it: a change needs a new level. */
-const fencesAnEntry = 100;
+/**
+ * Fence numbers reserved for the replicas of each entry. Rows depend on it, so changing it needs a new level.
+ */
+const fencesPerEntry = 100;
 
 export class Overlay {
   readonly index: number;
@@ -73,22 +78,25 @@ export class Overlay {
   readonly time: string;
   /** The same in milliseconds since 1970. */
   readonly timeMs: number;
-  /** Who asked for this entry. */
+  /** The actor that requested this entry. */
   readonly actor: string;
-  /** The active level: what this entry may write, and how apply behaves, follows from it (src/model/level.ts, L3). */
+  /**
+   * The active level, which determines what this entry may write and how apply behaves (src/model/level.ts,
+   * L3).
+   */
   readonly level: number;
   #raisedLevel: number | undefined;
   readonly #clusterId: string;
   readonly #tables: Tables;
   readonly #base: Pick<Contents, 'revisions' | 'security' | 'queues' | 'operations'>;
   readonly #writes: Writes = {};
-  /** Its keys. */
+  /** The keys of `#writes`. */
   readonly #written: TableName[] = [];
-  /** Of each service whose revisions this entry writes, all that it leaves; oldest first. */
+  /** The resulting revisions, oldest first, of each service whose revisions this entry writes. */
   #revisions: Map<string, readonly RevisionRow[]> | undefined;
-  /** Names whose status is derived anew when sealing (O4). */
+  /** Names whose status `seal` recomputes (O4). */
   #touched: { readonly services: Set<string>; readonly nodes: Set<string> } | undefined;
-  /** A copy, made when it is asked for. */
+  /** A copy, made on first use. */
   #security: SecurityRecords | undefined;
   #queues: QueueOverlay | undefined;
   #created = 0;
@@ -120,7 +128,7 @@ export class Overlay {
     return this.#writes[table]?.has(name) === true;
   }
 
-  /** How many rows the table has without what this entry writes. */
+  /** The table's size before this entry's writes. */
   sizeBefore(table: TableName): number {
     return this.#tables[table].size;
   }
@@ -185,7 +193,10 @@ export class Overlay {
     return merged(base, this.#writes.assignment, (row) => row.spec.node === name);
   }
 
-  /** Metadata of a row that this entry creates. Its uid says where it was born, and so is never used twice. */
+  /**
+   * Metadata for a row that this entry creates. The uid includes the cluster id and log index, so it is never
+   * reused.
+   */
   metadata({ name, labels, owner }: Pick<Metadata, 'name' | 'labels' | 'owner'>): Metadata {
     assert(this.#clusterId !== '', 'no command stands before genesis');
     this.#created += 1;
@@ -202,11 +213,11 @@ export class Overlay {
     };
   }
 
-  /** Of a replica that this entry places: higher than all before it. */
+  /** The fence of a replica that this entry places, higher than all earlier ones. */
   nextFence(): number {
-    assert(this.#placed < fencesAnEntry, 'an entry places few replicas');
+    assert(this.#placed < fencesPerEntry, 'an entry places few replicas');
     this.#placed += 1;
-    return this.index * fencesAnEntry + this.#placed - 1;
+    return this.index * fencesPerEntry + this.#placed - 1;
   }
 
   put<Name extends TableName>(table: Name, row: RowOf[Name]): void {
@@ -224,7 +235,7 @@ export class Overlay {
     return this.#revisions?.get(service) ?? this.#base.revisions.of(service);
   }
 
-  /** It takes the place of the row of the same service and revision, if there is one. */
+  /** Replaces the row of the same service and revision, if there is one. */
   putRevision(row: RevisionRow): void {
     const rows = [...this.#otherRevisions(row), row].sort((a, b) => a.revision - b.revision);
     (this.#revisions ??= new Map()).set(row.service, rows);
@@ -239,7 +250,7 @@ export class Overlay {
     return this.revisionsOf(service).filter((other) => other.revision !== revision);
   }
 
-  /** To be read and written. */
+  /** A writable copy of the security records. */
   get security(): SecurityRecords {
     this.#security ??= new SecurityRecords(this.#base.security.values());
     return this.#security;
@@ -254,7 +265,7 @@ export class Overlay {
     this.#raisedLevel = level;
   }
 
-  /** What this entry changes. Nothing is written after it. */
+  /** Returns the changes of this entry. The overlay must not be written afterwards. */
   seal(): Sealed {
     if (this.#touched !== undefined) {
       for (const name of this.#touched.services) this.#deriveService(name);
@@ -308,7 +319,7 @@ export class Overlay {
     if (row.kind === 'Node') {
       const { name } = row.metadata;
       nodes.add(name);
-      // Every agent registers with each new leader, and mostly nothing has changed for the services.
+      // Every agent registers with each new leader, which usually changes nothing for the services.
       if (this.level >= 2 && isSameForServices(this.#tables.node.get(name), this.get('node', name))) return;
       for (const assignment of this.assignmentsOfNode(name)) services.add(assignment.spec.service);
       for (const { metadata, spec } of this.services())
@@ -343,7 +354,7 @@ export class Overlay {
   }
 }
 
-/** `base` as `writes` leave it, in the order of names. */
+/** `base` with `writes` applied, sorted by name. */
 function merged<T extends ObjectRow>(
   base: readonly T[],
   writes: ReadonlyMap<string, T | undefined> | undefined,
@@ -351,7 +362,7 @@ function merged<T extends ObjectRow>(
 ): readonly T[] {
   if (writes === undefined) return base;
   if (writes.size === 1) {
-    // As most entries do: no other row has to be read.
+    // Fast path for the common case: no other row has to be read.
     const [[name, row]] = [...writes] as [[string, T | undefined]];
     const at = firstWhere(base, ({ metadata }) => metadata.name >= name);
     const replaced = base[at]?.metadata.name === name ? 1 : 0;

@@ -23,7 +23,7 @@ export class Revisions {
     for (const rows of this.#byService.values()) yield* rows;
   }
 
-  /** It takes the place of the row of the same service and revision, if there is one. */
+  /** Replaces the row of the same service and revision, if there is one. */
   put(row: RevisionRow): RowWrite {
     const rows = this.of(row.service);
     const before = rows.find(({ revision }) => revision === row.revision);

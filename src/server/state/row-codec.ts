@@ -14,7 +14,7 @@ export function encodeRow(row: Row): string {
   return isBundle(row) ? row.text : canonicalText(row);
 }
 
-/** Of text that `encodeRow` made. Throws `SyntaxError` on what is no JSON. */
+/** The inverse of `encodeRow`. Throws `SyntaxError` on invalid JSON. */
 export function decodeRow(text: string): Row {
   const head = bundleHead.exec(text);
   if (head === null) return JSON.parse(text) as Row;
@@ -26,12 +26,12 @@ const bundleHead = /^\["(Changes|Operations)",(\d+),(\d+),\[/;
 
 const isBundle = (row: Row): row is BundleRow => row.kind === 'Changes' || row.kind === 'Operations';
 
-/** `records`: their texts, parted by commas. */
+/** `records`: the comma-separated texts of the records. */
 export function bundleText({ kind, first, count }: Omit<BundleRow, 'text'>, records: string): string {
-  return [`["${kind}",${first},${count},[`, records, ']]'].join(''); // in one piece: each flush would copy a concatenation
+  return [`["${kind}",${first},${count},[`, records, ']]'].join(''); // a flat string: each flush would copy a concatenation
 }
 
-/** The texts of its records, parted by commas. */
+/** The comma-separated texts of a bundle's records. */
 export function recordsIn({ text }: BundleRow): string {
   const head = bundleHead.exec(text);
   assert(head !== null, 'a bundle has the form of one');
@@ -43,16 +43,16 @@ export function decodeBundle({ text }: BundleRow): readonly unknown[] {
   return (JSON.parse(text) as readonly [string, number, number, readonly unknown[]])[3];
 }
 
-/** Of any plain value. */
+/** Encodes any plain value. */
 export function canonicalText(value: unknown): string {
-  // What comes from a disk is in order, as is what those make who write most: twice as fast, for the same text.
+  // Rows from disk and from the hottest commands are already in order. Skipping the copy is twice as fast.
   const ordered = isInOrder(value, true) ? value : orderedCopy(value);
   return ordered === unorderable ? orderedText(value) : JSON.stringify(ordered);
 }
 
 /**
- * Whether the keys of every object in it stand in the order of their code units, and none is undefined. `mayLack`: a key may be
- * undefined, since the encoder leaves it out.
+ * Whether all nested keys are sorted by code unit and no value is undefined. `mayLack` permits undefined
+ * values, which the encoder omits.
  */
 export function isInOrder(value: unknown, mayLack = false): boolean {
   if (typeof value !== 'object' || value === null) return value !== undefined;
@@ -72,10 +72,12 @@ export function isInOrder(value: unknown, mayLack = false): boolean {
   return true;
 }
 
-/** Stands for a value with a key that a copy may not keep in its place. */
+/** Marks a value with a key whose position a copy may not preserve. */
 const unorderable = Symbol('unorderable');
 
-/** A copy with its keys in order. It and its text take a third of the memory of a text that is put together piece by piece. */
+/**
+ * A copy with sorted keys. The copy and its text take a third of the memory of a text built by concatenation.
+ */
 function orderedCopy(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   if (Array.isArray(value)) {
@@ -92,7 +94,7 @@ function orderedCopy(value: unknown): unknown {
   return copy;
 }
 
-/** Objects move keys that are whole numbers to the front, and an assignment to `__proto__` makes no key. */
+/** Objects move integer keys to the front, and assigning to `__proto__` creates no key. */
 const keepsItsPlace = (key: string): boolean => key.charCodeAt(0) > '9'.charCodeAt(0) && key !== '__proto__';
 
 function orderedText(value: unknown): string {

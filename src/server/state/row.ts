@@ -13,21 +13,21 @@ import type { SecurityRecord } from '../../model/security/security.ts';
 /** `table/name`. */
 export type RowKey = Brand<string, 'RowKey'>;
 
-/** Any object of the state; which one, its `kind` says. */
+/** Any object of the state, discriminated by `kind`. */
 export type ObjectRow = OrionObject;
 
-/** Records in the order of their entries, many in one row (bundles.ts). It is kept as the text that it is stored as. */
+/** Many records, in log order, in one row (bundles.ts). Kept in its stored text form. */
 export interface BundleRow {
-  /** Changes: of the window (window.ts). Operations: what became of users' writes (operations.ts). */
+  /** Changes: the change window (window.ts). Operations: outcomes of user writes (operations.ts). */
   readonly kind: 'Changes' | 'Operations';
-  /** Log index of the first of them. */
+  /** Log index of the first record. */
   readonly first: number;
   readonly count: number;
-  /** row-codec.ts. */
+  /** See row-codec.ts. */
   readonly text: string;
 }
 
-/** A service or an assignment without its spec, which is large and stands in a row of its own (stored.ts). */
+/** A service or assignment without its large spec, which has a separate row (stored.ts). */
 export interface HeadRow {
   readonly kind: 'Head';
   readonly object: Omit<Service, 'spec'> | Omit<Assignment, 'spec'>;
@@ -41,7 +41,7 @@ export interface SpecRow {
   readonly spec: Service['spec'] | Assignment['spec'];
 }
 
-/** Anything beside the objects. */
+/** Rows other than objects. */
 type RecordRow = BundleRow | RevisionRow | LevelRow | SecurityRecord | MessageRow;
 
 export type Row = ObjectRow | HeadRow | SpecRow | RecordRow;
@@ -68,19 +68,19 @@ type RecordTable =
 
 export const rowKey = (table: TableName | RecordTable, name: string): RowKey => `${table}/${name}` as RowKey;
 
-/** Of the row that holds the spec of a large object. */
+/** The key of a large object's spec row. */
 export const specKey = (kind: SpecRow['of'], name: string): RowKey =>
   rowKey('spec', `${tableOf({ kind })}/${name}`);
 
-/** Of the one row that holds the active level; there is none at level 1. */
+/** The key of the active level. The row does not exist at level 1. */
 export const levelKey = rowKey('level', 'active');
 
-/** Of the one row that says how the cluster is protected; an open cluster has none. */
+/** The key of the cluster's security row. The row does not exist in an insecure cluster. */
 export const securityKey = rowKey('security', 'cluster');
 
 export const messageKey = ({ queue, id }: MessageKey): RowKey => rowKey('message', `${queue}/${id}`);
 
-/** Under which a row is stored, and digested. */
+/** The key under which a row is stored and digested. */
 export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'first'>): RowKey {
   switch (row.kind) {
     case 'Head':
@@ -112,5 +112,5 @@ export function keyOf(row: Exclude<Row, BundleRow> | Pick<BundleRow, 'kind' | 'f
   }
 }
 
-/** `a < b` by code units: never `localeCompare` in what is replicated. */
+/** Compares by code units. Replicated code must never use `localeCompare`. */
 export const byCodeUnits = (a: string, b: string): number => (a < b ? -1 : a > b ? 1 : 0);

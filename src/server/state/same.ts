@@ -1,8 +1,8 @@
-// Equality of plain values, whatever the order of their keys: a manifest whose author moved a line changes nothing.
+// Equality of plain values regardless of key order, so that reordering a manifest changes nothing.
 
 /**
- * Deep equality of JSON-like values. A key whose value is undefined counts as absent. Every write is compared with what was there:
- * nothing is allocated for it.
+ * Deep equality of JSON-like values. A key whose value is undefined counts as absent. Avoids allocations,
+ * because it runs for every write.
  */
 export function same(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;
@@ -17,7 +17,7 @@ export function same(a: unknown, b: unknown): boolean {
   }
   const left = a as Readonly<Record<string, unknown>>;
   const right = b as Readonly<Record<string, unknown>>;
-  let more = 0; // keys of the left one that the right one lacks
+  let more = 0; // difference in the number of defined keys
   for (const key in left) {
     if (left[key] === undefined) continue;
     if (!Object.hasOwn(right, key) || !same(left[key], right[key])) return false;

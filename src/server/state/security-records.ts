@@ -1,4 +1,4 @@
-// The records of a cluster's security (src/model/security/security.ts): few, and seldom written.
+// Stores a cluster's security records (src/model/security/security.ts), which are few and rarely written.
 
 import type {
   CredentialRow,
@@ -52,7 +52,7 @@ export class SecurityRecords implements SecurityView {
     return this.values().filter((row) => row.kind === 'SealedSecret');
   }
 
-  /** In the order of their keys. */
+  /** Sorted by key. */
   values(): readonly SecurityRecord[] {
     return [...this.#rows].sort(([a], [b]) => byCodeUnits(a, b)).map(([, row]) => row);
   }
@@ -65,7 +65,7 @@ export class SecurityRecords implements SecurityView {
     this.#rows.delete(keyOf(row));
   }
 
-  /** What makes these records of those in `before`. */
+  /** The writes that turn `before` into these records. */
   writesSince(before: SecurityRecords): readonly RowWrite[] {
     const keys = new Set([...before.#rows.keys(), ...this.#rows.keys()]);
     return [...keys].flatMap((key) => {

@@ -19,7 +19,7 @@ export function rowDigest(key: RowKey, text: string): bigint {
   return digest128(`${key}\n${text}`);
 }
 
-/** `delta`: digests of rows that came, less those of rows that went. */
+/** `delta`: digests of added rows minus those of removed rows. */
 export function addDigests(sum: bigint, delta: bigint): bigint {
   return BigInt.asUintN(128, sum + delta);
 }
@@ -29,19 +29,19 @@ export function hashOf(sum: bigint): string {
   return sum.toString(16).padStart(32, '0');
 }
 
-/** Of a state without rows. */
+/** The hash of a state without rows. */
 export const emptyStateHash = hashOf(0n);
 
-/** Rows that may wait for their digests, */
+/** Maximum number of rows that wait to be digested. */
 const changedMax = 256;
-/** and about as much text of them, where it is large. */
+/** Approximate maximum size of those rows. */
 const changedCharsMax = 256 * 1024;
-/** Once more wait, so many are digested in one go: about a millisecond. */
+/** Rows digested in one batch when a limit is reached. Takes about a millisecond. */
 const digestedAtOnce = 64;
 
 /**
- * The hash of rows in memory. A row that changes many times in a short while is digested once, as it is; as it was it was
- * digested before, and that number is kept. Whoever looks at the hash waits for few of them.
+ * The hash of the rows in memory. Digests are deferred, so a row that changes repeatedly is digested once,
+ * and the digest of its previous version is cached. The backlog is bounded to keep `value` fast.
  */
 export class IncrementalHash {
   #sum: bigint;
@@ -49,9 +49,9 @@ export class IncrementalHash {
     RowKey,
     { readonly before: Row | undefined; readonly after: Row | undefined }
   >();
-  /** Of what may be large in them, as they are. */
+  /** Approximate size of the large fields of the rows in `#changed`. */
   #changedChars = 0;
-  /** Of rows, as the sum has them; not of those that nobody has changed since they were loaded. */
+  /** The digests included in the sum, except for rows that are unchanged since they were loaded. */
   readonly #digests = new Map<RowKey, bigint>();
 
   constructor(hash: string) {
@@ -70,7 +70,7 @@ export class IncrementalHash {
     }
   }
 
-  /** Rows changed whose digests are kept elsewhere: what they add to the sum. */
+  /** Adds the delta of rows whose digests are tracked elsewhere. */
   add(delta: bigint): void {
     this.#sum = addDigests(this.#sum, delta);
   }
@@ -80,7 +80,7 @@ export class IncrementalHash {
     return hashOf(this.#sum);
   }
 
-  /** At most `count` rows, those that have waited longest. */
+  /** Digests at most `count` pending rows, oldest first. */
   #digest(count: number): void {
     let delta = 0n;
     let left = count;
@@ -102,7 +102,7 @@ export class IncrementalHash {
   }
 }
 
-/** About as much as a row has beyond what every row has. */
+/** Approximate size of a row's variable-length content. */
 function largeCharsOf(row: Row | undefined): number {
   switch (row?.kind) {
     case 'Setting':

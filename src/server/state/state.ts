@@ -53,17 +53,17 @@ export interface Applicable {
 }
 
 export interface ApplyOutcome {
-  /** Undefined for what is no command. */
+  /** Undefined for entries other than commands. */
   readonly result: EntryResult | undefined;
   readonly changes: readonly RowChange[];
 }
 
-/** A whole state, as a flush left it on disk; index 0, no rows and an empty cluster id for a new peer. */
+/** A complete state as flushed to disk. A new peer has index 0, no rows and an empty cluster id. */
 export interface RestoredState {
   readonly applied: number;
   readonly clusterId: string;
   readonly rows: ReadonlyMap<RowKey, Row>;
-  /** Of the rows (state-hash.ts). */
+  /** The hash of the rows (state-hash.ts). */
   readonly hash: string;
 }
 
@@ -79,8 +79,8 @@ export class State implements View {
   }
 
   /**
-   * Another state takes the place of this one, whole, at the last of many steps: until then this one is read, and nothing is
-   * applied to it. What was changed and not taken is forgotten with it.
+   * Loads `restored` in steps, and switches to it atomically in the last one. Until then reads see the old
+   * state, and no entry may be applied. Unflushed changes are discarded.
    */
   *replace(restored: RestoredState): Generator<undefined, void> {
     this.#contents = yield* contentsInSteps(restored.rows.values());
@@ -207,14 +207,14 @@ export class State implements View {
     }
   }
 
-  /** What applying `command` as the next entry would answer; nothing is kept. */
+  /** The result of applying the command as the next entry. Nothing is stored. */
   dryRun(
     body: CommandBody,
     entry: { readonly term: number; readonly time: number },
     role?: Origin['role'],
   ): { readonly result: CommandResult; readonly changes: readonly RowChange[] } {
     const command: Command = { ...body, schema: commandSchemaVersion, requestId: '' };
-    const { result, sealed } = this.#judge(command, { ...entry, index: this.#appliedIndex + 1 }, role);
+    const { result, sealed } = this.#execute(command, { ...entry, index: this.#appliedIndex + 1 }, role);
     return { result, changes: sealed.changes };
   }
 
@@ -223,7 +223,7 @@ export class State implements View {
     return rowsOf(this.#contents);
   }
 
-  /** Rows changed and not yet taken. */
+  /** Number of rows changed since the last `takeDirty`. */
   get dirtyCount(): number {
     const { window, operations } = this.#contents;
     return this.#dirty.size + window.bundles.dirtyCount + operations.bundles.dirtyCount;
@@ -237,7 +237,10 @@ export class State implements View {
     return dirty;
   }
 
-  /** Of all rows as of `appliedIndex`, the same on every peer. Costs what changed since the last call. */
+  /**
+   * The hash of all rows as of `appliedIndex`, the same on every peer. Its cost is proportional to the
+   * changes since the last call.
+   */
   hash(): string {
     for (const bundles of this.#bundles) this.#hash.add(bundles.takeDelta());
     return this.#hash.value();
@@ -247,7 +250,7 @@ export class State implements View {
     const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor: origin.actor });
     if (outcome.members !== undefined) revokeTokensOfRemoved(overlay, outcome.members);
     const sealed = overlay.seal();
-    this.#keep(entry, sealed);
+    this.#store(entry, sealed);
     remember(this.#contents.operations, origin, entry, outcome);
     return { result: undefined, changes: sealed.changes };
   }
@@ -259,19 +262,19 @@ export class State implements View {
     const answer =
       origin && replyWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
     if (answer !== undefined) return { result: answer, changes: [] };
-    const { result, sealed } = this.#judge(command, entry, origin?.role);
-    this.#keep(entry, sealed);
+    const { result, sealed } = this.#execute(command, entry, origin?.role);
+    this.#store(entry, sealed);
     if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result));
     return { result, changes: sealed.changes };
   }
 
-  /** An object as it was at `index` while that is known, afterwards as it is. */
+  /** An object as of `index`, or its current version if the change window does not reach that far. */
   #found(kind: ObjectRow['kind'], name: string, index: number): ObjectRow | undefined {
     const table = tableOf({ kind });
     return index >= this.windowStart ? this.objectAt(table, name, index) : this.#tables[table].get(name);
   }
 
-  #judge(
+  #execute(
     command: Command,
     entry: { readonly index: number; readonly term: number; readonly time: number },
     role: Origin['role'],
@@ -291,7 +294,7 @@ export class State implements View {
     }
   }
 
-  /** An object is answered as the entry leaves it, with its version and its derived status. */
+  /** Replaces the result's object with its final form, including version and derived status. */
   #asSealed(result: CommandResult, changes: readonly RowChange[]): CommandResult {
     if (result.kind !== 'object') return result;
     const { kind, metadata } = result.object;
@@ -303,19 +306,19 @@ export class State implements View {
     return { ...result, object };
   }
 
-  #keep({ index, time }: Applicable, { changes, level, revisions, security, messages }: Sealed): void {
+  #store({ index, time }: Applicable, { changes, level, revisions, security, messages }: Sealed): void {
     if (level !== undefined) this.#raiseLevel(level);
     for (const change of changes) this.#write(change);
     for (const { row, isGone } of revisions) {
       const kept = this.#contents.revisions;
-      this.#note(isGone ? kept.delete(row) : kept.put(row));
+      this.#markDirty(isGone ? kept.delete(row) : kept.put(row));
     }
     if (security !== undefined) {
-      for (const write of security.writesSince(this.#contents.security)) this.#note(write);
+      for (const write of security.writesSince(this.#contents.security)) this.#markDirty(write);
       this.#contents.security = security;
     }
     this.#contents.queues.commit(index, messages);
-    for (const write of messages) this.#note(write);
+    for (const write of messages) this.#markDirty(write);
     if (changes.length === 0) return;
     this.#contents.window.push({ index, time: timestamp(time), changes }, this.level);
   }
@@ -324,11 +327,11 @@ export class State implements View {
     const before = this.#contents.level;
     const after: LevelRow = { kind: 'Level', level };
     this.#contents.level = after;
-    this.#note({ key: levelKey, before, after });
+    this.#markDirty({ key: levelKey, before, after });
     const raise = { from: before?.level ?? firstLevel, to: level };
     for (const table of [this.#tables.service, this.#tables.assignment]) {
       for (const object of table.values())
-        for (const write of writesOfRaise(object, raise)) this.#note(write);
+        for (const write of writesOfRaise(object, raise)) this.#markDirty(write);
     }
   }
 
@@ -336,10 +339,10 @@ export class State implements View {
     const row = present(after ?? before, 'a change has an object');
     if (after !== undefined) putRow(this.#tables, after);
     else this.#tables[tableOf(row)].delete(row.metadata.name);
-    for (const write of writesOf({ before, after }, this.level)) this.#note(write);
+    for (const write of writesOf({ before, after }, this.level)) this.#markDirty(write);
   }
 
-  #note({ key, before, after }: RowWrite): void {
+  #markDirty({ key, before, after }: RowWrite): void {
     this.#dirty.set(key, after);
     this.#hash.onChange(key, { before, after });
   }

@@ -1,5 +1,5 @@
-// Derived status: that of a service follows from its assignments, that of a node from the replicas placed on it.
-// The entry that changes any of these rows also updates the status, so that readers never see them disagree.
+// Derives the status of a service from its assignments, and that of a node from the replicas placed on it.
+// The entry that changes any of these rows also updates the status, so readers never see them disagree.
 
 import type { Assignment, Node, Service } from '../../model/objects.ts';
 import { askedOf, nodesFor } from '../../model/scheduling/every-node.ts';
@@ -11,11 +11,11 @@ import { type ConditionUpdate, withConditions } from './conditions.ts';
 import { same } from './same.ts';
 
 interface StatusOptions {
-  /** All that bear the name of the service. */
+  /** All assignments with the service's name. */
   readonly assignments: readonly Assignment[];
   readonly isNodeReady: (node: string) => boolean;
   readonly time: string;
-  /** In the order of names. */
+  /** Sorted by name. */
   readonly nodes: () => Iterable<Node>;
   /** From level 2 on a replica that completed counts as available. */
   readonly level: number;
@@ -56,15 +56,15 @@ export function withServiceStatus(service: Service, options: StatusOptions): Ser
   };
 }
 
-/** Sets of indexes: a replica that another one replaces beside it counts once. */
+/** Sets of indexes, so that a replica and its successor count once. */
 interface Tally extends Readonly<Record<'serving' | 'completed' | 'unready', ReadonlySet<number>>> {
   /** Serving, and of the current revision. */
   readonly current: ReadonlySet<number>;
-  /** Processes. */
+  /** Number of running processes. */
   readonly running: number;
 }
 
-/** One pass, since each change of a replica counts all of its service again. */
+/** Counts in a single pass, because every change of a replica recounts its whole service. */
 function tally({ metadata, status }: Service, { assignments, isNodeReady, level }: StatusOptions): Tally {
   const serving = new Set<number>();
   const current = new Set<number>();
@@ -87,7 +87,7 @@ function tally({ metadata, status }: Service, { assignments, isNodeReady, level 
   return { running, current, serving, completed, unready };
 }
 
-/** Of a service that is meant to have no replicas now. */
+/** The Available condition of a stopped or sleeping service. */
 function resting(spec: Service['spec']): ConditionUpdate | undefined {
   const type = 'Available';
   if (spec.stopped === true)
@@ -97,7 +97,7 @@ function resting(spec: Service['spec']): ConditionUpdate | undefined {
     : undefined;
 }
 
-/** A replica counts whatever its revision: a rollout that goes well is available throughout. */
+/** Replicas of any revision count, so a service stays available during a successful rollout. */
 function available({
   running,
   completed,

@@ -9,7 +9,7 @@ import type { Assignment, Service } from '../../model/objects.ts';
 import { specBytesOf } from '../../model/services/references.ts';
 import { keyOf, type HeadRow, type ObjectRow, type Row, type RowWrite, type SpecRow } from './row.ts';
 
-/** From this level on large specs stand apart. */
+/** The level from which large specs have a separate row. */
 const splitLevel = 2;
 
 /** The rows of `object` at `level`. */
@@ -17,7 +17,7 @@ export function rowsOfObject(object: ObjectRow, level: number): readonly Row[] {
   return level >= splitLevel && isLarge(object) ? [headOf(object), specOf(object)] : [object];
 }
 
-/** What a change of an object writes at `level`; nothing for a spec that stays. */
+/** The row writes for an object change at `level`. An unchanged spec row is not written. */
 export function writesOf(
   { before, after }: { readonly before: ObjectRow | undefined; readonly after: ObjectRow | undefined },
   level: number,
@@ -31,7 +31,7 @@ export function writesOf(
   );
 }
 
-/** What a higher level changes of how `object` stands in rows. */
+/** The row writes that convert `object` to the layout of a higher level. */
 export function writesOfRaise(
   object: ObjectRow,
   { from, to }: { readonly from: number; readonly to: number },
@@ -40,7 +40,7 @@ export function writesOfRaise(
   return writesBetween(rowsOfObject(object, from), rowsOfObject(object, to));
 }
 
-/** The object that `head` and `spec` are the rows of. */
+/** Reassembles an object from its `head` and `spec` rows. */
 export function joined({ object }: HeadRow, { spec }: SpecRow): ObjectRow {
   return Object.assign({}, object, { spec }) as Service | Assignment;
 }

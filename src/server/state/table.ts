@@ -14,12 +14,12 @@ import { settingsOf } from '../../model/services/references.ts';
 import type { ObjectRow } from './row.ts';
 import type { TableView } from './view.ts';
 
-/** Rows in one part; a fuller one becomes two. */
+/** A part with more rows is split in two. */
 const partRowsMax = 512;
 
 export class Table<T extends ObjectRow> implements TableView<T> {
   readonly #rows = new Map<string, T>();
-  /** All of them, sorted (T1), in parts that are not empty (T4). */
+  /** All rows, sorted (T1), in non-empty parts (T4). */
   readonly #parts: T[][] = [];
   /** All parts together, made on the first read after a write. */
   #list: readonly T[] | undefined;
@@ -32,7 +32,7 @@ export class Table<T extends ObjectRow> implements TableView<T> {
     return this.#rows.get(name);
   }
 
-  /** As of now: what is written later does not change a list once taken. */
+  /** A snapshot that later writes do not affect. */
   values(): readonly T[] {
     this.#list ??= new Array<T>().concat(...this.#parts);
     return this.#list;
@@ -43,7 +43,7 @@ export class Table<T extends ObjectRow> implements TableView<T> {
     const isNew = !this.#rows.has(name);
     this.#rows.set(name, row);
     this.#list = undefined;
-    const isLast = isNew && name > (this.#parts.at(-1)?.at(-1)?.metadata.name ?? name); // as all are when a state is loaded
+    const isLast = isNew && name > (this.#parts.at(-1)?.at(-1)?.metadata.name ?? name); // always so while a state is loaded
     const at = isLast ? this.#parts.length - 1 : this.#partOf(name);
     const part = this.#parts[at];
     if (part === undefined) return void this.#parts.push([row]);
@@ -64,14 +64,14 @@ export class Table<T extends ObjectRow> implements TableView<T> {
     if (part.length === 0) this.#parts.splice(at, 1);
   }
 
-  /** The position of the part in which `name` stands, if it stands anywhere. */
+  /** The position of the part in which `name` belongs. */
   #partOf(name: string): number {
     const next = firstWhere(this.#parts, (part) => (part[0] as T).metadata.name > name);
     return Math.max(0, next - 1);
   }
 }
 
-/** Services, found by the settings that they use as well (T3). */
+/** Services, also indexed by the settings that they use (T3). */
 class ServiceTable extends Table<Service> {
   readonly #bySetting = new Map<string, Table<Service>>();
 
@@ -98,7 +98,7 @@ class ServiceTable extends Table<Service> {
   }
 }
 
-/** Assignments, found by their service and by their node as well. */
+/** Assignments, also indexed by service and by node. */
 class AssignmentTable extends Table<Assignment> {
   readonly #byService = new Map<string, Table<Assignment>>();
   readonly #byNode = new Map<string, Table<Assignment>>();
@@ -131,7 +131,7 @@ class AssignmentTable extends Table<Assignment> {
   }
 }
 
-/** Runs, found by their job as well. */
+/** Runs, also indexed by job. */
 class RunTable extends Table<Run> {
   readonly #byJob = new Map<string, Table<Run>>();
 

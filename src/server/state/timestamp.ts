@@ -6,7 +6,7 @@ import { assert } from '../../lib/assert.ts';
 const dayMs = 86_400_000;
 const pad = (value: number, digits: number): string => String(value).padStart(digits, '0');
 
-/** The last one that was made: those that many entries of one millisecond ask for, one after the other. */
+/** Caches the last result, because consecutive entries often share a millisecond. */
 let last = { timeMs: Number.NaN, text: '' };
 
 /** `2026-01-31T08:05:09.040Z`. `timeMs`: since 1970 (UTC), before the year 10000. */
@@ -27,7 +27,7 @@ function textOf(timeMs: number): string {
 }
 
 /**
- * The date that stands `days` after 1970-01-01. Years are counted from March, so that the leap day is the last of its
+ * The date `days` after 1970-01-01. Years are counted from March, so that the leap day is the last of its
  * year (Howard Hinnant, "chrono-Compatible Low-Level Date Algorithms", civil_from_days).
  */
 function civil(days: number): { year: number; month: number; day: number } {

@@ -15,31 +15,31 @@ import type {
 import type { EndedSessionsRow } from '../../model/security/sessions.ts';
 import type { ObjectRow } from './row.ts';
 
-/** One table, readable. Iteration is in the order of names by code units. */
+/** A read-only table. Iteration is ordered by name in code units. */
 export interface TableView<T extends ObjectRow> {
   readonly size: number;
   get(name: string): T | undefined;
   values(): Iterable<T>;
 }
 
-/** How the cluster is protected. */
+/** The cluster's security records. */
 export interface SecurityView {
-  /** Undefined in an open cluster. */
+  /** Undefined in an insecure cluster. */
   readonly cluster: SecurityRow | undefined;
-  /** Of a machine that belongs to the cluster. */
+  /** Undefined for a machine that does not belong to the cluster. */
   credential(role: MachineRole, name: string): CredentialRow | undefined;
   credentials(): readonly CredentialRow[];
   /** `id`: SHA-256 of its secret, in hex. */
   invite(id: string): InviteRow | undefined;
   endedSessions(token: string): EndedSessionsRow | undefined;
-  /** What a secret of a service says. */
+  /** The sealed value of a service's secret. */
   secret(name: string): SealedSecretRow | undefined;
   secrets(): readonly SealedSecretRow[];
 }
 
 /** The messages of all queues. A queue that was never used is empty. */
 export interface QueuesView {
-  /** Of the queues that have messages, sorted. */
+  /** Sorted names of the queues that have messages. */
   names(): readonly string[];
   counts(queue: string): QueueCounts;
   /** In the order of delivery. The list is valid until the next entry is applied. */
@@ -58,7 +58,7 @@ export interface View {
   readonly clusterId: string;
   /** The active level of the cluster (src/model/level.ts). */
   readonly level: number;
-  /** Another object after each change of it. */
+  /** Replaced by a new object on each change. */
   readonly security: SecurityView;
   readonly queues: QueuesView;
   readonly services: TableView<Service>;
@@ -66,29 +66,32 @@ export interface View {
   readonly assignments: TableView<Assignment>;
   readonly settings: TableView<Setting>;
   readonly events: TableView<Event>;
-  /** Any of them, and those that have no name here. */
+  /** Any table, including those without a property here. */
   table<Name extends TableName>(name: Name): TableView<RowOf[Name]>;
-  /** Assignments of a service (by name, over all its uids and revisions), in order of their names. */
+  /** Assignments of a service (by name, across all its uids and revisions), sorted by name. */
   assignmentsOfService(name: string): readonly Assignment[];
   assignmentsOfNode(name: string): readonly Assignment[];
   /** Oldest first. */
   runsOf(job: string): readonly Run[];
 
-  /** Every change of objects with an index above this one is known, with what was before (window.ts). */
+  /**
+   * The change window has every object change with an index above this one, including the previous version
+   * (window.ts).
+   */
   readonly windowStart: number;
   /** The changes with an index above `index`, oldest first. `index` is at least `windowStart`. */
   changesSince(index: number): Iterable<Change>;
   /** An object as it was at `index`, which is from `windowStart` to `appliedIndex`. */
   objectAt(table: TableName, name: string, index: number): ObjectRow | undefined;
-  /** A table as it was at `index`, which is from `windowStart` to `appliedIndex`; in the order of names. */
+  /** A table as it was at `index`, which is from `windowStart` to `appliedIndex`. Sorted by name. */
   valuesAt(table: TableName, index: number): Iterable<ObjectRow>;
 
   operation(id: string): OperationRow | undefined;
   /** At most `count` operations with an index below `index`, newest first. */
   operationsBefore(index: number, count: number): readonly OperationRow[];
-  /** How many there are. */
+  /** The number of operations with an index below `index`. */
   operationCountBefore(index: number): number;
-  /** Of a service, oldest first. */
+  /** Oldest first. */
   revisionsOf(service: string): readonly RevisionRow[];
 }
 
@@ -101,7 +104,7 @@ export interface RowChange {
 /** What one entry changed. */
 export interface Change {
   readonly index: number;
-  /** Of the entry, as RFC 3339. */
+  /** The entry's time as RFC 3339. */
   readonly time: string;
   readonly changes: readonly RowChange[];
 }

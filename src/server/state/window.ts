@@ -34,15 +34,15 @@ const defaults: WindowBounds = {
   changeBytesMax: recordLimits.windowChangeBytesMax,
 };
 
-/** A change, and the index of the one before it, kept or not; 0 for the first of all. */
+/** A change and the index of the previous one, which may have been dropped. 0 for the very first change. */
 interface Kept extends Change {
   readonly previous: number;
 }
 
-/** An object as it was; without a spec where that stayed. */
+/** The previous version of an object, without its spec if that is unchanged. */
 type Before = ObjectRow | Omit<ObjectRow, 'spec'>;
 
-/** As it stands in a row. The object is null where the entry created one. */
+/** The stored form of a change. The object is null if the entry created it. */
 type ChangeRecord = readonly [
   index: number,
   previous: number,
@@ -50,17 +50,17 @@ type ChangeRecord = readonly [
   changes: readonly (readonly [table: TableName, name: string, before: Before | null])[],
 ];
 
-/** From this level on records leave out specs that stayed. */
+/** The level from which records omit unchanged specs. */
 const briefLevel = 2;
 
-/** The record of an entry up to which no change is known: it tells nothing, and the window begins behind it. */
+/** An empty record that marks the start of the window: no change up to its entry is known. */
 const beginning = ({ index, time }: Pick<Change, 'index' | 'time'>): string =>
   recordText({ index, time, previous: index }, '[]');
 
 const recordText = ({ index, previous, time }: Omit<Kept, 'changes'>, changes: string): string =>
   `[${index},${previous},"${time}",${changes}]`;
 
-/** A window that begins behind an entry, as a row. */
+/** The row of a window that starts after the given entry. */
 export function windowBegins(at: Pick<Change, 'index' | 'time'>): BundleRow {
   const head = { kind: 'Changes', first: at.index, count: 1 } as const;
   return { ...head, text: bundleText(head, beginning(at)) };
@@ -70,11 +70,11 @@ export class ChangeWindow {
   readonly #objectOf: (table: TableName, name: string) => ObjectRow | undefined;
   readonly #bounds: WindowBounds;
   readonly bundles: Bundles;
-  /** In the order of their indexes; those before `#first` have gone. */
+  /** Sorted by index. Elements before `#first` have been dropped. */
   #kept: (Kept | undefined)[] = [];
   #first = 0;
 
-  /** `objectOf`: an object as it is now. */
+  /** `objectOf`: returns the current version of an object. */
   constructor(
     objectOf: (table: TableName, name: string) => ObjectRow | undefined,
     bounds: WindowBounds = defaults,
@@ -84,7 +84,10 @@ export class ChangeWindow {
     this.bundles = new Bundles('Changes', bounds.bundle);
   }
 
-  /** `rows` in the order of their records, a bundle a step; it is empty before, and whole after the last step. */
+  /**
+   * Loads `rows`, given in record order, one bundle per step. The window must be empty, and is usable after
+   * the last step.
+   */
   *load(rows: readonly BundleRow[]): Generator<undefined, void> {
     assert(this.bundles.length === 0, 'what is loaded comes first');
     for (const row of rows) {
@@ -94,8 +97,8 @@ export class ChangeWindow {
     const later = new Map<RowKey, ObjectRow | undefined>();
     for (const row of rows.toReversed()) {
       const records = decodeBundle(row) as readonly ChangeRecord[];
-      for (const [index, previous, time, told] of records.toReversed()) {
-        const changes = told.map(([table, name, was]): RowChange => {
+      for (const [index, previous, time, recorded] of records.toReversed()) {
+        const changes = recorded.map(([table, name, was]): RowChange => {
           const key = rowKey(table, name);
           const after = later.has(key) ? later.get(key) : this.#objectOf(table, name);
           const before = was === null ? undefined : withSpec(was, after);
@@ -109,12 +112,12 @@ export class ChangeWindow {
     this.#kept.reverse();
   }
 
-  /** Changes up to here are not known, or there were none. */
+  /** The window has no changes up to this index. */
   get start(): number {
     return this.#kept[this.#first]?.previous ?? 0;
   }
 
-  /** An entry changed objects at `level`. */
+  /** Records the changes of an entry applied at `level`. */
   push({ index, time, changes }: Change, level: number = firstLevel): void {
     const previous = this.#kept.at(-1)?.index ?? 0;
     assert(index > previous, 'changes come in the order of their entries');
@@ -130,13 +133,16 @@ export class ChangeWindow {
     while (this.#isTooLarge()) this.#dropOldest();
   }
 
-  /** Those with an index above `index`, oldest first. */
+  /** The changes with an index above `index`, oldest first. */
   since(index: number): readonly Change[] {
     assert(index >= this.start, 'the window covers what is asked of it'); // N3
     return this.#kept.slice(this.#positionAfter(index)) as Kept[];
   }
 
-  /** By name: the objects of a table that have changed since `index`, as they were then; undefined for one that was not there. */
+  /**
+   * The objects of a table that changed since `index`, as they were then, by name. Undefined for one that did
+   * not exist.
+   */
   befores(table: TableName, index: number): ReadonlyMap<string, ObjectRow | undefined> {
     assert(index >= this.start, 'the window covers what is asked of it'); // N3
     const was = new Map<string, ObjectRow | undefined>();
@@ -150,7 +156,7 @@ export class ChangeWindow {
     return was;
   }
 
-  /** An object as it was at `index`; `now`: as it is. */
+  /** An object as of `index`. `now` is its current version. */
   objectAt(
     table: TableName,
     name: string,
@@ -170,7 +176,7 @@ export class ChangeWindow {
     return present(this.#kept[position], 'a position of the window holds a change');
   }
 
-  /** Position of the first with an index above `index`. */
+  /** Position of the first change with an index above `index`. */
   #positionAfter(index: number): number {
     return firstWhere(this.#kept, (change) => change !== undefined && change.index > index);
   }
@@ -184,17 +190,17 @@ export class ChangeWindow {
 
   #dropOldest(): void {
     const end = this.#first + this.bundles.oldest.count;
-    this.#kept.fill(undefined, this.#first, end); // to be collected
+    this.#kept.fill(undefined, this.#first, end); // release for garbage collection
     this.#first = end;
     this.bundles.dropOldest();
     if (this.#first > this.#kept.length / 2) {
-      this.#kept = this.#kept.slice(this.#first); // each is moved once for each that goes
+      this.#kept = this.#kept.slice(this.#first); // amortised: one move per dropped element
       this.#first = 0;
     }
   }
 }
 
-/** Of most texts their length alone tells: a character takes three bytes at most. */
+/** The length alone usually decides, because a character takes at most three bytes. */
 const isLonger = (text: string, bytes: number): boolean =>
   text.length * 3 > bytes && Buffer.byteLength(text) > bytes;
 
@@ -216,12 +222,12 @@ function changesText(changes: readonly RowChange[], isBrief: boolean): string {
   );
 }
 
-/** The generation rises with the spec alone. */
+/** The generation changes only with the spec. */
 function beforeOf({ before, after }: RowChange): Before | null {
   if (before === undefined) return null;
-  const hasStayed =
+  const hasSameSpec =
     before.metadata.uid === after?.metadata.uid && before.metadata.generation === after.metadata.generation;
-  if (!hasStayed) return before;
+  if (!hasSameSpec) return before;
   const { spec: _spec, ...rest } = before;
   return rest;
 }

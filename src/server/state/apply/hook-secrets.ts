@@ -1,5 +1,5 @@
-// Keeps webhooks callable: each has one job, and a secret that exists. A setting of that name counts too, because an open cluster has
-// no secrets.
+// Keeps webhooks callable: each has one job and an existing secret. A setting of that name also counts,
+// because an insecure cluster has no secrets.
 
 import type { Issue } from '../../../lib/errors.ts';
 import type { CommandResult } from '../../../model/command.ts';
@@ -7,7 +7,7 @@ import type { JobSpec, Secret, Setting } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { refused } from './validate.ts';
 
-/** Checks the hooks of a job against `specs`: all jobs by name, as the request would leave them. */
+/** Checks the webhooks of a job against `specs`: all jobs by name, as the request would leave them. */
 export function hookIssues(
   overlay: Overlay,
   specs: ReadonlyMap<string, JobSpec>,
@@ -36,7 +36,7 @@ export function hookIssues(
   return issues;
 }
 
-/** Refuses a deletion that would leave a hook without a secret. */
+/** Refuses a deletion that would leave a webhook without a secret. */
 export function neededByHook(
   overlay: Overlay,
   { kind, metadata: { name } }: Secret | Setting,

@@ -7,7 +7,7 @@ import type { Run } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { failed, readyAfter } from './delivery.ts';
 
-/** Exit codes above this one stand for signals. */
+/** Exit codes above this one denote signals. */
 const signalBase = 128;
 
 /**

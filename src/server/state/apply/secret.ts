@@ -52,7 +52,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>): C
 const jobsUsing = (overlay: Overlay, secret: string): readonly Job[] =>
   overlay.jobs().filter(({ spec }) => secretsOf(spec).has(secret));
 
-/** Refused when the cluster has no key, or not the one any more, that opens it. */
+/** Refuses a secret if the cluster does not have the key that it was sealed with. */
 export function unopenable(
   { security }: Overlay,
   { generation }: Pick<SealedSecret, 'generation'>,
@@ -64,7 +64,7 @@ export function unopenable(
   return refused('CONFLICT', 'The keys of the cluster were replaced meanwhile: set the secret again.');
 }
 
-/** No object tells of it. */
+/** Stores a sealed secret that has no Secret object. */
 export function keepSecret(overlay: Overlay, { sealed }: CommandOf<'secret.keep'>): CommandResult {
   const unopened = unopenable(overlay, sealed);
   if (unopened !== undefined) return unopened;

@@ -148,7 +148,7 @@ export function restorePeer(
   { machine, sealed }: CommandOf<'machine.restore'>,
 ): CommandResult {
   if (overlay.security.cluster === undefined) return refusedAsInsecure();
-  // Peers that were about to join are none of the new cluster either: they join again.
+  // Peers that were still joining are not members of the restored cluster, and have to join again.
   for (const { joins, ...settled } of overlay.security.credentials()) {
     if (joins !== undefined) overlay.security.put(settled);
   }
@@ -202,7 +202,7 @@ export function removeMachine(overlay: Overlay, { role, name }: CommandOf<'machi
   return refused('NOT_FOUND', `No ${role} "${name}" has credentials.`);
 }
 
-/** False for one that has no credentials. */
+/** Deletes a machine's credentials. Returns false if it has none. */
 export function expelMachine(overlay: Overlay, role: MachineRole, name: string): boolean {
   const { security } = overlay;
   const before = security.credential(role, name);

@@ -42,7 +42,7 @@ export function scaleService(overlay: Overlay, command: CommandOf<'service.scale
   return { kind: 'object', created: false, object: scaled };
 }
 
-/** A new revision that runs what an earlier one ran; how many replicas there are is left as it is. */
+/** Begins a new revision with the workload of an earlier one. The replica count is unchanged. */
 export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>): CommandResult {
   const service = overlay.get('service', command.name);
   if (service === undefined) return notFound('Service', command.name);
@@ -62,7 +62,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   }
   const { everyNode: _everyNode, ...earlier } = withPublished(overlay, service, target.spec);
   const { everyNode, scale } = service.spec;
-  // Nothing would wake a sleeping service that goes back to a revision without `scale`.
+  // Nothing would wake a sleeping service that returns to a revision without `scale`.
   const replicas = Math.max(
     service.spec.replicas,
     scale !== undefined && earlier.scale === undefined ? 1 : 0,
@@ -122,7 +122,7 @@ export function deleteService(overlay: Overlay, command: CommandOf<'service.dele
   return { kind: 'deleted' };
 }
 
-/** The service is gone at once; its replicas are asked to stop in the same entry, and go as their ends are reported. */
+/** Deletes the service and asks its replicas to stop. Their rows are deleted as their exits are reported. */
 export function removeService(overlay: Overlay, service: Service): void {
   for (const assignment of overlay.assignmentsOfService(service.metadata.name))
     askToStop(overlay, assignment);
@@ -131,7 +131,7 @@ export function removeService(overlay: Overlay, service: Service): void {
   dropRevisions(overlay, service);
 }
 
-/** Sets `observedGeneration`, too: who speaks of a generation has seen it. */
+/** Also sets `observedGeneration` to the generation that the conditions describe. */
 export function setServiceConditions(
   overlay: Overlay,
   command: CommandOf<'service.conditions'>,

@@ -7,15 +7,15 @@
 import type { Assignment } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 
-/** U1. `successor` is new, and has the slot of the assignment that it names in `replaces`. */
+/** U1. Links the new `successor` to the assignment that it names in `replaces`. */
 export function succeed(overlay: Overlay, successor: Assignment): void {
   const { replaces } = successor.spec;
   if (replaces !== undefined) link(overlay, replaces, { successor: successor.metadata.name });
 }
 
-/** U2. `assignment` without its neighbours; its row is for the caller to write. */
+/** U2. Unlinks the assignment and returns it. The caller writes its row. */
 export function withdrawn(overlay: Overlay, { metadata, ...known }: Assignment): Assignment {
-  const assignment = overlay.get('assignment', metadata.name) ?? { metadata, ...known }; // a neighbour may have left in this entry
+  const assignment = overlay.get('assignment', metadata.name) ?? { metadata, ...known }; // a neighbour may have been unlinked in this entry
   const { replaces, successor, ...spec } = assignment.spec;
   if (replaces === undefined && successor === undefined) return assignment;
   if (replaces !== undefined) link(overlay, replaces, { successor });

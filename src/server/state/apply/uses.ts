@@ -13,7 +13,9 @@ import {
 } from '../../../model/services/references.ts';
 import type { Overlay } from '../overlay.ts';
 
-/** Facts of a setting as the command leaves it; undefined when there is none of that name. */
+/**
+ * Looks up a setting's facts as the command leaves them. The lookup returns undefined for an unknown name.
+ */
 function settingFacts(overlay: Overlay): (setting: string) => SettingFacts | undefined {
   const known = new Map<string, SettingFacts | undefined>();
   return (name) => {
@@ -30,13 +32,13 @@ const secretFacts =
   (name) =>
     overlay.get('secret', name)?.spec;
 
-/** Why replicas of a service could not run with the settings and secrets that there are. Paths start at the service. */
+/** Why a service could not run with the existing settings and secrets. Paths are relative to the service. */
 export function useIssues(overlay: Overlay): (spec: ServiceSpec) => readonly Issue[] {
   const facts = settingFacts(overlay);
   return (spec) => [...settingIssues(spec, facts), ...secretIssues(spec, secretFacts(overlay))];
 }
 
-/** Why `users` of a setting or secret could not run with the data that it has now. */
+/** Why the `users` of a setting or secret could not run with its current data. */
 export function userIssues(overlay: Overlay, users: readonly (Service | Job)[]): readonly Issue[] {
   const issuesOf = useIssues(overlay);
   const issues: Issue[] = [];
@@ -50,6 +52,6 @@ export function userIssues(overlay: Overlay, users: readonly (Service | Job)[]):
   return issues.slice(0, limits.issuesMax);
 }
 
-/** What a replica of `spec` runs, as of this entry. */
+/** The workload of `spec` with the settings and secrets as of this entry. */
 export const workloadNow = (overlay: Overlay, spec: ServiceSpec): Workload =>
   workloadWith(spec, (name) => overlay.get('setting', name)?.spec.data, overlay.level, secretFacts(overlay));

@@ -8,7 +8,7 @@ import type { ObjectRow } from '../row.ts';
 
 export type CommandOf<Kind extends CommandBody['kind']> = Extract<CommandBody, { kind: Kind }>;
 
-/** Nothing that the command wrote is kept. */
+/** A refusal discards everything that the command wrote. */
 export function refused(
   code: ErrorCode,
   message: string,
@@ -17,7 +17,7 @@ export function refused(
   return { kind: 'refused', code, message, issues };
 }
 
-/** The state has moved past what the command was planned on: plan again. */
+/** Refuses a command that was planned against an outdated state. */
 export function stale(message: string): CommandResult {
   return refused('STALE', `${message}: plan again`);
 }
@@ -36,7 +36,10 @@ export function notFound(kind: ObjectRow['kind'], name: string): CommandResult {
   return refused('NOT_FOUND', `There is no ${kind} "${name}".`);
 }
 
-/** Undefined when `command` may go on with `existing`. An absent object meets `If-None-Match: *` alone. */
+/**
+ * Undefined if `existing` meets the preconditions of `command`. An absent object meets only `If-None-Match:
+ * *`.
+ */
 export function unmetPrecondition(
   command: Preconditions,
   existing: ObjectRow | undefined,
