@@ -20,7 +20,7 @@ export interface JoiningPeersOptions {
   readonly propose: (term: number, body: CommandBody) => Promise<unknown>;
   readonly changeMembers: (request: MemberRequest, origin: Origin) => Promise<unknown>;
   readonly nowMs: () => number;
-  readonly report: Log;
+  readonly log: Log;
 }
 
 type Step =
@@ -37,7 +37,7 @@ export class JoiningPeers extends LeaderLoop {
   #problem = '';
 
   constructor(options: JoiningPeersOptions) {
-    super((error) => options.report({ error: messageOf(error) }, 'a controller failed'));
+    super((error) => options.log({ error: messageOf(error) }, 'a controller failed'));
     this.#options = options;
   }
 
@@ -51,7 +51,7 @@ export class JoiningPeers extends LeaderLoop {
   }
 
   async #take(term: number, step: Step): Promise<void> {
-    const { propose, changeMembers, report } = this.#options;
+    const { propose, changeMembers, log } = this.#options;
     try {
       if (step.kind === 'write') await propose(term, step.body);
       else await changeMembers(step.request, ownOrigin(step.request.id, '/api/join'));
@@ -60,7 +60,7 @@ export class JoiningPeers extends LeaderLoop {
       const isRemoved = step.kind === 'change' && isOrionError(error, 'REMOVED');
       if (isRemoved) await propose(term, removal(step.request.id)).catch(() => undefined); // retried later
       const problem = messageOf(error);
-      if (problem !== this.#problem) report({ problem }, 'a peer that joined waits to become a member');
+      if (problem !== this.#problem) log({ problem }, 'a peer that joined waits to become a member');
       this.#problem = problem;
     }
   }

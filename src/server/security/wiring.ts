@@ -114,7 +114,7 @@ export function createPeerSecurity(options: {
         propose,
         changeMembers: (request, origin) => peer.changeMembers(request, origin),
         nowMs: () => systemClock.monotonicMs(),
-        report: log,
+        log,
       }),
     ],
   };
