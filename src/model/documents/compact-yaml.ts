@@ -1,10 +1,10 @@
 // Serialises a value as compact YAML, with aliases for repeated parts. Otherwise a manifest whose services share an
 // anchor could exceed the request size once its aliases are expanded.
 
-/** Shorter parts are repeated: an anchor and its aliases would take as much. */
+/** Shorter values are repeated, because an anchor and its aliases would be no shorter. */
 const sharedCharsMin = 12;
 
-/** Texts that YAML reads as themselves without quotes, also in a list in brackets. */
+/** Strings that need no quotes in YAML, even in a flow sequence. */
 const plainText = /^[A-Za-z_/](?:[\w ./@+=-]*[\w/@+=])?$/;
 const otherwiseRead = /^(?:true|false|null|yes|no|on|off|y|n)$/i;
 

@@ -17,27 +17,30 @@ export type DocumentFormat = 'yaml' | 'json';
 
 export interface SourceDocument {
   readonly value: unknown;
-  /** Where it stands in its text: empty for the only document, else its number, from 0. */
+  /** Its path in the text: empty for the only document, otherwise its number, from 0. */
   readonly root: ValuePath;
   /** Line (from 1) of the deepest part of `path` that the text has; undefined for JSON. */
   readonly lineOf: (path: ValuePath) => number | undefined;
-  /** What stands at `path` without quotes, as it is written: `1.10` is a number, and may be meant as a text. Undefined for JSON. */
+  /**
+   * The unquoted scalar at `path` as written: `1.10` parses as a number but may be meant as a string.
+   * Undefined for JSON.
+   */
   readonly writtenAt: (path: ValuePath) => string | undefined;
-  /** The first character at `path` that looks like another one or like nothing, with its place. Undefined for JSON. */
+  /** The first confusable or invisible character at `path`, with its position. Undefined for JSON. */
   readonly oddAt: (path: ValuePath) => OddPlace | undefined;
 }
 
-/** Tokens of one text: a manifest as large as may be has fewer. */
+/** Token limit for one text. The largest valid manifest has fewer. */
 const tokensMax = 400_000;
-/** Of those that stand outside any collection: comments, directives, documents, errors. */
+/** Limit for tokens outside any collection: comments, directives, documents, errors. */
 const outerTokensMax = 10_000;
 
 const keyTwice = 'A key may stand once.';
 
-/** Beyond this column nobody looks for a character that breaks a line: the work stays linear (D2). */
+/** The search for confusable characters stops at this column, which keeps it linear (D2). */
 const oddColumnMax = 80;
 
-/** What a text without any document holds. */
+/** The result for a text without any document. */
 const nothing: SourceDocument = {
   value: null,
   root: [],
@@ -64,8 +67,8 @@ export function parseDocument(text: string, format: DocumentFormat): SourceDocum
 }
 
 /**
- * Parses every document of a text, at least one: those of a YAML stream, and the items of one that is a list. Empty ones
- * of a stream are left out where others are there. Throws MALFORMED as {@link parseDocument}.
+ * Parses every document of a text, at least one: those of a YAML stream, and the items of a document that is
+ * a list. Empty documents are skipped if there are others. Throws MALFORMED like {@link parseDocument}.
  */
 export function parseDocuments(text: string, format: DocumentFormat): readonly SourceDocument[] {
   const all = parseAll(text, format);
@@ -88,7 +91,7 @@ function itemsOf(document: SourceDocument): readonly SourceDocument[] {
 }
 
 function parseAll(source: string, format: DocumentFormat): readonly SourceDocument[] {
-  // A byte-order mark says how a file is encoded, and nothing else.
+  // A byte-order mark only indicates the encoding.
   const text = withLineFeeds(source.replace(/^\ufeff/, ''));
   try {
     return format === 'json' ? [{ ...nothing, value: parseJson(text) }] : parseYaml(text);
@@ -127,7 +130,7 @@ function parseYaml(text: string): readonly SourceDocument[] {
 
   const faults = documents.flatMap(({ errors, warnings }) => [...errors, ...warnings]);
   const odd = faults.length === 0 ? [] : oddMarks(text, lines);
-  if (odd.length > 0) throw notYaml(odd); // What nobody can see explains the rest.
+  if (odd.length > 0) throw notYaml(odd); // An invisible character explains the other errors.
   const issues: Issue[] = faults.map(({ pos, message }) => {
     const line = lineAt(pos[0]);
     return tabAt(text, lines, line) ?? tabAt(text, lines, line + 1) ?? { path: '', line, message };
@@ -154,8 +157,9 @@ function parseYaml(text: string): readonly SourceDocument[] {
 }
 
 /**
- * Characters that look like a space, a quotation mark or nothing, where YAML expects one of its own marks: at the beginning of a line,
- * behind `:` or `-`, before `:`. The first of each line. Within a text or a comment they do no harm.
+ * Finds the first character of each line that is invisible or resembles a space or quote, where YAML expects
+ * syntax: at the start of a line, after `:` or `-`, or before `:`. Such characters are harmless in strings
+ * and comments.
  */
 function oddMarks(text: string, lines: LineCounter): readonly Issue[] {
   const issues: Issue[] = [];
@@ -174,7 +178,7 @@ function oddMarks(text: string, lines: LineCounter): readonly Issue[] {
   return issues;
 }
 
-/** An issue for a line that is indented by a tab, which YAML does not allow, and reports as all kinds of things. */
+/** An issue for a line indented with a tab, which YAML forbids and the parser reports in confusing ways. */
 function tabAt(text: string, { lineStarts }: LineCounter, line: number): Issue | undefined {
   const start = lineStarts[line - 1];
   const [indent] = start === undefined ? [] : (/^ *\t/.exec(text.slice(start, start + oddColumnMax)) ?? []);
@@ -233,8 +237,8 @@ export function partsOf(text: string): ValuePath {
 }
 
 /**
- * The line of each of `paths` (as issues give them, with the number of the document where there are several) in `text`,
- * which is known to parse; undefined where the format has no lines.
+ * The line of each of `paths` in `text`, which must parse. Paths are as in issues, with the document number
+ * if there are several. Undefined if the format has no lines.
  */
 export function linesOf(
   text: string,

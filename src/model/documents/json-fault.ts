@@ -11,7 +11,7 @@ export interface JsonFault {
   readonly line: number;
   /** From 1, in characters. */
   readonly column: number;
-  /** What would be right there. */
+  /** Describes what was expected. */
   readonly message: string;
 }
 
@@ -61,11 +61,11 @@ export function jsonFault(text: string): JsonFault | undefined {
   }
 }
 
-/** The keys that stand twice in one object of `text`, which is JSON: as many as an error tells. */
+/** The duplicate keys in the JSON `text`, up to the number that an error can list. */
 export function repeatedKeys(text: string): readonly Issue[] {
   if (text.indexOf(':') === text.lastIndexOf(':')) return []; // one key at most, as in most writes
   const issues: Issue[] = [];
-  const open: (Set<string> | undefined)[] = []; // the keys of each object and list that is open
+  const open: (Set<string> | undefined)[] = []; // the keys of each open object and list
   const mark = /["{}[\]]/g;
   for (
     let found = mark.exec(text);
@@ -92,7 +92,7 @@ export function repeatedKeys(text: string): readonly Issue[] {
   return issues;
 }
 
-/** Of the string that begins at `from`: the first quote behind it that an even number of backslashes precedes. */
+/** The end of the string that starts at `from`: the next quote preceded by an even number of backslashes. */
 function closingQuote(text: string, from: number): number {
   for (let at = text.indexOf('"', from + 1); ; at = text.indexOf('"', at + 1)) {
     let backslashes = 0;
@@ -101,13 +101,13 @@ function closingQuote(text: string, from: number): number {
   }
 }
 
-/** Behind what `pattern` finds at `at`; undefined when it does not. */
+/** The offset after a match of `pattern` at `at`. Undefined if it does not match. */
 function endOf(pattern: RegExp, text: string, at: number): number | undefined {
   pattern.lastIndex = at;
   return pattern.test(text) ? pattern.lastIndex : undefined;
 }
 
-/** Behind the string that begins at `from`, or where and what is wrong in it. */
+/** The offset after the string that starts at `from`, or the position and nature of its error. */
 function stringFrom(text: string, from: number): { readonly end: number; readonly fault?: string } {
   let at = from + 1;
   for (;;) {

@@ -3,7 +3,7 @@
 import type { z } from 'zod';
 import { type Issue, OrionError } from '../../lib/errors.ts';
 
-/** `fields` of a body by `schema`. Throws INVALID with every problem. */
+/** Parses the `fields` of a body with `schema`. Throws INVALID with every problem. */
 export function parseFields<T extends z.ZodType>(schema: T, fields: object): z.infer<T> {
   const parsed = schema.safeParse(fields);
   if (parsed.success) return parsed.data;

@@ -5,7 +5,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { inWords, schemaIssues } from '../manifest/manifest.ts';
 import { parseDocument } from './document.ts';
 
-/** `text` by `schema`. Throws MALFORMED, or INVALID with every problem and its line. */
+/** Parses `text` with `schema`. Throws MALFORMED, or INVALID with every problem and its line. */
 export function parseYamlSetting<Schema extends z.ZodType>(
   name: string,
   schema: Schema,

@@ -27,7 +27,7 @@ import { modelLimits } from '../limits.ts';
 /** Keys and positions from the root down, as zod gives them. */
 export type ValuePath = readonly PropertyKey[];
 
-/** Collections within collections. A manifest has seven. */
+/** Maximum nesting depth. A manifest needs seven levels. */
 export const nestingMax = 64;
 
 export type OddPlace = Required<Pick<Issue, 'line' | 'message'>>;
@@ -38,12 +38,12 @@ export class YamlValue {
   readonly #text: string;
   readonly #lines: LineCounter;
   readonly #targets: ReadonlyMap<Alias, unknown>;
-  /** Kept, so that a thousand issues about one map are found fast. */
+  /** Cached, so that locating a thousand issues in one map stays fast. */
   readonly #entries = new Map<YAMLMap, ReadonlyMap<string, Pair>>();
   #parts = 0;
   #bytes = 0;
 
-  /** Throws MALFORMED, with the line, for what YAML allows and no value can be; TOO_LARGE (V2). */
+  /** Throws MALFORMED, with the line, for valid YAML that has no plain value, and TOO_LARGE (V2). */
   constructor(document: Document, text: string, lines: LineCounter) {
     this.#document = document;
     this.#text = text;
@@ -57,13 +57,13 @@ export class YamlValue {
     return this.#lines.linePos(this.#find(path).offset).line;
   }
 
-  /** What stands at `path` without quotes, as it is written: `1.10`, `007`, `~`. Undefined for anything else. */
+  /** The unquoted scalar at `path` as written, such as `1.10`, `007` or `~`. Undefined for anything else. */
   writtenAt(path: ValuePath): string | undefined {
     const { node, isWhole } = this.#find(path);
     return isWhole && isScalar(node) && node.type === 'PLAIN' ? node.source : undefined;
   }
 
-  /** The first character at `path`, in its key or its text, that looks like another one or like nothing. */
+  /** The first confusable or invisible character in the key or value at `path`. */
   oddAt(path: ValuePath): OddPlace | undefined {
     const { offset, node } = this.#find(path);
     const end = isScalar(node) ? (node.range?.[1] ?? offset) : this.#text.indexOf(':', offset);
@@ -73,7 +73,7 @@ export class YamlValue {
     return { line, message: `column ${col}: ${found.name} stands here: ${found.remedy}` };
   }
 
-  /** What each alias stands for: the last anchor of its name above it. */
+  /** Resolves each alias to the last preceding anchor of its name. */
   #resolved(): ReadonlyMap<Alias, unknown> {
     const anchors = new Map<string, unknown>();
     const targets = new Map<Alias, unknown>();
@@ -107,7 +107,7 @@ export class YamlValue {
       return node.value;
     }
     if (isSeq(node)) {
-      // Pairs stand in lists of their own kind alone (!!omap).
+      // Pairs occur only in special lists (!!omap).
       return node.items.map((item) => this.#valueOf(isPair(item) ? item.value : item, depth + 1));
     }
     if (!isMap(node)) return null;
@@ -131,7 +131,9 @@ export class YamlValue {
     );
   }
 
-  /** The pairs of a map by their keys: its own, then those of its merge keys that it has not, where the first source wins. */
+  /**
+   * The pairs of a map by key: its own, then missing ones from its merge keys, where the first source wins.
+   */
   #entriesOf(map: YAMLMap, depth: number): ReadonlyMap<string, Pair> {
     const known = this.#entries.get(map);
     if (known !== undefined) return known;

@@ -15,7 +15,10 @@ interface OfRun {
 }
 
 export type JobControlCommand =
-  /** Moves a schedule on. Refused unless the job's generation and settled periods are those that the leader saw. */
+  /**
+   * Advances a schedule. Refused unless the job's generation and settled periods are those that the leader
+   * saw.
+   */
   | {
       readonly kind: 'job.tick';
       readonly job: string;

@@ -1,4 +1,4 @@
-// The fields that jobs and runs have beside those that they share with services. objects.ts puts the two kinds together.
+// The fields of jobs and runs other than those shared with services. objects.ts assembles the two kinds.
 
 import { z } from 'zod';
 import { jobLimits } from '../../lib/limits.ts';

@@ -3,7 +3,7 @@
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { manifestServiceSchema } from './schema.ts';
 
-/** `service`, as a manifest has it, without fields that stand at their defaults. */
+/** `service` in manifest form, without fields that have their default values. */
 export function briefService(service: Raw): Raw {
   const least = { name: 'web', path: '/', runtime: 'command', command: ['true'] };
   const {
@@ -29,7 +29,7 @@ function brief(value: Raw, defaults: Raw): Raw {
   );
 }
 
-/** Keys as people write them, in the order of the schema: what a peer answers is in that of letters. */
+/** Orders keys as in the schema, which is how users write them. Peers return them alphabetically. */
 export function inOrder(service: Readonly<Record<string, unknown>>): Readonly<Record<string, unknown>> {
   const known = Object.keys(manifestServiceSchema.shape).filter((key) => Object.hasOwn(service, key));
   const keys = new Set([...known, ...Object.keys(service)]);

@@ -3,7 +3,10 @@
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { namePattern } from '../names.ts';
 
-/** What `value`, one document of a text, is if it is no manifest: `a Compose file`. Undefined: it may be one. */
+/**
+ * The kind of the document `value` if it is not a manifest, such as `a Compose file`. Undefined if it may be
+ * one.
+ */
 export function foreignKind(value: unknown): string | undefined {
   if (!isRaw(value)) return undefined;
   const { apiVersion, kind, metadata, status, services, apps, spec } = value;
@@ -28,16 +31,19 @@ function isProcfile(value: Raw): boolean {
 const isProcess = ([name, command]: [string, unknown]): boolean =>
   /^[A-Za-z][\w-]*$/.test(name) && typeof command === 'string' && /^\S+\s+\S/.test(command);
 
-/** What `text` is if it is a program that holds a configuration, and no YAML or JSON. */
+/** The kind of `text` if it is a configuration program rather than YAML or JSON. */
 export function foreignProgram(text: string): string | undefined {
   const isModule = /^\s*(?:module\.exports|export\s+default|exports\.\w+)\b/m.test(text);
   return isModule && /\bapps\b\s*:/.test(text) ? 'an ecosystem file of PM2' : undefined;
 }
 
-/** Of which `orion import` makes manifests. */
+/** The kinds that `orion import` converts to manifests. */
 const importable = new Set(['a Compose file', 'an ecosystem file of PM2', 'a Procfile']);
 
-/** What to do with a file that is `kind`: the form that orion reads, with the name of the first service if `value` tells it. */
+/**
+ * A hint for a file of `kind`: the form that orion reads, with the name of the first service in `value` if it
+ * has one.
+ */
 export function formFor(kind: string, value?: unknown): string {
   if (importable.has(kind)) {
     return `This is ${kind}. Convert it to a manifest: orion import FILE > orion.yaml`;

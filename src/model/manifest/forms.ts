@@ -20,7 +20,7 @@ import { issueAt } from './rules.ts';
 import { splitShellWords } from './shell-words.ts';
 import { completed } from './workload-rules.ts';
 
-/** The keys that a manifest may have, by what they are keys of: one that is left empty counts as absent. */
+/** The valid keys of a manifest, by parent. A key with an empty value counts as absent. */
 export interface KnownKeys {
   readonly metadata: ReadonlySet<string>;
   readonly service: ReadonlySet<string>;
@@ -28,9 +28,9 @@ export interface KnownKeys {
 }
 
 export interface LongForm {
-  /** As it was, with the long form as its value. */
+  /** The original document, with the long form as its value. */
   readonly document: SourceDocument;
-  /** Of forms that could mean several things (S1). */
+  /** Issues for ambiguous forms (S1). */
   readonly issues: readonly Issue[];
 }
 
@@ -47,7 +47,7 @@ class Forms {
   readonly issues: Issue[] = [];
   readonly #document: SourceDocument;
   readonly #known: KnownKeys;
-  /** Where a variable stands in a list: by service, then by name. */
+  /** The paths of variables written as list items, by service and then by name. */
   readonly #listed = new Map<string, ValuePath>();
 
   constructor(document: SourceDocument, known: KnownKeys) {
@@ -55,7 +55,7 @@ class Forms {
     this.#known = known;
   }
 
-  /** Where that which stands at `path` of the long form stands in the text. */
+  /** Maps a `path` of the long form to its path in the original text. */
   placeOf(path: ValuePath): ValuePath {
     const [spec, services, index, env, name] = path;
     if (path.length !== 5 || env !== 'env') return path;
@@ -161,7 +161,7 @@ class Forms {
       successes: whole,
     });
 
-  /** `fields` of `object`, each by its function; the others as they are. */
+  /** Converts each of `fields` in `object` with its function, and leaves the others unchanged. */
   #fields(object: Raw, path: ValuePath, fields: Readonly<Record<string, Form>>): Raw {
     return Object.fromEntries(
       Object.entries(object).map(([key, value]) => {
@@ -171,7 +171,7 @@ class Forms {
     );
   }
 
-  /** Without the keys that are left empty; one that nobody knows stays, to be told. */
+  /** Drops keys with empty values. Unknown keys are kept, so that they are reported. */
   #filled(object: Raw, known: ReadonlySet<string>): Raw {
     return Object.fromEntries(
       Object.entries(object).filter(([key, value]) => value !== null || !known.has(key)),
@@ -187,7 +187,10 @@ class Forms {
     return Array.isArray(given) ? given.map((item, at) => this.#object(item, [...path, at], fields)) : given;
   }
 
-  /** `1.10`, `007` and `true` are texts where a text is asked for, as they are written. JSON's are as JavaScript writes them. */
+  /**
+   * Where a string is expected, `1.10`, `007` and `true` are taken as written. JSON values are formatted as
+   * in JavaScript.
+   */
   readonly #text = (value: unknown, path: ValuePath): unknown => {
     if (typeof value !== 'number' && typeof value !== 'boolean') return value;
     return this.#document.writtenAt(path) ?? String(value);
@@ -210,7 +213,7 @@ class Forms {
     return value;
   };
 
-  /** `8080` stands for a port of that number, which the first one calls `http`. */
+  /** `8080` is short for a port with that number. The first such port is named `http`. */
   readonly #ports = (value: unknown, path: ValuePath): unknown => {
     if (isRaw(value)) {
       const [[name, port] = ['http', 8080]] = Object.entries(value);
@@ -265,7 +268,7 @@ class Forms {
       if (typeof name !== 'string' || Object.keys(item).length !== 2 || !('value' in item)) {
         return Object.entries(item).map(([key, one]) => [key, this.#text(one, [...place, key])]);
       }
-      this.#refuse(place, `write ${name}: ${JSON.stringify(value)}`); // S1: two variables, or one as Kubernetes has it
+      this.#refuse(place, `write ${name}: ${JSON.stringify(value)}`); // S1: two variables, or one in Kubernetes style
       return [];
     }
     const [, key, value] = typeof item === 'string' ? (/^([^=]+)=([^]*)$/.exec(item) ?? []) : [];
@@ -281,7 +284,10 @@ class Forms {
     return [[key, value]];
   }
 
-  /** What only a shell resolves: a service would look for a directory of that name. */
+  /**
+   * Refuses paths that only a shell would expand: the service would look for a directory with that literal
+   * name.
+   */
   #refuseHome(service: Raw, path: ValuePath): void {
     const refuse = (value: unknown, place: ValuePath): void => {
       const written = value === null ? this.#document.writtenAt(place) : value;
@@ -298,7 +304,7 @@ class Forms {
     }
   }
 
-  /** After the forms that they use. */
+  /** Must be declared after the forms that it uses. */
   readonly #tools: FormTools = {
     text: this.#text,
     words: this.#words,
@@ -318,7 +324,7 @@ class Forms {
 
 type Form = (value: unknown, path: ValuePath) => unknown;
 
-/** Of the objects within a service. */
+/** Keys of the objects nested in a service. */
 const nestedKeys: ReadonlySet<string> = new Set([
   'name',
   'port',
@@ -344,12 +350,12 @@ const nestedKeys: ReadonlySet<string> = new Set([
   ...Object.keys(routeSpecSchema.shape),
 ]);
 
-/** A number in quotes is that number. */
+/** Accepts a quoted number. */
 function whole(value: unknown): unknown {
   return typeof value === 'string' && /^\d{1,9}$/.test(value) ? Number(value) : value;
 }
 
-/** `500m` is half a core, as Kubernetes has it. */
+/** `500m` is half a core, as in Kubernetes. */
 function cores(value: unknown): unknown {
   if (typeof value !== 'string') return value;
   const [, number, milli] = /^(\d{1,9}(?:\.\d{1,9})?)(m?)$/.exec(value.trim()) ?? [];

@@ -19,7 +19,7 @@ import type { RuleIssue } from './service-rules.ts';
 
 type Form = (value: unknown, path: ValuePath) => unknown;
 
-/** What the forms of the whole manifest offer. */
+/** Conversions shared with the rest of the manifest. */
 export interface FormTools {
   readonly text: Form;
   readonly words: Form;
@@ -74,7 +74,7 @@ function requestOf(given: unknown, path: ValuePath, { text, pairs, object }: For
   });
 }
 
-/** Judged on the long form. */
+/** Validates the long form. */
 export function hookIssues({ hooks }: Raw): readonly RuleIssue[] {
   if (!isRaw(hooks)) return [];
   return hookNames.flatMap((name) => {
@@ -117,11 +117,11 @@ function actionIssues(action: unknown): readonly RuleIssue[] {
   return issues;
 }
 
-/** A URL that begins with a variable is judged when its value is known. */
+/** A URL that begins with a variable is validated once its value is known. */
 const isAddress = (url: string): boolean =>
   /^\$\{\w+\}/.test(url) || (/^https?:/i.test(url) && URL.canParse(url.replaceAll(/\$\{\w+\}/g, '1')));
 
-/** Without what applies anyway; undefined when nothing is left. */
+/** Omits defaults. Undefined if nothing is left. */
 export function storedHooks(hooks: Hooks | undefined): Hooks | undefined {
   const stored = Object.entries(hooks ?? {}).flatMap(([name, actions]) =>
     actions === undefined || actions.length === 0 ? [] : [[name, actions.map(storedAction)]],

@@ -11,7 +11,7 @@ import type { RuleIssue } from './service-rules.ts';
 
 type OwnFields = Pick<JobSpec, keyof typeof jobShape>;
 
-/** The variables that an attempt has beside those of every replica. */
+/** The variables that an attempt gets in addition to those of every replica. */
 export const jobVariables = [
   'ORION_JOB_NAME',
   'ORION_RUN_NAME',
@@ -67,12 +67,12 @@ export function jobIssues(job: Raw): readonly RuleIssue[] {
   return issues;
 }
 
-/** Of the fields of `job` those that services do not have, unless they are at their defaults. */
+/** The job-specific fields of `job`, without those that have their default values. */
 export function storedJobFields(job: OwnFields): OwnFields {
   const { schedule, overlap, after = [], triggers = [] } = job;
   const defaults: Raw = {
     ...jobDefaults,
-    // Without `retries`, those of each message count.
+    // Without `retries`, each message's own limit applies.
     ...(triggers.some((trigger) => 'queue' in trigger) && { retries: undefined }),
     overlap: overlapOf({ schedule }),
     onIsolation: isolationOf({ schedule, overlap }),

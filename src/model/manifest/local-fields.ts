@@ -7,9 +7,9 @@ import { isRaw, type Raw } from '../documents/raw.ts';
 import type { Source } from '../services/source-schema.ts';
 import { issueAt, programsOf } from './rules.ts';
 
-/** What the command line does for them. Each throws an OrionError for what it cannot read. */
+/** Local file access, provided by the CLI. Each function throws an OrionError if it cannot read its input. */
 export interface LocalReader {
-  /** The archive of a folder, or of a git repository. */
+  /** The archive of a directory or git repository. */
   readonly readSource?: ((source: string) => Source) | undefined;
   readonly readEnvFile?: ((path: string) => Readonly<Record<string, string>>) | undefined;
 }

@@ -29,7 +29,7 @@ export function redirectProblem(url: string): string | undefined {
   return 'a URL with https:// or http://';
 }
 
-/** Of clients: `10.0.0.0/8`, `fd00::/8`, or one address. */
+/** Validates a client address such as `10.0.0.0/8`, `fd00::/8`, or a single IP. */
 export function clientAddressProblem(range: string): string | undefined {
   const [, address = '', bits] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(range) ?? [];
   const parts = address.split('.');
@@ -43,7 +43,7 @@ export function clientAddressProblem(range: string): string | undefined {
 /** Fields that need a service behind the route. */
 const serviceFields = ['port', 'strip', 'requestHeaders', 'timeoutSeconds', 'sticky', 'compress', 'canary'];
 
-/** Rules that join fields; paths start at the route. */
+/** Cross-field rules. Paths are relative to the route. */
 export function routeIssues(route: Raw): readonly RuleIssue[] {
   const { service, redirect, host, tls, canary } = route;
   const issues: RuleIssue[] = [];

@@ -9,14 +9,14 @@ import { describedAs, sizeSchema, textSchema, withoutProto } from './values.ts';
 
 const stored = routeSpecSchema.shape;
 
-/** A text in which `problemOf` finds nothing wrong. */
+/** A string schema validated by `problemOf`. */
 const checked = (problemOf: (text: string) => string | undefined) =>
   textSchema.superRefine((text, context) => {
     const message = problemOf(text);
     if (message !== undefined) context.addIssue({ code: 'custom', message });
   });
 
-/** Those of a single connection. */
+/** Hop-by-hop headers. */
 const ownHeaders = /^(connection|content-length|keep-alive|te|trailer|transfer-encoding|upgrade)$/i;
 
 /** RFC 9110, 5.1. */

@@ -18,10 +18,13 @@ import { everyNodeIssues, healthIssues, rolloutIssues } from './service-rules.ts
 import { notWritable } from './values.ts';
 import { workloadIssues } from './workload-rules.ts';
 
-/** By these variables an agent finds the processes that it started, also after a restart of its own. */
+/** An agent uses these variables to find the processes that it started, even after it restarts. */
 const supervisionEnv: ReadonlySet<string> = new Set(['ORION_AGENT_ID', 'ORION_ASSIGNMENT_ID']);
 
-/** What the agent tells every workload. `PORT` and `PORT_<NAME>` join them where ports are asked for. */
+/**
+ * The variables that the agent sets for every workload. Workloads with ports also get `PORT` and
+ * `PORT_<NAME>`.
+ */
 const toldEnv = [
   'ORION_MANAGED',
   'ORION_SERVICE_NAME',
@@ -47,7 +50,7 @@ export function ruleIssues(document: SourceDocument): readonly Issue[] {
   ];
 }
 
-/** An issue where `path` stands in the text. */
+/** An issue located at `path` in the text. */
 export function issueAt(document: SourceDocument, path: readonly PropertyKey[], message: string): Issue {
   const line = document.lineOf(path);
   return { path: pathText([...document.root, ...path]), ...(line === undefined ? {} : { line }), message };
@@ -55,19 +58,19 @@ export function issueAt(document: SourceDocument, path: readonly PropertyKey[], 
 
 const programLists = ['services', 'jobs'] as const;
 
-/** A service or a job, as it stands in a manifest. */
+/** A service or job as written in a manifest. */
 interface Program {
   readonly path: readonly ['spec', (typeof programLists)[number], number];
   readonly fields: Raw;
 }
 
-/** A list in the `spec` of what may be a manifest. */
+/** A list in the `spec` of an unvalidated manifest. */
 function listOf(value: unknown, key: string): readonly unknown[] {
   const list = isRaw(value) && isRaw(value['spec']) ? value['spec'][key] : undefined;
   return Array.isArray(list) ? list : [];
 }
 
-/** The services and jobs of what may be a manifest. */
+/** The services and jobs of an unvalidated manifest. */
 export const programsOf = (value: unknown): readonly Program[] =>
   programLists.flatMap((list) =>
     listOf(value, list).flatMap((fields, index): Program[] =>
@@ -125,7 +128,7 @@ function programIssues({ path, fields: service }: Program, document: SourceDocum
   return issues;
 }
 
-/** Where a file of a service comes to stand. */
+/** The location at which a service's file is written. */
 function placeOf(servicePath: unknown, filePath: unknown): string | undefined {
   if (typeof servicePath !== 'string' || typeof filePath !== 'string') return undefined;
   return (filePath.startsWith('/') ? filePath : `${servicePath}/${filePath}`).replaceAll(/\/+/g, '/');

@@ -132,7 +132,7 @@ export const manifestServiceSchema = z.strictObject({
       .optional()
       .transform((source, context) => {
         if (typeof source !== 'string') return source;
-        // The command line has put an archive in its place.
+        // The CLI replaces this field with an archive.
         const message =
           'a directory is packed by `orion apply`; over the API, upload its archive and write { digest, bytes }';
         context.addIssue({ code: 'custom', message });
@@ -169,7 +169,7 @@ export const manifestServiceSchema = z.strictObject({
     .optional()
     .transform((file, context) => {
       if (file === undefined) return undefined;
-      // The command line has put its variables into `env`.
+      // The CLI moves its variables into `env`.
       const message = 'only the command line reads files: write its variables under env';
       context.addIssue({ code: 'custom', message });
       return z.NEVER;

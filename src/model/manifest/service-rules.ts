@@ -4,7 +4,7 @@ import { isRaw, type Raw } from '../documents/raw.ts';
 import { checkDefaults, checkMethods } from '../services/health.ts';
 
 export interface RuleIssue {
-  /** From the service. */
+  /** Relative to the service. */
   readonly path: readonly PropertyKey[];
   readonly message: string;
 }

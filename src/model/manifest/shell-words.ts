@@ -5,7 +5,7 @@ export type ShellWords =
   | { readonly kind: 'words'; readonly words: readonly string[] }
   | { readonly kind: 'unterminated'; readonly quote: `'` | `"` | '\\' };
 
-/** What a backslash escapes inside double quotes; before anything else it stands for itself. */
+/** The characters that a backslash escapes inside double quotes. Before any other it is literal. */
 const escapableInDoubleQuotes = new Set(['$', '`', '"', '\\', '\n']);
 
 /** Splits `text` once. An empty word needs quotes: `''`. */
@@ -43,7 +43,7 @@ export function splitShellWords(text: string): ShellWords {
   return { kind: 'words', words };
 }
 
-/** From behind the opening quote; `end` stands behind the closing one. */
+/** `from` is the offset after the opening quote, and `end` the offset after the closing one. */
 function doubleQuoted(text: string, from: number): { content: string; end: number } | undefined {
   let content = '';
   for (let at = from; at < text.length; at += 1) {

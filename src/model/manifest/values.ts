@@ -3,14 +3,14 @@
 import { z } from 'zod';
 import { bytesOf, nearestSize } from '../quantity.ts';
 
-/** What neither a process nor the log can hold: NUL, or half of a surrogate pair. */
+/** Characters that neither a process nor the log can represent: NUL and lone surrogates. */
 export const notWritable = /[\0\p{Surrogate}]/u;
 
 export const textSchema = z.string().refine((value) => !notWritable.test(value), {
   message: 'it holds NUL or half of a surrogate pair',
 });
 
-/** zod leaves `__proto__` out of a record in silence: told here, as M1 of manifest.ts asks. */
+/** zod silently drops `__proto__` from a record, so it is reported here (M1 of manifest.ts). */
 export const withoutProto = z.unknown().refine((value) => !Object.hasOwn(Object(value), '__proto__'), {
   message: 'unknown key __proto__',
 });

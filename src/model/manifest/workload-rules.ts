@@ -78,7 +78,7 @@ function programIssues({ runtime, entry, command, args, image, source, ports }: 
   }
 }
 
-/** Its `path` is not one of the node: the files come with an archive or an image. */
+/** Whether the files come from an archive or image, so that `path` is not a path on the node. */
 export const hasOwnFiles = ({ source, image }: Raw): boolean => source !== undefined || image !== undefined;
 
 /** `path` as seen from the root of these files. */
@@ -89,8 +89,8 @@ export const pathWithin = (path = ''): string =>
     .join('/')}`;
 
 /**
- * `service` with its runtime, where the other fields leave only one, and with its path, where only the root can be meant. A static site
- * has a port.
+ * Fills in what can be inferred: the runtime if the other fields allow only one, the path if only the root
+ * makes sense, and the port of a static site.
  */
 export function completed(service: Raw): Raw {
   const placed = hasOwnFiles(service) && service['path'] === undefined ? { ...service, path: '/' } : service;

@@ -1,4 +1,4 @@
-// The setting `orion-acme`: the public authority that signs certificates for routes with `tls: auto`.
+// The setting `orion-acme`: the public CA that signs certificates for routes with `tls: auto`.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
@@ -8,7 +8,7 @@ export const acmeSetting = 'orion-acme';
 
 const optionsSchema = z.strictObject(
   {
-    /** For news about certificates. */
+    /** For notices about certificates. */
     email: z.email({ error: 'write an address, as me@example.org' }).optional(),
     directory: z
       .url({
@@ -16,15 +16,18 @@ const optionsSchema = z.strictObject(
         error: 'write the URL of an ACME directory, as https://acme.example.org/directory',
       })
       .default('https://acme-v02.api.letsencrypt.org/directory'),
-    /** How the cluster proves that a host is its own. Absent: http-01, and after a failure tls-alpn-01; dns-01 for names with `*`. */
+    /**
+     * How the cluster proves control of a host. Default: http-01, then tls-alpn-01 after a failure; dns-01
+     * for wildcard names.
+     */
     challenge: z.enum(['http-01', 'tls-alpn-01', 'dns-01']).optional(),
-    /** PEM: authorities that signed the certificate of `directory`, if no system knows them. */
+    /** PEM of the CAs that signed the certificate of `directory`, if the system does not trust them. */
     ca: z
       .string()
       .regex(/-----BEGIN CERTIFICATE-----/, 'write a certificate in PEM, below `ca: |`')
       .max(limits.certificateTextMax)
       .optional(),
-    /** From the change of a DNS record until the authority looks at it. */
+    /** Delay between changing a DNS record and having the CA check it. */
     dnsSeconds: z.int().min(0).max(300).default(30),
   },
   { error: 'write options, as email: me@example.org' },

@@ -9,7 +9,7 @@ import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { routeSpecSchema } from './route-schema.ts';
 
-/** UDP for ports that say so in `publish`. */
+/** UDP only for ports that specify it in `publish`. */
 const protocolSchema = z.enum(['tcp', 'udp']);
 
 export const networkRowSchemas = {
@@ -38,7 +38,7 @@ export const networkRowSchemas = {
         index: z.int(),
         revision: z.int(),
         node: z.string(),
-        /** By name, on its node: perhaps on loopback alone. */
+        /** Ports on its node, by name. They may be bound to loopback only. */
         ports: z.record(z.string(), z.int()),
       }),
     ),
@@ -46,19 +46,21 @@ export const networkRowSchemas = {
   route: routeSpecSchema,
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
-  /** A domain whose hosts of routes the name servers of the nodes answer for (provider `local`, dns-zones.ts). */
+  /**
+   * A domain for whose route hosts the nodes' DNS servers are authoritative (provider `local`, dns-zones.ts).
+   */
   zone: z.strictObject({ ttl: z.int() }),
   /** Its private key is in the secret {@link certificateSecret}. */
   certificate: z.strictObject({
-    /** Names for which it is shown, perhaps with `*.` in front. */
+    /** The names that it is served for, possibly with a `*.` prefix. */
     hosts: z.array(z.string()),
     /** PEM, its own certificate first. Absent: there is none yet. */
     chain: z.string().optional(),
-    /** What an authority asks for to see that the cluster answers for a host (ACME). */
+    /** The ACME challenges with which a CA verifies that the cluster controls a host. */
     challenges: z
       .array(
         z.discriminatedUnion('type', [
-          /** Answer to `/.well-known/acme-challenge/TOKEN`. */
+          /** The response to `/.well-known/acme-challenge/TOKEN`. */
           z.strictObject({
             type: z.literal('http-01'),
             host: z.string(),
@@ -86,7 +88,7 @@ export const networkRowsSchema = z.custom<NetworkRows>(
   (value) => typeof value === 'object' && value !== null,
 );
 
-/** Where the proxy of a node is reached, and what it cannot do. */
+/** The address and problems of a node's proxy. */
 export const nodeProxySchema = z.strictObject({
   port: z
     .int()
@@ -109,16 +111,16 @@ export const nodeProxySchema = z.strictObject({
 /** Absent fields: there is no proxy. */
 export type NodeProxy = z.infer<typeof nodeProxySchema>;
 
-/** As `service/web`. */
+/** Such as `service/web`. */
 export type NetworkKey = `${NetworkKind}/${string}`;
 
 /** By key; null: the row is gone. */
 export type NetworkRows = Readonly<Record<string, NetworkRowOf[NetworkKind] | null>>;
 
-/** Under which name the private key of a certificate is among the secrets. No secret of a user has such a name. */
+/** The name of the secret that holds a certificate's private key. It cannot collide with a user's secret. */
 export const certificateSecret = (certificate: string): string => `certificate/${certificate}`;
 
-/** Both parts of a key; undefined for a kind that a later version has. */
+/** Both parts of a key. Undefined for a kind from a later version. */
 export function parseNetworkKey(
   key: string,
 ): { readonly kind: NetworkKind; readonly name: string } | undefined {

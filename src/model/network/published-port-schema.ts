@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 
-/** One row of `publish` in a stored service; at least one field is there. */
+/** One row of `publish` in a stored service. At least one field is set. */
 export const publishedPortSchema = z.strictObject({
   port: z
     .int()

@@ -22,14 +22,14 @@ interface Written {
 
 export type ServicePort = Written & { readonly protocol: 'tcp' | 'udp' };
 
-/** All that is known of each port of a service. */
+/** The full definition of each port of a service. */
 export const servicePorts = ({ ports, publish }: Stored): readonly ServicePort[] =>
   ports.map(({ name, port, target }) => {
     const published = publish !== undefined && Object.hasOwn(publish, name) ? publish[name] : undefined;
     return { name, port, target, publish: published?.port, protocol: published?.protocol ?? 'tcp' };
   });
 
-/** As a service is stored: with nothing where a port has only what applies anyway. */
+/** The stored form, which omits defaults. */
 export function storedPorts(written: readonly Written[]): Stored {
   const published = written.flatMap(({ name, publish: port, protocol }) => {
     const own = { ...(port !== undefined && { port }), ...(protocol === 'udp' && { protocol }) };
@@ -45,7 +45,7 @@ export function storedPorts(written: readonly Written[]): Stored {
   };
 }
 
-/** As a manifest has them. */
+/** The manifest form. */
 export const writtenPorts = (stored: Stored): readonly Written[] => servicePorts(stored).map(writtenPort);
 
 const writtenPort = ({ name, port, target, publish, protocol }: ServicePort): Written => ({
@@ -57,8 +57,9 @@ const writtenPort = ({ name, port, target, publish, protocol }: ServicePort): Wr
 });
 
 /**
- * What a service publishes that runs `earlier` again: ports keep what is published `now`, and those that are there again get back what
- * they had, unless it `isTaken` by another service. A port on which replicas of `earlier` listen themselves is not published.
+ * The published ports of a service that returns to `earlier`. Ports keep what is published `now`, and
+ * returning ports regain their earlier number unless it `isTaken` by another service. A port on which the
+ * replicas of `earlier` listen themselves is not published.
  */
 export function publishedAgain(
   now: Stored,

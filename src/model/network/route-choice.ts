@@ -6,7 +6,10 @@
 
 import type { Route } from '../objects.ts';
 
-/** Under which host names of routes to look for a host, the first that has any. Every host is the empty name. */
+/**
+ * The route host names to try for a host, in order; the first that has routes wins. The empty name matches
+ * every host.
+ */
 export function* hostNamesFor(host: string): Iterable<string> {
   yield host;
   for (let dot = host.indexOf('.'); dot >= 0; dot = host.indexOf('.', dot + 1)) yield `*${host.slice(dot)}`;
@@ -22,7 +25,7 @@ export function isBelow(path: string, prefix: string): boolean {
   return next === 47 || next === 59; // `/`, and `;`, which begins parameters of a segment
 }
 
-/** Undefined: none answers. `host` in lower case. */
+/** Undefined if no route matches. `host` must be lower case. */
 export function routeFor(host: string, path: string, routes: readonly Route[]): Route | undefined {
   for (const name of hostNamesFor(host)) {
     const ofHost = routes.filter(({ spec }) => (spec.host?.toLowerCase() ?? '') === name);

@@ -11,8 +11,9 @@ export const placeOfRoute = ({ host = '*', path }: Place): string => `${host}${p
 const nameCharsMax = 63;
 
 /**
- * The name of a route that has none of its own: `shop-example-org-api` for shop.example.org/api, `any` for every host. So that places hardly
- * ever share one, a `-` in them is written twice, and a name that is too long, or lacks a part of the place, ends with a digest.
+ * The default name of a route: `shop-example-org-api` for shop.example.org/api, `any` for every host. To make
+ * collisions rare, a literal `-` is doubled, and a name that is too long or loses part of the host or path
+ * ends with a digest.
  */
 export function nameOfRoute(place: Place): string {
   const host = (place.host ?? 'any').replace(/^\*/, 'wildcard');
@@ -27,6 +28,6 @@ export function nameOfRoute(place: Place): string {
   return `${name.slice(0, nameCharsMax - 1 - digest.length).replace(/-+$/, '')}-${digest}`;
 }
 
-/** Whether a certificate for `covered` is one for `host`: `*` stands for one label. */
+/** Whether a certificate for `covered` is valid for `host`. `*` matches one label. */
 export const coversHost = (covered: string, host: string): boolean =>
   covered === host || (covered.startsWith('*.') && covered.slice(1) === host.replace(/^[^.]+/, ''));

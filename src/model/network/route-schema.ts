@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
 
-/** Absent options are as if the option did not exist. */
+/** An absent option has no effect. */
 export const routeSpecSchema = z.strictObject({
   host: z
     .string()
@@ -72,5 +72,5 @@ export const routeSpecSchema = z.strictObject({
 
 export type RouteSpec = z.infer<typeof routeSpecSchema>;
 
-/** Seconds for which a service may be silent, if its route does not say it. */
+/** Default number of seconds for which a service may be silent. */
 export const routeTimeoutSeconds = 60;

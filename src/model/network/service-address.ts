@@ -12,8 +12,9 @@ export function addressOfService(name: string): string {
 }
 
 /**
- * The port there, for the port of a service at `position`: the published number, if it has one. Never the fixed port of its replicas: a program
- * that listens at all addresses, as most do, cannot have a port at which the proxy listens at one.
+ * The port on the service's address for its port at `position`: the published number, if it has one. Never
+ * the fixed port of its replicas, because a program that listens on all addresses, as most do, would conflict
+ * with the proxy.
  */
 export const portOnAddress = (
   { publish }: { readonly publish?: number | undefined },

@@ -21,7 +21,7 @@ export interface AvoidedNode {
   readonly node: string;
   /** Milliseconds since 1970. */
   readonly untilMs: number;
-  /** What failed there, in one sentence. */
+  /** The failure, in one sentence. */
   readonly failure: string;
 }
 
@@ -57,7 +57,7 @@ export function nodesUsable(
   return { type: nodesUsableType, status: 'False', reason: 'StartFailed', message: lines.join('\n') };
 }
 
-/** What keeps replicas from starting on a node, by the replicas of the service's current revision that fail there now. */
+/** The node-related start failures of the service's current revision, by node. */
 export function failuresOfNodes(
   { metadata, status }: Service,
   assignments: Iterable<Assignment>,

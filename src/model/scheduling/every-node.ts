@@ -13,7 +13,7 @@ import { meetsPlacement } from './fit.ts';
 type Asking = Pick<Service, 'spec' | 'status'>;
 type ServiceNode = NonNullable<Service['status']['nodes']>[number];
 
-/** Indexes of the replicas that `service` asks for now, in order. */
+/** The currently desired replica indexes of `service`, in order. */
 export function indexesOf({ spec, status }: Asking): readonly number[] {
   if (spec.stopped === true) return [];
   if (spec.everyNode !== true) {
@@ -47,11 +47,11 @@ export function isAskedFor(
   return status.nodes?.some((one) => one.name === node && one.index === index) ?? false;
 }
 
-/** The node on which alone replica `index` may run; undefined if the scheduler chooses. */
+/** The only node on which replica `index` may run. Undefined if the scheduler chooses. */
 export const nodeOfIndex = ({ spec, status }: Asking, index: number): string | undefined =>
   spec.everyNode === true ? status.nodes?.find((one) => one.index === index)?.name : undefined;
 
-/** `status.nodes` of a service with `everyNode`. `nodes` stand in the order of names. */
+/** `status.nodes` of a service with `everyNode`. `nodes` must be sorted by name. */
 export function nodesFor(
   { metadata, spec, status }: Service,
   assignments: readonly Assignment[],
@@ -68,7 +68,7 @@ export function nodesFor(
   };
   const known = new Map(status.nodes?.map(({ name, index }) => [name, index]));
   for (const node of permitted) take(node.metadata.name, known.get(node.metadata.name)); // N1
-  // A service that had `replicas` before: what runs stays where it is.
+  // If the service had `replicas` before, running replicas stay where they are.
   const isPermitted = new Set(permitted.map((node) => node.metadata.name));
   for (const one of live) if (isPermitted.has(one.spec.node)) take(one.spec.node, one.spec.index);
   for (const { node, index } of status.bindings ?? []) if (isPermitted.has(node)) take(node, index); // N3

@@ -21,7 +21,10 @@ const fieldCapabilities = {
   pullsImage: 'images',
 } as const satisfies Record<string, Capability>;
 
-/** Fields of a workload without which a replica would be another program: agents that do not know them are told nothing of it. */
+/**
+ * Workload fields without which a replica would be a different program. Agents that do not support them are
+ * not sent the replica.
+ */
 const essentialCapabilities = {
   source: 'sources',
   build: 'sources',
@@ -54,7 +57,7 @@ export const essentialIn = (workload: ServiceSpec | Workload): readonly (Essenti
   ...(isFirstRuntime(workload.runtime) ? [] : (['runtime'] as const)),
 ];
 
-/** Found once for each stored spec, because every node is judged. */
+/** Cached per stored spec, because every node is evaluated. */
 const demanding = new WeakMap<ServiceSpec, readonly Field[]>();
 
 /** Fields of a service that not every agent supports. */

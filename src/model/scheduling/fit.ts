@@ -12,35 +12,40 @@ import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { isSchedulable } from './node.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
 
-/** What is left of a node. May be negative: a node that returns can hold more than it has. */
+/** The free capacity of a node. May be negative: a returning node can have more assigned than it offers. */
 export interface Room {
   readonly milliCpu: number;
   /** Bytes. */
   readonly memory: number;
   /** Host ports in use, fixed or chosen by the agent. */
   readonly ports: ReadonlySet<number>;
-  /** Bytes that its agent can still be told of. */
+  /** Bytes left in the assignment set that its agent can be sent. */
   readonly setBytes: number;
-  /** Ids of graphics processors that no replica has, in the order in which they are given out. */
+  /** Ids of the free GPUs, in allocation order. */
   readonly gpus: readonly string[];
-  /** The service of each replica that runs or may run on it. Those placed in a pass count only for services that ask for `apart`. */
+  /**
+   * The service of each replica that runs or may run on it. Those placed in a pass count only for services
+   * with `apart`.
+   */
   readonly services: readonly string[];
 }
 
 /** The service of a replica that is to be placed. */
 export type Asking = Pick<Service, 'metadata' | 'spec'>;
 
-/** One reason for which a node may not take a replica. It explains itself, counted over nodes and for one. */
+/**
+ * One reason why a node may not take a replica, with explanations for a single node and for a count of nodes.
+ */
 export interface FitFilter {
-  /** One word, as a table's column is headed. */
+  /** One word, used as a column header. */
   readonly name: string;
-  /** Whether the service asks for what it checks; absent: every service does. */
+  /** Whether the filter applies to the service. Default: it applies to all. */
   concerns?(service: Asking): boolean;
   check(service: Asking, node: Node, room: Room): boolean;
   explain(count: number, service: Asking): string;
-  /** What it compared, whether it passed or not: `needs 2, has 0.5`. */
+  /** The compared values, whether or not the check passed, such as `needs 2, has 0.5`. */
   detail(service: Asking, node: Node, room: Room): string;
-  /** What a person can do where it fails. */
+  /** A hint for the user if the check fails. */
   remedy?(service: Asking, node: Node): string;
 }
 
@@ -161,12 +166,12 @@ const isApart: FitFilter = {
   detail: (service, _node, room) => (hasReplica(service, room) ? 'has a replica already' : 'has none'),
 };
 
-/** Whether the labels of `node` permit a replica that stands on it to stay. */
+/** Whether the labels of `node` permit an existing replica to stay. */
 export const meetsPlacement = (spec: ServiceSpec, node: Node): boolean =>
   hasAllLabels(spec.placement, node.metadata.labels) &&
   unmetTerms(spec.placement, node.metadata.labels).length === 0;
 
-/** The newest replicas stand last, and most questions are about these. */
+/** Searches from the end: the newest replicas are last, and most lookups are for them. */
 const hasReplica = ({ metadata }: Asking, room: Room): boolean =>
   room.services.lastIndexOf(metadata.name) >= 0;
 
@@ -177,12 +182,14 @@ export function takenPorts(spec: ServiceSpec, room: Room): number[] {
 export interface FitVerdict {
   readonly filter: string;
   readonly passed: boolean;
-  /** What was compared. */
+  /** The compared values. */
   readonly detail: string;
-  /** If it failed: what a person can do, if that does not follow. */
+  /** A hint for the user if the check failed and the fix is not obvious. */
   readonly remedy?: string;
 }
-/** As much as any replica may take: how much this one takes is known once its settings are filled in. */
+/**
+ * Assumes the maximum size of a replica, because its real size is known only once its settings are filled in.
+ */
 const canBeTold: FitFilter = {
   name: 'settings',
   check: (_service, _node, room) => room.setBytes >= modelLimits.workloadBytesMax,
@@ -191,7 +198,7 @@ const canBeTold: FitFilter = {
     `needs up to ${mebibytes(modelLimits.workloadBytesMax)}, can be told of ${mebibytes(Math.max(0, room.setBytes))} more`,
 };
 
-/** In the order in which a person wants to hear of them: the first that fails is the reason. */
+/** In order of relevance to the user: the first that fails is the reported reason. */
 const fitFilters: readonly FitFilter[] = [
   isReady,
   takesReplicas,
@@ -208,12 +215,12 @@ const fitFilters: readonly FitFilter[] = [
   canBeTold,
 ];
 
-/** Whether a node lacks something that other replicas on it may give back. */
+/** Whether a filter checks capacity that other replicas could release. */
 export const isCapacityFilter = (filter: object): boolean => wantsOfRoom.has(filter);
 
 const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, hasGpus, canBeTold]);
 
-/** What a held replica gets only when its predecessor has ended. */
+/** Filters that a held replica has to pass only once its predecessor has exited. */
 const capacityFilters: readonly FitFilter[] = [isApart, hasCpu, hasMemory, hasPorts, hasGpus];
 const heldFilters = fitFilters.filter((filter) => !capacityFilters.includes(filter));
 
@@ -235,7 +242,10 @@ export function misfit(service: Asking, node: Node, room: Room, filters = fitFil
 export const ownFilters: readonly FitFilter[] = [isApart];
 export const commonFilters = fitFilters.filter((filter) => !ownFilters.includes(filter));
 
-/** Services with the same key get the same verdicts of the common filters: it holds every field that these read. */
+/**
+ * Services with the same key get the same results from the common filters, so it must include every field
+ * that they read.
+ */
 export const fitKey = ({ metadata, spec }: Asking): string =>
   JSON.stringify([
     spec.runtime,
@@ -259,7 +269,7 @@ export function checkFit(service: Asking, node: Node, room: Room): readonly FitV
   });
 }
 
-/** What the assignments of a node reserve. */
+/** The resources that the assignments of a node reserve. */
 export function allocated(assignments: Iterable<Assignment>): Resources {
   let milliCpu = 0;
   let memory = 0;
@@ -286,7 +296,7 @@ export function roomOf({ status }: Node, assignments: readonly Assignment[]): Ro
   return roomBeside(whole, assignments);
 }
 
-/** What `assignments` leave of `room`. */
+/** `room` minus the reservations of `assignments`. */
 export function roomBeside(room: Room, assignments: readonly Assignment[]): Room {
   let { milliCpu, memory, setBytes, gpus } = room;
   const taken: number[] = [];
@@ -307,7 +317,7 @@ export function roomBeside(room: Room, assignments: readonly Assignment[]): Room
   return { milliCpu, memory, ports, gpus, setBytes, services: room.services.concat(services) };
 }
 
-/** `room` after one replica of `service` was placed in it. */
+/** `room` after one replica of `service` is placed. */
 export function roomWith(room: Room, { metadata, spec }: Asking): Room {
   const fixed = fixedPorts(spec);
   return {
@@ -320,7 +330,7 @@ export function roomWith(room: Room, { metadata, spec }: Asking): Room {
   };
 }
 
-/** `room` after `assignment`, which stood in it, is gone. */
+/** `room` after `assignment` is removed. */
 export function roomWithout(room: Room, assignment: Assignment): Room {
   const setBytes = room.setBytes + toldBytesOf(assignment.spec.workload);
   if (!isReserving(assignment)) return { ...room, setBytes };
@@ -337,7 +347,7 @@ export function roomWithout(room: Room, assignment: Assignment): Room {
   };
 }
 
-/** Beside a workload: the names and numbers of its assignment. */
+/** Size of an assignment's names and numbers, in addition to its workload. */
 const aboutBytes = 512;
 
 const toldBytesOf = (workload: ServiceSpec | Workload): number =>

@@ -1,4 +1,4 @@
-// Label selectors, as people know them from Kubernetes. Lists and watches of the API use them, and `placement.where`.
+// Label selectors, as in Kubernetes. Lists and watches of the API use them, and `placement.where`.
 //
 //   app=web,tier!=test,zone in (a,b),zone notin (c),owned,!paused
 //
@@ -16,7 +16,7 @@ export interface LabelTerm {
   readonly matches: (labels: Labels) => boolean;
 }
 
-/** The key of a label that is given, not selected. */
+/** The key of a label that is being set rather than selected. */
 export const labelKeyPattern = /^[A-Za-z0-9]([-A-Za-z0-9_./]{0,61}[A-Za-z0-9])?$/;
 
 const labelKey = '[A-Za-z0-9][-A-Za-z0-9_./]*';
@@ -63,7 +63,10 @@ export function selectorTerms(text: string, name: string): readonly string[] {
 export const malformedTerm = (name: string, term: string, forms: string): OrionError =>
   new OrionError('MALFORMED', `"${term}" is no term of a ${name}: write ${forms}.`);
 
-/** Commas within parentheses part values, not terms. One pass from the end: a selector may be as long as a head. */
+/**
+ * Commas within parentheses separate values, not terms. A single pass from the end, because a selector may be
+ * as long as an HTTP head.
+ */
 function termsOf(text: string): readonly string[] {
   const terms: string[] = [];
   let end = text.length;

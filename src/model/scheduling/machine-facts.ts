@@ -14,7 +14,7 @@ export const gpuSchema = z.strictObject({
   memory: z.int().min(0).describe('Bytes; 0 if that is not known.'),
 });
 
-/** What changes all the time. */
+/** The GPU values that change constantly. */
 export const gpuUsageSchema = z.strictObject({
   id: z.string().max(128),
   load: z.number().min(0).max(1).optional().describe('Share of the time that it is busy.'),

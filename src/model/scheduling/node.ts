@@ -2,12 +2,12 @@
 
 import type { Node, NodeState, Service } from '../objects.ts';
 
-/** The condition of a node that tells how far its drain is. */
+/** The node condition that reports the progress of a drain. */
 export const drainedType = 'Drained';
 
 const partSeparator = '; ';
 
-/** What that condition says: `parts` are what is left, then what blocks it. */
+/** The message of that condition. `parts`: the remaining replicas, then the obstacles. */
 export const drainMessageOf = (parts: readonly string[]): string =>
   parts.map((part) => part.replaceAll(partSeparator, ', ')).join(partSeparator);
 
@@ -18,15 +18,15 @@ export const partsOfDrain = (message: string): readonly string[] => message.spli
 export const proxyType = 'Proxy';
 
 /**
- * Whether new replicas of `service` may be placed on it, as far as people and its agent say. A service with `everyNode` also runs on
- * nodes that take no others.
+ * Whether the user and the agent allow new replicas of `service` on the node. A service with `everyNode` also
+ * runs on nodes that take no others.
  */
 export const isSchedulable = ({ spec, status }: Node, service: Pick<Service, 'spec'>): boolean =>
   status.leaving !== true && (spec.schedulable !== false || service.spec.everyNode === true);
 
 export type ShownNodeState = NodeState | 'leaving' | 'cordoned' | 'draining' | 'drained';
 
-/** The state of a node as people read it. */
+/** The state of a node as shown to users. */
 export function shownNodeState({ spec, status }: Node): ShownNodeState {
   if (status.state !== 'ready') return status.state;
   if (status.leaving === true) return 'leaving';

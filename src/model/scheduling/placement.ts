@@ -4,7 +4,7 @@ import { rememberLast } from '../../lib/remember-last.ts';
 import { parseLabelSelector } from './label-selector.ts';
 import type { Placement } from './placement-schema.ts';
 
-/** As it is stored: without what applies anyway. */
+/** The stored form, which omits defaults. */
 export function storedPlacement({ where, spreadBy, plugin, apart, gpus = 0, ...rest }: Placement): Placement {
   return {
     ...rest,
@@ -18,17 +18,17 @@ export function storedPlacement({ where, spreadBy, plugin, apart, gpus = 0, ...r
 
 type Labels = Readonly<Record<string, string>>;
 
-/** Asked of every node for each service: {@link missingLabels} names those that are absent. */
+/** A fast check, run for every node and service. {@link missingLabels} names the absent labels. */
 export const hasAllLabels = (placement: Placement, labels: Labels): boolean =>
   Object.keys(placement.labels).every((key) => labels[key] === placement.labels[key]);
 
-/** Labels of a node that `placement.labels` asks for and `labels` lacks, as `disk=ssd`. */
+/** The labels in `placement.labels` that `labels` lacks, such as `disk=ssd`. */
 export const missingLabels = (placement: Placement, labels: Labels): readonly string[] =>
   Object.entries(placement.labels)
     .filter(([key, value]) => labels[key] !== value)
     .map(([key, value]) => `${key}=${value}`);
 
-/** Many nodes in a row are judged by the same selector. */
+/** Cached, because many nodes in a row are matched against the same selector. */
 const termsOf = rememberLast((where: string) => parseLabelSelector(where, 'label selector'));
 
 /** Terms of `placement.where` that do not hold for a node with `labels`. */
@@ -39,7 +39,7 @@ export function unmetTerms(placement: Placement, labels: Labels): readonly strin
     .map(({ text }) => text);
 }
 
-/** Its fields beside `labels`, for people: `spread by zone, apart, where disk=ssd`. */
+/** Describes the fields other than `labels`, such as `spread by zone, apart, where disk=ssd`. */
 export function placementText({ strategy, where, spreadBy, plugin, apart, gpus }: Placement): string {
   return [
     plugin === undefined ? '' : `plugin ${plugin}`,

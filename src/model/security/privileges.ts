@@ -127,7 +127,7 @@ export const isAdminSetting = (name: string, existing: Setting | undefined): boo
 export interface OpenObject {
   readonly kind: 'Service' | 'Job';
   readonly name: string;
-  /** Of its mounts outside the permitted directories. */
+  /** The sources of its mounts outside the permitted directories. */
   readonly sources: readonly string[];
 }
 

@@ -4,7 +4,10 @@ export const roles = ['readonly', 'developer', 'admin'] as const;
 
 export type Role = (typeof roles)[number];
 
-/** What a route asks of its caller: nothing, a role, or a certificate of the cluster. A peer may also do what an agent may. */
+/**
+ * What a route requires of its caller: nothing, a role, or a cluster certificate. A peer may also do what an
+ * agent may.
+ */
 export type Access = 'public' | Role | 'agent' | 'peer' | 'developerOrAgent';
 
 /** Whether `role` may do what `needed` may. */

@@ -16,7 +16,7 @@ type Stored = Pick<ServiceSpec, 'env' | 'files' | 'secrets'>;
 type Using = Pick<ServiceSpec, 'secrets' | 'container'>;
 type UsedSecrets = NonNullable<Workload['usedSecrets']>;
 
-/** Of a secret by name; undefined when there is none. */
+/** Looks up a secret's facts by name. Returns undefined for an unknown name. */
 export type SecretFacts = (secret: string) => Secret['spec'] | undefined;
 
 /** `env` and `files` of a manifest. */
@@ -29,7 +29,7 @@ interface Written {
   }[];
 }
 
-/** S1: as a service is stored. */
+/** S1: converts to the stored form. */
 export function storedFields({ env, files }: Written): Stored {
   const variables = Object.entries(env);
   const secretEnv = variables.filter(([, value]) => namesSecret(value));
@@ -51,7 +51,7 @@ export function storedFields({ env, files }: Written): Stored {
 
 const namesSecret = (value: string): boolean => partsOf(value, true).some(({ kind }) => kind === 'secret');
 
-/** S1: as a manifest has them. */
+/** S1: converts to the manifest form. */
 export function writtenFields({ env, files = [], secrets }: Stored): Partial<Written> {
   const plainEnv = Object.entries(env).map(([name, value]) => [
     name,
@@ -74,7 +74,9 @@ export function secretsOf({ secrets, container }: Using): ReadonlySet<string> {
   return names;
 }
 
-/** Why replicas of `spec` could not run with the secrets that there are; empty when they could. Paths start at the service. */
+/**
+ * Why `spec` could not run with the existing secrets. Empty if it could. Paths are relative to the service.
+ */
 export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly Issue[] {
   const { secrets = {}, container } = spec;
   if (secretsOf(spec).size === 0) return [];
@@ -87,7 +89,7 @@ export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly 
   for (const [name, value] of Object.entries(secrets.env ?? {})) {
     for (const part of partsOf(value, true)) if (part.kind === 'secret') check(`env.${name}`, part.name);
   }
-  // Beside files with settings, their places in the manifest are not known any more.
+  // If there are also files with settings, the original positions in the manifest are lost.
   const placeOf = (at: number): string => (spec.files === undefined ? `files[${at}].secret` : 'files');
   for (const [at, { secret }] of (secrets.files ?? []).entries()) check(placeOf(at), secret);
   if (container?.credentials !== undefined) check('container.credentials', container.credentials);
@@ -99,7 +101,7 @@ export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly 
   return issues.slice(0, limits.issuesMax);
 }
 
-/** What a replica uses now. `lineOf`: what stands for a setting in a variable. */
+/** The secrets that a replica currently uses. `lineOf`: the value of a setting in a variable. */
 export function usedSecrets(
   using: Using,
   lineOf: (setting: string) => string,
@@ -124,7 +126,7 @@ export function usedSecrets(
   };
 }
 
-/** Sealed, as an agent is told of them: in base64url, with keys and names. */
+/** Size of the secrets as sent to an agent: sealed, in base64url, with keys and names. */
 function toldBytesOf(secrets: ReadonlySet<string>, factsOf: SecretFacts): number {
   let sum = 0;
   for (const secret of secrets) sum += Math.ceil((factsOf(secret)?.bytes ?? 0) * 1.34) + 512;

@@ -8,13 +8,15 @@ import type { EndedSessionsRow } from './sessions.ts';
 /** Text that only its recipients can open. */
 type Sealed = string;
 
-/** What a machine, or an invitation to join, is for. A machine with a peer also has an agent, with credentials of its own. */
+/**
+ * The role of a machine or invitation. A machine with a peer also has an agent, with separate credentials.
+ */
 export type MachineRole = 'peer' | 'agent';
 
 export interface CaRecord {
   /** PEM. */
   readonly certificate: string;
-  /** SHA-256 of that, in hex. */
+  /** SHA-256 of the certificate, in hex. */
   readonly fingerprint: string;
   /** RFC 3339. */
   readonly expires: string;
@@ -24,62 +26,65 @@ export interface CaRecord {
 export interface SecretRecord {
   /** From 1. */
   readonly generation: number;
-  /** The secret, sealed for each that may open it: `recovery` and `peer/NAME`. */
+  /** The secret, sealed for each recipient: `recovery` and `peer/NAME`. */
   readonly sealed: Readonly<Record<string, Sealed>>;
   /** Log index of the rotation that made it, from level 3 on: later tokens are signed with it. */
   readonly index?: number;
 }
 
-/** The one record of this kind; an open cluster has none. */
+/** A singleton record. An insecure cluster has none. */
 export interface SecurityRow {
   readonly kind: 'Security';
-  /** Converting: it still accepts plain text. */
+  /** `converting`: the cluster still accepts plain text. */
   readonly mode: 'converting' | 'locked';
-  /** To which the certificates of its authorities are constrained. */
+  /** The name constraint of its CAs. */
   readonly domain: string;
-  /** Those that are trusted, the current one last. */
+  /** The trusted CAs, the current one last. */
   readonly authorities: readonly CaRecord[];
   /**
    * PEM of the CAs before these, oldest first, from level 3 on. The cluster no longer trusts them, but peers still present them: a token
    * names its CA by hash alone, so a client needs the certificate to follow `crosses`.
    */
   readonly formerAuthorities?: readonly string[];
-  /** Private key of the current authority, sealed with the key for that of the current secret. */
+  /** Private key of the current CA, sealed with a key derived from the current secret. */
   readonly authorityKey: Sealed;
   /**
-   * PEM of authorities, each signed by the one before it, oldest first: a machine that trusts an earlier one can follow. They
-   * stay when the earlier one is forgotten, for machines that were off.
+   * PEM of CAs, each signed by its predecessor, oldest first, so that a machine that trusts an earlier CA can
+   * follow the chain. They outlive the earlier CA, for machines that were offline.
    */
   readonly crosses: readonly string[];
-  /** Those in use, the current one last. */
+  /** The secrets in use, the current one last. */
   readonly secrets: readonly SecretRecord[];
   /** Public half of the recovery key, for which each secret is sealed. */
   readonly recoveryKey: string;
 }
 
-/** A certificate as the cluster remembers it. */
+/** The stored facts about a certificate. */
 export interface IssuedCertificate {
-  /** Fingerprint of the authority that signed it. */
+  /** Fingerprint of the CA that signed it. */
   readonly authority: string;
   /** RFC 3339. */
   readonly expires: string;
 }
 
-/** A machine that belongs to the cluster. Without this record, its certificate is worth nothing. */
+/** A machine that belongs to the cluster. Without this record, its certificate is not accepted. */
 export interface CredentialRow extends IssuedCertificate {
   readonly kind: 'Credential';
   readonly role: MachineRole;
-  /** Of the peer, or of the node. */
+  /** The name of the peer or node. */
   readonly name: string;
   /** SHA-256 of its public key, in hex. */
   readonly key: string;
-  /** Public key to which the cluster seals what is for this machine alone. */
+  /** Public key to which the cluster seals data for this machine. */
   readonly box: string;
   /** RFC 3339: when it joined. */
   readonly since: string;
-  /** Of a peer that the leader makes a voter (control/joining-peers.ts): until it is one. */
+  /** Present while the leader is making this peer a voter (control/joining-peers.ts). */
   readonly joins?: JoiningPeer;
-  /** It was a member of the open cluster that is being locked, and has not said yet that it uses its certificate. */
+  /**
+   * It was a member of the insecure cluster that is being locked, and has not yet confirmed that it uses its
+   * certificate.
+   */
   readonly isWaiting?: true;
 }
 
@@ -88,9 +93,9 @@ export interface JoiningPeer {
   readonly api: string;
   /** `host:port` at which the other peers reach it. */
   readonly raft: string;
-  /** Store id of the member of the same name that it takes the place of, whose disk was lost. */
+  /** Store id of the member of the same name that it replaces, whose disk was lost. */
   readonly replaces?: string;
-  /** It is a member by now. */
+  /** It has been added as a member. */
   readonly isLearner?: true;
 }
 
@@ -102,22 +107,25 @@ export interface InviteRow {
   readonly role: MachineRole;
   /** RFC 3339. */
   readonly expires: string;
-  /** Keys of the machines that joined with it: they may ask again if they got no answer. */
+  /** Keys of the machines that joined with it. They may retry if they got no response. */
   readonly usedBy?: readonly string[];
-  /** Id of the invitation that they got for another box. */
+  /** Id of the invitation that they received for another machine. */
   readonly next?: string;
 }
 
-/** What a secret of a service says. It stands here and not in the object, so that no answer of the API can have it. */
+/**
+ * The value of a service's secret. It is stored apart from the object, so that no API response can contain
+ * it.
+ */
 export interface SealedSecret {
   readonly name: string;
-  /** As its object has it. */
+  /** The version in its Secret object. */
   readonly version: string;
-  /** The secret, sealed with a key of its own. */
+  /** The value, sealed with a per-secret key. */
   readonly data: Sealed;
-  /** That key, sealed to the box of the cluster (src/platform/pki/cluster-keys.ts). */
+  /** That key, sealed to the cluster's public key (src/platform/pki/cluster-keys.ts). */
   readonly key: Sealed;
-  /** Of the cluster secret to whose box it is sealed. */
+  /** The generation of the cluster secret to whose public key it is sealed. */
   readonly generation: number;
 }
 
@@ -125,9 +133,9 @@ export type SealedSecretRow = SealedSecret & { readonly kind: 'SealedSecret' };
 
 export type SecurityRecord = SecurityRow | CredentialRow | InviteRow | SealedSecretRow | EndedSessionsRow;
 
-/** What a machine says of itself, and the certificate that it got. */
+/** The details that a machine submitted, and the certificate that it received. */
 export type JoinedMachine = Omit<CredentialRow, 'kind' | 'since'> & {
-  /** Key of the machine of the same name that it takes the place of. */
+  /** Key of the machine of the same name that it replaces. */
   readonly replaces?: string | undefined;
 };
 
@@ -136,10 +144,10 @@ export type NewInvite = Pick<InviteRow, 'id' | 'role'> & {
   readonly seconds: number;
 };
 
-/** Under which name a secret is sealed for a peer. */
+/** The recipient name under which a secret is sealed for a peer. */
 export const recipientOf = (peer: string): string => `peer/${peer}`;
 
-/** Why a cluster that is not locked refuses a secret. */
+/** Why an insecure cluster refuses a secret. */
 export const keepsNoSecrets = (mode: 'open' | 'converting'): string =>
   `Only a locked cluster keeps secrets: lock it first, with \`orion cluster lock${mode === 'open' ? '' : ' --finish'}\`.`;
 

@@ -1,9 +1,9 @@
-// Sessions of the dashboard in a locked cluster. A session acts for an access token, without containing it.
+// Sessions of the dashboard in a secure cluster. A session acts for an access token, without containing it.
 //
 // The browser holds the session, sealed with a key of the cluster. The state records only sessions that ended early, so logging in with
-// a token and renewing work without a quorum: people need the dashboard most when the cluster is in trouble.
+// a token and renewing work without a quorum: users need the dashboard most when the cluster is in trouble.
 
-/** A login link is a short session of its own, which ends when it is used. */
+/** A login link is a separate short session that ends when it is used. */
 export interface Session {
   readonly id: string;
   readonly startedMs: number;

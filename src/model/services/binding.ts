@@ -78,11 +78,15 @@ export function sharesData(service: Bindable, replica: Assignment): boolean {
   if (bindingOf(service, spec.index) !== undefined) return true;
   if (status.data !== undefined) return usesData(service.spec, status.data);
   if (usesData(service.spec, { mounts: dataMountsOf(spec.workload), imageVolumes: [] })) return true;
-  // Its agent has not said yet whether the image has volumes. It does not serve, so stopping it first costs nothing.
+  // Its agent has not yet reported whether the image has volumes. It is not serving, so stopping it first
+  // costs nothing.
   return spec.workload.image !== undefined && service.spec.image !== undefined && !isReady(replica);
 }
 
-/** The way to keep the data in use on `node`, if that takes no replicas now; it ends where `unbindHint` begins. */
+/**
+ * A hint on how to keep using the data on `node`, if that node takes no replicas. `unbindHint` continues the
+ * sentence.
+ */
 export function returnHint(node: Node | undefined): string {
   if (node === undefined) return '';
   const { metadata, spec, status } = node;

@@ -6,7 +6,7 @@ import type { HookEnd, HookName } from './hooks.ts';
 
 type Service = Pick<Event['spec']['regarding'], 'name' | 'uid'>;
 
-/** `subject`: of what it ran, as `revision 3` or `replica 0`. Undefined when nothing ran. */
+/** `subject`: what the hook ran for, such as `revision 3` or `replica 0`. Undefined if nothing ran. */
 export function hookEvent(
   { name, uid }: Service,
   { hook, subject, node }: { readonly hook: HookName; readonly subject: string; readonly node: string },
@@ -29,7 +29,7 @@ export function hookEvent(
   };
 }
 
-/** Of the output, the end is kept. */
+/** Keeps the end of the output. */
 function shortened(sentence: string, output: string): string {
   const { messageChars } = eventLimits;
   const head = sentence.slice(0, messageChars / 2);

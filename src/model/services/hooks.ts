@@ -56,7 +56,7 @@ export const hookDefaults = { timeoutSeconds: 60, retries: 0 } as const;
 
 export const methodDefault = 'POST';
 
-/** A run of `afterDeploy` or `onFailure` whose end is not known. */
+/** A run of `afterDeploy` or `onFailure` whose result is not known yet. */
 export const hookRunSchema = z.strictObject({
   id: z.string().describe('Derived from the service, its revision and the hook.'),
   hook: z.enum(['afterDeploy', 'onFailure']).describe('Which hook.'),
@@ -76,15 +76,15 @@ export const hookEndSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('ended'),
     hasPassed: z.boolean(),
-    /** What each action answered: `sh exited with code 0`. */
+    /** The result of each action, such as `sh exited with code 0`. */
     words: z.string().max(limits.hookReportChars),
-    /** The last lines that it wrote; empty if there are none. */
+    /** Its last lines of output. Empty if there are none. */
     output: z.string().max(limits.hookReportChars),
     seconds: z.number().min(0),
   }),
   /** The replica was gone already: another one may run it. */
   z.strictObject({ kind: z.literal('notStarted') }),
-  /** It was started, and nobody saw its end. */
+  /** It was started, but its result is unknown. */
   z.strictObject({ kind: z.literal('unknown'), words: z.string().max(limits.hookReportChars) }),
 ]);
 

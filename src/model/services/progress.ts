@@ -8,7 +8,7 @@ type Statement = Omit<Condition, 'lastTransitionTime'>;
 
 export const progressingType = 'Progressing';
 
-/** From the entry that begins a revision on: what was said before was about another. */
+/** Set by the entry that begins a revision, because the previous condition described another revision. */
 export function rollingOut(revision: number): Statement {
   const message = `replicas of revision ${revision} are being started`;
   return { type: progressingType, status: 'True', reason: 'RollingOut', message };
@@ -19,16 +19,16 @@ export function rolledOut(revision: number): Statement {
   return { type: progressingType, status: 'True', reason: 'Complete', message };
 }
 
-/** Of both Progressing and Available, while a service is stopped. */
+/** The reason of both Progressing and Available while a service is stopped. */
 export const stoppedReason = 'Stopped';
 
-/** The rollout under way, if there is one, goes on when the service is started. */
+/** An unfinished rollout resumes when the service is started. */
 export function stoppedAs(name: string): Statement {
   const message = `it is stopped: \`orion start ${name}\` runs it again`;
   return { type: progressingType, status: 'True', reason: stoppedReason, message };
 }
 
-/** Of a revision that goes back to what ran before the one that failed: it says so until somebody asks for something else. */
+/** The condition of a revision that reverts a failed one. It stays until a user changes the service. */
 export function revertOf(
   { reverts = 0, repeats = 0 }: RevisionRow,
   { isComplete, why }: { readonly isComplete: boolean; readonly why: string },
@@ -45,11 +45,13 @@ export function revertOf(
 const reverting = 'Reverting';
 const reverted = 'Reverted';
 
-/** Whether a condition Progressing speaks of a failure of the revision before, and not of the one under way. */
+/**
+ * Whether a Progressing condition describes a failure of the previous revision rather than the current one.
+ */
 export const isRevert = ({ reason }: Pick<Condition, 'reason'>): boolean =>
   reason === reverting || reason === reverted;
 
-/** What `conditions` make of the revision under way; undefined when they say nothing of it. */
+/** The result of the current revision according to `conditions`. Undefined if they do not describe it. */
 export function resultOf(
   conditions: readonly Pick<Condition, 'type' | 'status' | 'reason'>[],
 ): Exclude<RevisionRow['result'], 'superseded'> | undefined {

@@ -10,8 +10,9 @@ export const isRecreated = (service: Service | undefined): boolean =>
   service?.spec.rollout?.strategy === 'recreate';
 
 /**
- * What has to end before replica `index` of `service` may start. `siblings`: all assignments that bear its name. A replica on a node
- * that was given up is not waited for: its agent lets it end before it starts another one.
+ * The replicas that must exit before replica `index` of `service` may start. `siblings`: all assignments with
+ * its service name. A replica on a down node is not waited for, because its agent stops it before starting
+ * another one.
  */
 export function mustEndFirst(
   service: Service,
@@ -33,7 +34,7 @@ export function mustEndFirst(
   );
 }
 
-/** What has to end before `held` is released. */
+/** The replicas that must exit before `held` is released. */
 export function predecessorsOf(
   service: Service,
   held: Assignment,
@@ -46,7 +47,7 @@ export function predecessorsOf(
     : others.filter((row) => row.spec.index === index && isReserving(row));
 }
 
-/** Whether a held replica of `service` would not fit beside the replicas that may run on `node`. */
+/** Whether a held replica of `service` would not fit alongside the replicas that may run on `node`. */
 export function lacksCapacity(service: Service, node: Node, assignments: readonly Assignment[]): boolean {
   const running = assignments.filter((row) => !isHeld(row));
   return misfitOfCapacity(service, node, roomOf(node, running)) !== undefined;

@@ -1,5 +1,5 @@
-// Values of `env` that name settings and secrets, taken apart: `${settings.NAME}` and `${secrets.NAME}`.
-// `$${settings.` stands for the text `${settings.`, and `$${secrets.` for `${secrets.`; nothing else is special.
+// The parts of an `env` value that refers to settings and secrets: `${settings.NAME}` and `${secrets.NAME}`.
+// `$${settings.` escapes `${settings.`, and `$${secrets.` escapes `${secrets.`. Nothing else is special.
 
 type Part =
   | { readonly kind: 'text'; readonly text: string }
@@ -11,7 +11,10 @@ export const opening = '${settings.';
 const special = /\$\$\{settings\.|\$\{(settings)\.([^}]*)(\}?)/g;
 const specialWithSecrets = /\$\$\{(?:settings|secrets)\.|\$\{(settings|secrets)\.([^}]*)(\}?)/g;
 
-/** `withSecrets`: as manifests have it, and `secrets.env` of a service. In `env` of a service, only settings are special. */
+/**
+ * `withSecrets`: for manifests and a service's `secrets.env`. In a service's `env`, only settings are
+ * special.
+ */
 export function partsOf(value: string, withSecrets = false): readonly Part[] {
   if (!value.includes('${s')) return [{ kind: 'text', text: value }];
   const parts: Part[] = [];

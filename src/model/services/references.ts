@@ -1,13 +1,13 @@
-// Settings in services: `${settings.NAME}` anywhere in a value of `env`, and files whose content is a setting. `${secrets.NAME}` is read
-// here, too; secret-references.ts describes what becomes of it.
-// The manifest parser checks their syntax. Apply checks that they resolve, and fills in the values when it creates an assignment, whose
-// workload holds them from then on.
+// References to settings in services: `${settings.NAME}` anywhere in a value of `env`, and files whose
+// content is a setting. `${secrets.NAME}` is also parsed here, and handled in secret-references.ts.
+// The manifest parser checks their syntax. Apply checks that they resolve, and fills the values into the
+// workload when it creates an assignment.
 //
-// F1. What is special in a value: reference-parts.ts.
-// F2. From level 2 on, a setting of one line stands in a variable without the end of that line, which editors and `echo` add. Files
-//     hold it as it is stored.
-// F3. Whether a service's settings fit is found out without putting them together: a small manifest that names a large
-//     setting ten thousand times costs nothing but its refusal.
+// F1. reference-parts.ts defines the syntax.
+// F2. From level 2 on, a one-line setting used in a variable loses the trailing newline that editors and
+//     `echo` add. Files get it as stored.
+// F3. Sizes are checked without expanding the references, so a small manifest that names a large setting ten
+//     thousand times is refused cheaply.
 
 import { present } from '../../lib/assert.ts';
 import type { Issue } from '../../lib/errors.ts';
@@ -23,7 +23,7 @@ import { workloadOf } from './replica.ts';
 
 type Using = Pick<ServiceSpec, 'env' | 'files' | 'secrets'>;
 
-/** What is wrong with how a value of `env` in a manifest names settings and secrets; undefined when nothing is. */
+/** The syntax error in the setting and secret references of an `env` value. Undefined if there is none. */
 export function malformedReference(value: string): string | undefined {
   for (const part of partsOf(value, true)) {
     if (part.kind === 'text') continue;
@@ -46,7 +46,7 @@ export function settingsOf({ env, files, secrets }: Using): ReadonlySet<string> 
   return names;
 }
 
-/** What must be known of a setting to judge who uses it. */
+/** The properties of a setting that are needed to validate its users. */
 export interface SettingFacts {
   readonly bytes: number;
   readonly jsonBytes: number;
@@ -58,8 +58,8 @@ export function factsOf(data: string): SettingFacts {
 }
 
 /**
- * Why replicas of `spec` could not run with the settings that there are; empty when they could. Paths start at the service.
- * `facts`: of a setting by name, undefined when there is none.
+ * Why `spec` could not run with the existing settings. Empty if it could. Paths are relative to the service.
+ * `facts` looks up a setting by name, and returns undefined for an unknown one.
  */
 export function settingIssues(
   spec: ServiceSpec,
@@ -110,14 +110,15 @@ function lineOf(data: string, level: number): string {
 }
 
 /**
- * What replicas run whose specs name no settings, files or secrets: one value for all of a revision. Tens of thousands of equal ones
- * would fill the memory, and stop the event loop for 10 to 20 ms whenever the table of their sizes grows.
+ * Caches one workload per revision for specs without settings, files or secrets. Tens of thousands of equal
+ * copies would waste memory, and block the event loop for 10 to 20 ms whenever the table of their sizes
+ * grows.
  */
 const fixed = new WeakMap<ServiceSpec, Workload>();
 
 /**
- * What a replica of `spec` runs now, in a cluster at `level`. `dataOf` knows every setting that it uses, and they fit
- * ({@link settingIssues}). `secretOf` knows every secret.
+ * The current workload of `spec` in a cluster at `level`. `dataOf` and `secretOf` must resolve every setting
+ * and secret that it uses, and the settings must fit ({@link settingIssues}).
  */
 export function workloadWith(
   spec: ServiceSpec,
@@ -148,7 +149,7 @@ export function workloadWith(
   return filledIn;
 }
 
-/** Values are replaced, never changed, so that each is measured once. */
+/** Values are immutable, so each is measured once. */
 const measured = new WeakMap<object, number>();
 
 /** Bytes of `spec` or a workload as JSON. */

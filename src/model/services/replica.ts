@@ -3,20 +3,20 @@
 
 import type { Assignment, Service, ServiceSpec } from '../objects.ts';
 
-/** Its program ended, and its policy does not start it again: it keeps its slot, but reserves nothing. */
+/** Its program exited and will not be restarted. It keeps its slot, but reserves nothing. */
 export function isEnded({ spec, status }: Assignment): boolean {
   if (status.state === 'exited') return spec.workload.restart !== 'always' && status.reason !== 'ISOLATED';
   if (status.state === 'failed') return spec.workload.restart === 'never';
   return false;
 }
 
-/** Its program ended by itself with success, and is not started again. */
+/** Its program exited successfully by itself and will not be restarted. */
 export function isCompleted(assignment: Assignment): boolean {
   const { state, reason } = assignment.status;
   return state === 'exited' && reason !== 'STOPPED' && isEnded(assignment);
 }
 
-/** Its program runs at most once, and nothing tells whether it ended, or how. So nothing replaces it. */
+/** Its program runs at most once and its result is unknown, so it is not replaced. */
 export function isUnknown({ spec, status }: Assignment): boolean {
   if (spec.workload.restart !== 'never' || spec.held === true) return false;
   return status.state === 'lost' || (status.state === 'failed' && status.reason === 'EXIT_UNKNOWN');
@@ -25,15 +25,15 @@ export function isUnknown({ spec, status }: Assignment): boolean {
 /** Its agent prepares it, but does not start it (src/server/control/services/handover.ts). */
 export const isHeld = ({ spec }: Assignment): boolean => spec.held === true;
 
-/** Its agent has not started it yet, and its message says what it waits for. */
+/** Its agent has not started it yet. The message gives the reason. */
 export const isWaiting = ({ reason }: Pick<Assignment['status'], 'reason'>): boolean =>
   reason === ('WAITING' satisfies ReplicaReason);
 
 export type ShownState = Assignment['status']['state'] | 'unknown' | 'unready';
 
 /**
- * The state of a replica as people read it. One whose process runs is `starting` until it is ready for the first time, and `unready` if
- * it should be ready and is not.
+ * The state of a replica as shown to users. A running replica is `starting` until it is first ready, and
+ * `unready` if it should be ready but is not.
  */
 export function shownState(assignment: Assignment): ShownState {
   const { state, ready, reason } = assignment.status;
@@ -42,7 +42,7 @@ export function shownState(assignment: Assignment): ShownState {
   return reason === undefined ? 'starting' : 'unready';
 }
 
-/** What a replica says of itself; of a lost one that runs at most once, also what to do. */
+/** The status message of a replica. For a lost at-most-once replica it includes a hint. */
 export function messageOfReplica(assignment: Assignment): string {
   const { spec, status } = assignment;
   if (status.state !== 'lost' || !isUnknown(assignment)) return status.message ?? '';
@@ -51,35 +51,40 @@ export function messageOfReplica(assignment: Assignment): string {
   return `node ${spec.node} is down, and the program runs only once: bring the node back to learn how it ended, or run \`orion restart ${spec.service}\` to run it again`;
 }
 
-/** It is wanted, and on a node that is not given up. Unless another one replaces it, it holds its slot (`holdsSlot`). */
+/**
+ * It is desired and its node is not down. It holds its slot unless another replica replaces it (`holdsSlot`).
+ */
 export function isLive({ spec, status }: Assignment): boolean {
   return spec.desired === 'running' && status.state !== 'lost';
 }
 
 /**
- * It is wanted, and serves. Every judgement of readiness begins here: the status of services, rollouts and clients. Whether its node
- * is ready, too, stands in the node.
+ * It is desired and serving. This is the definition of readiness for service status, rollouts and clients. It
+ * does not include whether the node is ready.
  */
 export const isReady = (assignment: Assignment): boolean =>
   isLive(assignment) && assignment.status.state === 'running' && assignment.status.ready !== false;
 
 /**
- * The controllers start no other replica in its slot (service uid, revision, index): it is live, or runs at most once and may have
- * run. Once another one replaces it, the slot is that one's.
+ * The controllers start no other replica in its slot (service uid, revision, index): it is live, or runs at
+ * most once and may have run. A successor takes over the slot.
  */
 export const holdsSlot = (assignment: Assignment): boolean =>
   assignment.spec.successor === undefined &&
   (isLive(assignment) || (assignment.spec.desired === 'running' && isUnknown(assignment)));
 
-/** Its node keeps cpu, memory and ports for it: also while it is being stopped, until its end was reported. */
+/**
+ * Its node reserves CPU, memory and ports for it. That includes a stopping replica, until its exit is
+ * reported.
+ */
 export function isReserving(assignment: Assignment): boolean {
   return assignment.status.state !== 'lost' && !isEnded(assignment);
 }
 
-/** Replicas take the room of services with a lower one. */
+/** Replicas preempt those of services with a lower priority. */
 export const priorityOf = (service: Pick<Service, 'spec'> | undefined): number => service?.spec.priority ?? 0;
 
-/** The part of a service's spec that its replicas run. A change of it, and of nothing else, is a new revision. */
+/** The part of a service's spec that its replicas run. Only a change to this part creates a new revision. */
 export function workloadOf(spec: ServiceSpec): Omit<ServiceSpec, AroundWorkload> {
   const {
     replicas: _replicas,
@@ -114,31 +119,31 @@ type AroundWorkload =
   | 'stopped';
 
 /**
- * Why a replica ended or did not start: `status.reason` of an assignment. `cause` says where the remedy lies. A fault of
- * the node may be absent on another node; a fault of the program follows it everywhere.
+ * Why a replica exited or did not start: `status.reason` of an assignment. `cause` shows where to fix it: a
+ * node fault may not occur on another node, but a program fault occurs everywhere.
  */
 const replicaReasons = {
-  /** It ended because the cluster asked it to. */
+  /** It was stopped at the cluster's request. */
   STOPPED: { cause: 'request' },
-  /** Its agent stopped it for `onIsolation: stop`, and starts it again once the leader answers. */
+  /** Its agent stopped it for `onIsolation: stop`, and restarts it once the leader is reachable. */
   ISOLATED: { cause: 'request' },
-  /** Its program ended with exit code 0. */
+  /** Its program exited with status 0. */
   COMPLETED: { cause: 'program' },
-  /** Its program ended with another exit code, or was killed. */
+  /** Its program exited with another status, or was killed. */
   CRASHED: { cause: 'program' },
-  /** Its program ended several times in quick succession. */
+  /** Its program exited several times in quick succession. */
   CRASH_LOOP: { cause: 'program' },
-  /** It needed more memory than it may use, or than its machine had; the message has the figures. */
+  /** It exceeded its memory limit or the machine's memory. The message has the numbers. */
   OOM: { cause: 'program' },
-  /** Its program ended, and nothing recorded how: the machine lost power, for example. */
+  /** Its program exited without a recorded status, such as after a power loss. */
   EXIT_UNKNOWN: { cause: 'program' },
-  /** It failed its live check, and is started again; the message names the check and its last answer. */
+  /** It failed its live check and is restarted. The message names the check and its last result. */
   UNHEALTHY: { cause: 'program' },
   /** An attempt of a job exceeded `timeoutSeconds`. */
   TIMED_OUT: { cause: 'program' },
   /** An attempt of a job was not started, because `startWithinSeconds` had passed. */
   TOO_LATE: { cause: 'request' },
-  /** Its start takes long; the message says what it waits for. */
+  /** Its start is slow. The message gives the reason. */
   WAITING: { cause: 'request' },
   /** It runs, but does not pass its ready check. */
   NOT_READY: { cause: 'program' },
@@ -150,24 +155,24 @@ const replicaReasons = {
   SPAWN_FAILED: { cause: 'node' },
   /** Its files could not be fetched, unpacked or built; the message has the last lines of the build. */
   SOURCE_FAILED: { cause: 'node' },
-  /** The image of its container could not be fetched; the message says why. */
+  /** The image of its container could not be pulled. The message gives the reason. */
   IMAGE_FAILED: { cause: 'node' },
-  /** What runs before its start (`hooks.beforeStart`) has failed; the message has its last lines. */
+  /** `hooks.beforeStart` failed. The message has its last lines. */
   HOOK_FAILED: { cause: 'program' },
   /** The agent cannot save its set of assignments, and so starts nothing new: its disk is full, for example. */
   SET_NOT_SAVED: { cause: 'node' },
-  /** The leader gave the node up; no agent reported this. */
+  /** The leader marked the node down. Agents never report this reason. */
   NODE_DOWN: { cause: 'node' },
 } as const satisfies Record<string, { readonly cause: 'request' | 'program' | 'node' }>;
 
 export type ReplicaReason = keyof typeof replicaReasons;
 
-/** True for a replica that cannot run for a reason of its node: another node may run it. */
+/** True for a replica with a node-related failure, which may succeed on another node. */
 export const isFaultOfNode = ({ status }: Assignment): boolean =>
   status.state === 'failed' && isReasonOfNode(status.reason);
 
 export const isReasonOfNode = (reason = ''): boolean =>
   Object.hasOwn(replicaReasons, reason) && replicaReasons[reason as ReplicaReason].cause === 'node';
 
-/** In the message of a replica that ended, between how it ended and the end of its output. */
+/** In the message of an exited replica, separates the exit description from its last lines of output. */
 export const lastLinesHeading = '; it wrote last:\n';

@@ -5,7 +5,7 @@ import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuleIssue } from '../manifest/service-rules.ts';
 import { bytesOf } from '../quantity.ts';
 
-/** As the cluster stores them; at least one is there. */
+/** The stored form. At least one limit is set. */
 export const resourceLimitsSchema = z.strictObject({
   cpu: z.number().min(0.01).optional().describe('Cores that a replica may use; beyond that it is throttled.'),
   memory: z

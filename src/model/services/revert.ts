@@ -6,9 +6,9 @@ import { secretsOf } from '../security/secret-references.ts';
 import { settingsOf } from './references.ts';
 
 /**
- * The last complete revision before the current one of `service`, if the cluster can still run it as it ran then; otherwise a
- * sentence that says why not. `revisions`: of the service, oldest first. `changedAt`: log index of the last change of a setting
- * or secret; undefined when there is none.
+ * The last complete revision before the current one of `service`, if the cluster can still run it unchanged,
+ * or else a sentence that explains why not. `revisions`: the service's, oldest first. `changedAt`: log index
+ * of the last change of a setting or secret, or undefined if it does not exist.
  */
 export function revertTarget(
   { metadata, status }: Service,

@@ -66,7 +66,7 @@ export interface RolloutRules {
   readonly canary: RolloutPolicy['canary'];
 }
 
-/** Of the first release (level.ts): a replica that runs is healthy, and nothing has a deadline. */
+/** The rules of the first release (level.ts): a running replica is healthy, and there is no deadline. */
 const firstRules: RolloutRules = {
   ...rolloutDefaults,
   healthySeconds: 0,

@@ -12,14 +12,14 @@ import { isRevert } from './progress.ts';
 import { holdsSlot, isEnded, isUnknown, messageOfReplica } from './replica.ts';
 import { isAsleep, sleepText } from './sleep.ts';
 
-/** A replica of the current revision that does not run, and will not without somebody's help. */
+/** A replica of the current revision that does not run, and will not without intervention. */
 export interface FailedReplica {
   readonly assignment: string;
   readonly index: number;
   readonly node: string;
   readonly reason: string;
   readonly exitCode: number | null;
-  /** How it ended, and the last lines it wrote. */
+  /** Its exit description and last lines of output. */
   readonly message: string;
 }
 
@@ -27,22 +27,22 @@ export interface Rollout {
   readonly service: string;
   readonly revision: number;
   readonly state: 'waiting' | 'progressing' | 'complete' | 'failed';
-  /** Replicas asked for. */
+  /** Desired replicas. */
   readonly desired: number;
   /** Of these, how many are of the current revision, running or not. */
   readonly updated: number;
   /** Of these, how many run, on nodes that are ready. */
   readonly ready: number;
-  /** Replicas of earlier revisions that are still there. */
+  /** Remaining replicas of earlier revisions. */
   readonly old: number;
-  /** What the controllers say, in one sentence. */
+  /** The controllers' status message, in one sentence. */
   readonly message: string;
   readonly failed: readonly FailedReplica[];
-  /** Why the revision before failed, which this one reverts: what a replica said, with the last lines it wrote. */
+  /** Why the reverted revision failed: a replica's message, with its last lines of output. */
   readonly reverted?: string;
 }
 
-/** `assignments`: all that bear the service's name, and others too. */
+/** `assignments` must include all with the service's name. Others are ignored. */
 export function rolloutOf(service: Service, assignments: Iterable<Assignment>): Rollout {
   const { metadata, spec, status } = service;
   const own = [...assignments].filter((one) => one.spec.serviceUid === metadata.uid);
@@ -61,7 +61,7 @@ export function rolloutOf(service: Service, assignments: Iterable<Assignment>): 
   };
 }
 
-/** Complete once nothing runs any more, as far as nodes that are not down tell. */
+/** Complete once no replica runs on a node that is not down. */
 function stoppedState(own: readonly Assignment[]): Pick<Rollout, 'state' | 'message'> {
   return own.every(({ status }) => status.state === 'lost')
     ? { state: 'complete', message: 'it is stopped' }

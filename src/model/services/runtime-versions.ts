@@ -6,7 +6,7 @@ import type { RuntimeVersion } from '../scheduling/machine-facts.ts';
 const partsOf = (version: string): readonly number[] =>
   version.split('.', 3).map((part) => Number.parseInt(part, 10));
 
-/** Whether `version`, as 22.11.0, is of the version `wanted`, as 22 or 22.11. */
+/** Whether `version`, such as 22.11.0, matches `wanted`, such as 22 or 22.11. */
 export function isVersion(version: string, wanted: string): boolean {
   const parts = partsOf(version);
   return partsOf(wanted).every((part, at) => part === parts[at]);
@@ -45,7 +45,7 @@ export const runtimesText = ({ runtimes, runtimeVersions = [] }: Node['status'])
     )
     .join(', ');
 
-/** How a runtime gets on a node that lacks it: its agent finds it within a minute. */
+/** How to install a runtime on a node that lacks it. The agent detects it within a minute. */
 export function installText({ runtime, runtimeVersion }: Asked): string {
   switch (runtime) {
     case 'node':
@@ -55,7 +55,7 @@ export function installText({ runtime, runtimeVersion }: Asked): string {
       return `run \`npm install --global ${runtime}${runtimeVersion === undefined ? '' : `@${runtimeVersion}`}\``;
     case 'container':
       return 'install Docker or Podman';
-    default: // It is part of agents, perhaps only of later ones.
+    default: // This runtime is built into agents, possibly only newer ones.
       return 'upgrade its agent';
   }
 }

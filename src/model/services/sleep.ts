@@ -2,7 +2,10 @@
 
 import type { ServiceSpec } from '../objects.ts';
 
-/** Of the condition Available, which stays true: clients of a sleeping service get their answers. */
+/**
+ * The reason of the Available condition, which stays true because a sleeping service still serves its
+ * clients.
+ */
 export const sleepingReason = 'Sleeping';
 
 /** The service runs only while it is used. */
