@@ -34,7 +34,7 @@ const isolated = [
   'test/peer/{driver-ticks,endings}.test.ts',
   'test/proxy/http/{routes,slow-clients}.test.ts',
   'test/sim/whole/*.test.ts',
-  'test/state/{hash-portions,stored}.test.ts',
+  'test/state/{hash-portions,new-feature,stored}.test.ts',
 ];
 
 /**
