@@ -51,7 +51,7 @@ function raftMetrics({ peer }: MetricSources): readonly Metric[] {
       'Voters with recent contact, on the leader.',
       () => peer.cluster().quorum.have ?? undefined,
     ),
-    gauge('Time since the last contact with a leader.', 'Since a leader was last heard.', () =>
+    gauge('raft_leader_last_contact_seconds', 'Time since the last contact with a leader.', () =>
       seconds(peer.freshness().lastContactMs),
     ),
     {
