@@ -105,8 +105,17 @@ test.each([
   [String.raw`(a)\1`, 'backreferences'],
   ['a(?=b)', 'lookahead'],
   [String.raw`\q`, 'unknown escape'],
-  ['(a{1000}){1000}', 'repeat count'],
+  ['(a{1000}){1000}', 'too large'],
+  [`(${'a'.repeat(980)}){1000}`, 'too large'],
   ['a{1000}b{1000}', 'too large'],
 ])('%s is refused: %s', (source, message) => {
   expect(() => matches(source, '')).toThrow(message);
+});
+
+test('ranges that take long to fold are refused, and \\S needs no folding', () => {
+  const wide = '[\\u0100-\\uffff]'.repeat(2);
+  expect(compilePattern(wide, false)('日本')).toBe(true);
+  expect(() => compilePattern(wide, true)).toThrow('too large');
+  const words = compilePattern(`^k${'\\S'.repeat(400)}[^\\S]$`, true);
+  expect([words(`K${'É'.repeat(400)} `), words(`K${'É'.repeat(399)}  `)]).toEqual([true, false]);
 });

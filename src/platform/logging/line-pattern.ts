@@ -7,14 +7,21 @@ import { OrionError } from '../../lib/errors.ts';
 
 /** Bounds the work for each character of a line. */
 const instructionsMax = 1_300;
+/** re2js folds the case of a range one code point at a time, so ranges bound the time to compile. */
+const foldedCodePointsMax = 70_000;
+const tooLarge = 'too large; use fewer repetitions and smaller ranges';
 
 /** Throws `MALFORMED` for an expression that is invalid, unsupported or too large. */
 export function compilePattern(source: string, ignoreCase: boolean): (line: string) => boolean {
   // Loaded on first use, because most processes never see an expression.
   const { RE2JS, RE2JSSyntaxException } = createRequire(import.meta.url)('re2js') as typeof Re2;
   try {
+    // Checked before compiling, which blocks the event loop for as long as the expression asks.
+    if (expandedSize(source) > instructionsMax || (ignoreCase && rangeWidths(source) > foldedCodePointsMax)) {
+      throw new SyntaxError(tooLarge);
+    }
     const pattern = RE2JS.compile(translate(source), ignoreCase ? RE2JS.CASE_INSENSITIVE : 0);
-    if (pattern.programSize() > instructionsMax) throw new SyntaxError('too large; use fewer repetitions');
+    if (pattern.programSize() > instructionsMax) throw new SyntaxError(tooLarge);
     return (line) => pattern.test(line);
   } catch (error) {
     if (!(error instanceof SyntaxError || error instanceof RE2JSSyntaxException)) throw error;
@@ -58,7 +65,7 @@ function translate(source: string): string {
     const beginsAlternative = /^[(|]/.test(previous);
     previous = text;
     if (members === '') return negation === '' ? `[^${anyCharacter}]` : `[${anyCharacter}]`;
-    if (members !== undefined) return `[${negation}${members.replaceAll(setItem, translateSetItem)}]`;
+    if (members !== undefined) return translateSet(negation ?? '', members);
     if (text === '(?') throw new SyntaxError('lookahead, lookbehind and flags are not supported');
     if (text.startsWith('(')) return '(?:';
     if (text === '[') throw new SyntaxError('missing closing ]');
@@ -66,14 +73,50 @@ function translate(source: string): string {
     if (/^\{\d/.test(text) && beginsAlternative) return `\\${text}`; // nothing to repeat, so it is text
     if (/^\{\d/.test(text)) return text.replaceAll(/\d+/g, (count) => String(Number(count)));
     if (/^(?:[$^*+?|)]|\\[bB])$/.test(text)) return text;
-    return classes.has(text) ? `[${classes.get(text)}]` : literal(text);
+    return classes.has(text) ? translateSet('', text) : literal(text);
   });
+}
+
+function translateSet(negation: string, members: string): string {
+  const set = `[${negation}${members.replaceAll(setItem, translateSetItem)}]`;
+  const hasAllLetters = [...members.matchAll(setItem)].some(([item]) => item === '\\S');
+  return hasAllLetters ? `(?-i:${set})` : set; // folding would change nothing, and take long
 }
 
 function translateSetItem(text: string, from: string, to: string | undefined): string {
   if (to === undefined) return classes.get(from) ?? literal(from);
   if (classes.has(from) || classes.has(to)) throw new SyntaxError(`invalid character class range ${text}`);
   return `${literal(from)}-${literal(to)}`;
+}
+
+/** The number of characters and sets once all counted repetitions are written out. */
+function expandedSize(source: string): number {
+  const outer: number[] = [];
+  let [size, last] = [0, 0];
+  for (const [text] of source.matchAll(token)) {
+    if (text.startsWith('(')) {
+      outer.push(size);
+      [size, last] = [0, 0];
+    } else if (text === ')') {
+      [size, last] = [size + (outer.pop() ?? 0), Math.max(size, 1)];
+    } else if (/^\{\d/.test(text)) {
+      const count = Math.max(1, ...(text.match(/\d+/g) ?? []).map(Number));
+      [size, last] = [size + last * (count - 1), last * count];
+    } else if (!/^[*+?]$/.test(text)) {
+      [size, last] = [size + 1, 1];
+    }
+  }
+  return outer.reduce((sum, part) => sum + part, size);
+}
+
+/** The number of code points in all ranges of sets. */
+function rangeWidths(source: string): number {
+  const items = [...source.matchAll(token)].flatMap(([, , members = '']) => [...members.matchAll(setItem)]);
+  const codeOf = (text: string): number => (classes.has(text) ? 0 : (unescaped(text).codePointAt(0) ?? 0));
+  return items.reduce(
+    (sum, [, from = '', to]) => sum + (to === undefined ? 0 : Math.max(0, codeOf(to) - codeOf(from))),
+    0,
+  );
 }
 
 const literal = (text: string): string => `\\x{${unescaped(text).codePointAt(0)?.toString(16)}}`;
