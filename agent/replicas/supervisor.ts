@@ -361,9 +361,10 @@ export class Supervisor {
     if (replica.phase.kind !== before.phase.kind) {
       clearTimeout(unit.wake);
       clearTimeout(unit.leave);
-    }
-    if (input.kind === 'restored' && before.phase.kind === 'launching' && input.process === undefined) {
-      this.#launcher.teardown(replica.assigned, 'startFailed'); // The previous agent exited during the launch.
+      // An earlier agent may have run more steps of this launch than the launcher knows of.
+      if (before.phase.kind === 'launching' && processOf(replica.phase) === undefined) {
+        this.#launcher.teardown(replica.assigned, 'startFailed');
+      }
     }
     this.#checkWhileLive(unit);
     // V1: a launch saves the record with its ports, so an end with an immediate retry is not saved separately. An agent that
