@@ -17,6 +17,7 @@ import { type FormTools, hookForms } from './hooks.ts';
 import { jobForms } from './jobs.ts';
 import { routeForms } from './routes.ts';
 import { issueAt } from './rules.ts';
+import { sectionsIn } from './sections.ts';
 import { splitShellWords } from './shell-words.ts';
 import { completed } from './workload-rules.ts';
 
@@ -87,7 +88,9 @@ class Forms {
       ...long,
       spec: {
         ...this.#filled(spec, new Set(['routes', 'jobs'])),
-        ...(jobs !== undefined && jobs !== null && { services: services ?? [] }),
+        ...(((jobs !== undefined && jobs !== null) || sectionsIn(spec) !== undefined) && {
+          services: services ?? [],
+        }),
         ...(Array.isArray(jobs) && {
           jobs: jobs.map((job: unknown, index) => this.#job(job, ['spec', 'jobs', index])),
         }),
