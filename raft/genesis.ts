@@ -63,7 +63,7 @@ export function makeGenesis(
   hash: (text: string) => string,
 ): Genesis {
   const founders = [...cluster.founders].sort(byStoreId);
-  assert(founders.length > 0, 'somebody founds a cluster');
+  assert(founders.length > 0, 'a cluster has initial members');
   assert(new Set(founders.map((founder) => founder.storeId)).size === founders.length, 'a store founds once');
   assert(new Set(founders.map((founder) => founder.peerId)).size === founders.length, 'a name founds once');
   const identities = founders.map((founder) => [founder.peerId, founder.storeId]);

@@ -20,7 +20,7 @@ export class Quorum {
 
   /** Switches to these voters. */
   adopt({ voters, outgoing }: Pick<Membership, 'voters' | 'outgoing'>): void {
-    assert(voters.length > 0, 'somebody votes');
+    assert(voters.length > 0, 'there are voters');
     this.#sets = outgoing.length === 0 ? [idsOf(voters)] : [idsOf(voters), idsOf(outgoing)];
     this.#voters = [...new Set(this.#sets.flat())];
   }

@@ -169,7 +169,7 @@ export class Replication {
     const { outcome } = message;
     follower.lastHeardMs = timer.now;
     if (outcome.kind === 'accepted') {
-      assert(outcome.match <= log.lastIndex, 'nobody holds more of this term than its leader');
+      assert(outcome.match <= log.lastIndex, 'no follower has more entries of this term than its leader');
       const response = { match: outcome.match, now: timer.now, window: this.#window };
       follower.progress = onAccepted(follower.progress, response);
     } else {

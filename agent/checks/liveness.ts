@@ -35,8 +35,8 @@ export class Liveness {
       everyMs,
       timeoutMs,
       isEager: () => false,
-      onResult: (answer) => {
-        this.#results.add(answer);
+      onResult: (response) => {
+        this.#results.add(response);
         if (this.#results.passes >= successes) {
           if (!this.#hasPassed) options.onFirstPass();
           this.#hasPassed = true;

@@ -13,7 +13,7 @@ export interface Answer {
 export interface Probe {
   readonly subject: string;
   /** Calls `settle` at most once, in a later turn. The returned function cancels the probe, and may be called at any time. */
-  ask(settle: (answer: Answer) => void): () => void;
+  ask(settle: (response: Answer) => void): () => void;
   /** Called after the last probe. */
   close?(): void;
 }

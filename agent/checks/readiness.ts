@@ -75,13 +75,13 @@ export class Readiness {
       isAwaited,
       eagerMsMax,
       isEager: () => this.#ready === false && results.passes === 0,
-      onResult: (answer) => {
-        results.add(answer);
+      onResult: (response) => {
+        results.add(response);
         if (results.passes >= successes) {
           this.#change(true);
           if (isMessage) repeated.stop(); // It is sent once.
         } else if (results.failures >= failures) {
-          this.#change(false, { words: answer.words, text: results.describeFailures(probe.subject) });
+          this.#change(false, { words: response.words, text: results.describeFailures(probe.subject) });
         }
       },
     });

@@ -50,7 +50,7 @@ export interface RepeatedCheckOptions extends Pick<CheckTime, 'isAwaited'> {
   readonly isEager: () => boolean;
   /** The longest pause while it is eager, if that is shorter than `everyMs`. */
   readonly eagerMsMax?: (() => number) | undefined;
-  readonly onResult: (answer: Answer) => void;
+  readonly onResult: (response: Answer) => void;
 }
 
 export class RepeatedCheck {
@@ -75,11 +75,11 @@ export class RepeatedCheck {
     const { probe, clock, timeoutMs } = this.#options;
     const askedMs = clock.monotonicMs();
     let isOpen = true;
-    const settle = (answer: Answer): void => {
+    const settle = (response: Answer): void => {
       if (!isOpen) return;
       isOpen = false;
       cancelTimeout();
-      this.#onResult(answer, askedMs);
+      this.#onResult(response, askedMs);
     };
     const cancelQuestion = probe.ask(settle);
     const cancelTimeout = clock.after(timeoutMs, () => {
@@ -93,9 +93,9 @@ export class RepeatedCheck {
     };
   }
 
-  #onResult(answer: Answer, askedMs: number): void {
+  #onResult(response: Answer, askedMs: number): void {
     const { clock, everyMs, isEager, eagerMsMax, onResult } = this.#options;
-    if (answer.isInconclusive !== true) onResult(answer);
+    if (response.isInconclusive !== true) onResult(response);
     if (this.#isStopped) return;
     const nowMs = clock.monotonicMs();
     const sinceMs = everyMs % gridMs === 0 ? Math.round(askedMs / gridMs) * gridMs : askedMs; // K3

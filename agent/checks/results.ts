@@ -9,11 +9,11 @@ export class Results {
   #last: Answer | undefined;
   #isSame = true;
 
-  add(answer: Answer): void {
-    this.passes = answer.passed ? this.passes + 1 : 0;
-    this.failures = answer.passed ? 0 : this.failures + 1;
-    this.#isSame = this.failures < 2 || (this.#isSame && this.#last?.words === answer.words);
-    this.#last = answer;
+  add(response: Answer): void {
+    this.passes = response.passed ? this.passes + 1 : 0;
+    this.failures = response.passed ? 0 : this.failures + 1;
+    this.#isSame = this.failures < 2 || (this.#isSame && this.#last?.words === response.words);
+    this.#last = response;
   }
 
   /** Such as `GET /livez on port 4321 answered 503 three times`, followed by the detail of the last result. */

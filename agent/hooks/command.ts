@@ -69,10 +69,10 @@ export function runCommand(
       isCut = status() === '';
       end();
     };
-    const settle = (answer: Answer): void => {
+    const settle = (response: Answer): void => {
       signal.removeEventListener('abort', cut);
       for (const timer of timers) clearTimeout(timer);
-      resolve(answer);
+      resolve(response);
     };
     const output = collect(child.stdout);
     const status = collect(child.stdio[statusDescriptor] as Readable, () =>

@@ -111,12 +111,12 @@ process.stdout.on('error', () => {}); // The reader has disconnected.
 process.on('message', (message: ToTerminal) => {
   if (message.kind === 'resize') return resize(message);
   if (message.kind === 'signal') return signal(message.name);
-  let answer: FromTerminal = { kind: 'started' };
+  let response: FromTerminal = { kind: 'started' };
   try {
     start(message);
   } catch (error) {
-    answer = { kind: 'failed', reason: messageOf(error) };
+    response = { kind: 'failed', reason: messageOf(error) };
   }
-  process.send?.(answer);
+  process.send?.(response);
   return undefined;
 });

@@ -246,10 +246,10 @@ async function writeFiles(
   frames: FrameSocket,
   { path }: RequestOf<'write'>,
 ): Promise<End> {
-  const isFolder = await runtime.isFolder(assigned, path);
-  await frames.send('output', isFolder ? 'folder' : '');
+  const isDirectory = await runtime.isFolder(assigned, path);
+  await frames.send('output', isDirectory ? 'folder' : '');
   const tar = new PassThrough();
-  void runtime.writePath(assigned, isFolder ? path : dirname(path), tar).then(
+  void runtime.writePath(assigned, isDirectory ? path : dirname(path), tar).then(
     () => frames.end('exit', '0'),
     (error: unknown) => frames.end('error', messageOf(error)),
   );

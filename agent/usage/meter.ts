@@ -80,11 +80,11 @@ export class UsageMeter {
 
   /** Responds to the leader's request. */
   onRead({ requestId, service }: Extract<AgentDown, { type: 'usage.read' }>): undefined {
-    const answer = { type: 'usage.history', requestId } as const;
+    const response = { type: 'usage.history', requestId } as const;
     if (service === undefined) {
       const { series } = this.#node;
       const stepSeconds = stepMs / 1_000;
-      this.#options.send({ ...answer, node: { stepSeconds, ...series } });
+      this.#options.send({ ...response, node: { stepSeconds, ...series } });
       return;
     }
     const replicas = this.#options.running().flatMap(({ assigned }) => {
@@ -94,7 +94,7 @@ export class UsageMeter {
       const isMeasured = eventLoopLagMs.some((value) => value !== null);
       return [{ assignmentId: assigned.assignmentId, ...always, ...(isMeasured && { eventLoopLagMs }) }];
     });
-    this.#options.send({ ...answer, replicas });
+    this.#options.send({ ...response, replicas });
   }
 
   close(): void {

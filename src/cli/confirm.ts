@@ -19,8 +19,8 @@ export async function confirm(
   }
   const terminal = createInterface({ input: stdin, output: stderr });
   try {
-    const answer = await terminal.question(`${escaped(consequence)}. Go on? [y/N] `);
-    if (/^y(es)?$/i.test(answer.trim())) return;
+    const response = await terminal.question(`${escaped(consequence)}. Go on? [y/N] `);
+    if (/^y(es)?$/i.test(response.trim())) return;
   } catch (error) {
     if (!(error instanceof Error && error.name === 'AbortError')) throw error;
     stderr.write('\n'); // Ctrl-C or Ctrl-D in place of an answer: a no.

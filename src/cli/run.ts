@@ -64,7 +64,7 @@ async function misplacedOption(
   if (invalid !== undefined) return `${invalid}\n\n${cli.usageLine}`;
   const place = first.startsWith('-')
     ? `the first argument must be a command, not "${first}".`
-    : `"${second}" stands where orion ${first} needs a command.`;
+    : `"${second}" is not a command of orion ${first}.`;
   return `${place} Options follow the command: orion ${entry.path} ${words.join(' ')}`;
 }
 

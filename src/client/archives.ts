@@ -194,7 +194,7 @@ export class ArchiveClient {
         const isSlow = pieces.isSlow;
         const body = isSlow ? await compressed(piece) : piece;
         const startMs = performance.now();
-        const answer = await this.#json<ArchiveStatus>(endpoint, 'PUT', path, {
+        const response = await this.#json<ArchiveStatus>(endpoint, 'PUT', path, {
           withinMs: pieceMs,
           headers: {
             'content-type': 'application/octet-stream',
@@ -204,8 +204,8 @@ export class ArchiveClient {
         });
         pieces.onSent(body.length, performance.now() - startMs);
         sent += piece.length;
-        const isExpected = answer.received === received + piece.length;
-        ({ state, received } = answer);
+        const isExpected = response.received === received + piece.length;
+        ({ state, received } = response);
         onReceived(received);
         if (state === 'complete' || !isExpected) break; // another client is uploading it, too
       }

@@ -475,8 +475,8 @@ export class OrionClient {
     const request = { method: 'POST', path: '/api/security/lock', ...jsonBody(how) } as const;
     for (let tries = 1; ;) {
       try {
-        const answer = await this.#json<SecurityResponse>(request);
-        if (answer.mode !== 'open') return answer; // while keys are generated, a peer waits a second and then reports `open`
+        const response = await this.#json<SecurityResponse>(request);
+        if (response.mode !== 'open') return response; // while keys are generated, a peer waits a second and then reports `open`
       } catch (error) {
         // The request is idempotent.
         if (tries === lockTriesMax || !isOrionError(error, 'OUTCOME_UNKNOWN')) throw error;

@@ -296,7 +296,7 @@ export class Connection {
 
   async #ask(peer: string, request: Request): Promise<string> {
     const { method, path, headers, body, answerMs = this.#timeoutMs } = request;
-    const answer = await withinMs(
+    const response = await withinMs(
       answerMs,
       (signal) =>
         this.#http.text(this.#endpoint(peer), {
@@ -308,8 +308,8 @@ export class Connection {
         }),
       request.stop,
     );
-    if (isSuccess(answer.status) || answer.status === notModified) return answer.body;
-    throw problemError(answer.status, answer.body);
+    if (isSuccess(response.status) || response.status === notModified) return response.body;
+    throw problemError(response.status, response.body);
   }
 }
 

@@ -27,7 +27,7 @@ export const formatAddress = ({ host, port }: Address): string =>
 export const isLoopback = (host: string): boolean =>
   host === 'localhost' || host === '::1' || /^127(\.[0-9]{1,3}){3}$/.test(host);
 
-/** True for hosts that mean every interface: one listens on them, but nobody reaches a peer by them. */
+/** True for hosts that mean every interface: valid to listen on, but not to connect to. */
 export const isWildcard = (host: string): boolean => host === '0.0.0.0' || host === '::';
 
 /** Whether a client can connect to the address. */

@@ -34,8 +34,8 @@ export interface Http {
 
 export const fetchHttp: Http = {
   text: async (endpoint, request) => {
-    const answer = await open(endpoint, request);
-    return { status: answer.status, body: await answer.text() };
+    const response = await open(endpoint, request);
+    return { status: response.status, body: await response.text() };
   },
   stream: async (endpoint, request) => {
     const { status, body } = await open(endpoint, request);

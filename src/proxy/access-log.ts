@@ -34,12 +34,12 @@ export class AccessLog {
     this.#options = options;
   }
 
-  add(answered: Answered): void {
-    const { service } = answered;
+  add(responded: Answered): void {
+    const { service } = responded;
     if (service === undefined) return;
     const before = this.#waiting.get(service) ?? '';
     if (before.length > waitingCharsMax) return; // A1
-    this.#waiting.set(service, before + lineOf(answered));
+    this.#waiting.set(service, before + lineOf(responded));
     this.#flushLater();
   }
 
@@ -79,9 +79,9 @@ export class AccessLog {
 }
 
 /** Time, client, request, host, status, bytes, seconds, replica, and the reason if the proxy itself responded. */
-function lineOf(answered: Answered): string {
+function lineOf(responded: Answered): string {
   const { atMs, client, method, url, protocol, host, status, bytesOut, durationMs, replica, problem } =
-    answered;
+    responded;
   const time = new Date(atMs).toISOString();
   const request = JSON.stringify(`${method} ${url} ${protocol}`);
   const seconds = (durationMs / 1_000).toFixed(3);

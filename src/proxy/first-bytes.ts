@@ -19,12 +19,12 @@ const openPattern = /^[A-Z-]{0,20}( [\w.:/-]{0,64})?$/;
 export function speechOf(socket: Socket, waitMs?: number): Promise<Speech> {
   return new Promise((resolve) => {
     let head: Buffer = Buffer.alloc(0);
-    const end = (answer: Speech): void => {
+    const end = (response: Speech): void => {
       clearTimeout(timer);
       clearImmediate(first);
       socket.off('readable', read).off('end', onEnd).off('close', onClose);
       if (head.length > 0) socket.unshift(head);
-      resolve(answer);
+      resolve(response);
     };
     const read = (): void => {
       const chunk = socket.read() as Buffer | null;

@@ -26,7 +26,7 @@ export interface Answered {
 }
 
 export interface Observer {
-  answered(answered: Answered): void;
+  answered(responded: Answered): void;
   /** Reports a client connection to a service. Call the result when it closes. */
   opened(service: string): () => void;
 }

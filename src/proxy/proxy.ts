@@ -109,9 +109,9 @@ export class Proxy implements Heir {
       secrets: this.#secrets,
       observer: {
         opened: (service) => this.#traffic.opened(service),
-        answered: (answered) => {
-          this.#traffic.answered(answered);
-          accessLog.add(answered);
+        answered: (responded) => {
+          this.#traffic.answered(responded);
+          accessLog.add(responded);
         },
       },
       ports: this.#tcp,

@@ -72,7 +72,7 @@ function diallingWith({ certificates, privateKey, authorities }: Credentials): D
     refusalOf: (socket, nodes) => {
       const presented = presentedBy(socket);
       if (presented === undefined) return 'it has no certificate';
-      const verdict = trust.judge(presented);
+      const verdict = trust.verify(presented);
       if (verdict.kind === 'refused') return verdict.reason;
       const { role, name } = verdict.identity;
       return role === 'agent' && nodes.includes(name)

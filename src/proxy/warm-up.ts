@@ -19,11 +19,11 @@ const service = 'warm-up';
 const port = 'http';
 const clients = 16;
 const request = `GET / HTTP/1.1\r\nHost: ${service}\r\nAccept: */*\r\nUser-Agent: orion\r\n\r\n`;
-const answer = 'HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello';
+const response = 'HTTP/1.1 200 OK\r\nContent-Type: text/plain\r\nContent-Length: 5\r\n\r\nhello';
 
 /** Takes at most `warmUpMs`, and connects only to this process's own ports. */
 export async function warmUp(): Promise<void> {
-  const replica = await listen((socket) => socket.on('data', () => socket.write(answer)));
+  const replica = await listen((socket) => socket.on('data', () => socket.write(response)));
   const table = new NetworkTable();
   const row = { id: service, index: 0, revision: 1, node: service, ports: { [port]: portOf(replica) } };
   table.update(service, {

@@ -9,10 +9,10 @@ test.each([
   [undefined, 'GET', '/api/nodes', /has no role/],
   ['readonly', 'DELETE', '/api/settings/a', /plugin\/p has the role readonly. This needs the role developer/],
   ['developer', 'POST', '/api/nodes/a/cordon', /needs the role admin/],
-  ['admin', 'GET', '/api/watch', /answer with JSON/],
-  ['admin', 'GET', '/api/backup', /answer with JSON/],
-  ['admin', 'GET', '/api/services/a/logs?follow=true', /answer with JSON/],
-  ['admin', 'GET', '/api/../metrics', /answer with JSON/],
+  ['admin', 'GET', '/api/watch', /return JSON/],
+  ['admin', 'GET', '/api/backup', /return JSON/],
+  ['admin', 'GET', '/api/services/a/logs?follow=true', /return JSON/],
+  ['admin', 'GET', '/api/../metrics', /return JSON/],
 ] as const)('a plugin with the role %s may not %s %s', async (role, method, path, reason) => {
   const { status, body } = await plugins.serve({ name: 'p', role }, { type: 'request', method, path });
   expect([status, JSON.stringify(body)]).toEqual([403, expect.stringMatching(reason)]);

@@ -213,9 +213,7 @@ test('a failed renewal leaves the certificate in use, and waits longer each time
 
 test('of a long refusal, only the beginning goes into the state', () => {
   const refusal = new OrderError({ message: `No: ${'x'.repeat(1_000_000)}`, type: 'caa' });
-  expect(explained(refusal, 'a.org')).toMatch(
-    /^No: x{996}: allow this authority in the CAA record of a\.org$/,
-  );
+  expect(explained(refusal, 'a.org')).toMatch(/^No: x{996}: allow this CA in the CAA record of a\.org$/);
 });
 
 test('without a public authority the certificate says how to choose one, and the choice ends the wait', async () => {

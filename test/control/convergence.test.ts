@@ -133,9 +133,9 @@ test('from any story, exactly the replicas asked for run, each once, and then no
 /** The order of the services in a room means nothing. */
 function contentOf(known: Standings, world: World): unknown {
   const { byName, byUse, positions, valuesOf } = known.of(world.lab.state);
-  const sorted = [...byName, ...byUse].map(({ room, ...rest }) => [
+  const sorted = [...byName, ...byUse].map(({ free, ...rest }) => [
     rest,
-    { ...room, services: room.services.toSorted() },
+    { ...free, services: free.services.toSorted() },
   ]);
   return { sorted, positions, zones: valuesOf('zone') };
 }

@@ -100,10 +100,10 @@ test('what is missing, holds NUL or is too long is told with its path, all at on
 });
 
 test('NAME=value may be as long as the kernel takes it, in bytes, and no longer', () => {
-  const room = limits.environmentBytesMax - 'A='.length;
+  const free = limits.environmentBytesMax - 'A='.length;
   const env = { A: '${settings.x}' };
-  expect(issuesOf({ env }, { x: 'x'.repeat(room) })).toEqual([]);
-  expect(issuesOf({ env }, { x: `${'x'.repeat(room - 1)}é` })).toHaveLength(1);
+  expect(issuesOf({ env }, { x: 'x'.repeat(free) })).toEqual([]);
+  expect(issuesOf({ env }, { x: `${'x'.repeat(free - 1)}é` })).toHaveLength(1);
 });
 
 test('a workload has a bound, found without putting it together', () => {

@@ -29,7 +29,7 @@ async function leafOf(authority: NamedAuthority): Promise<X509Certificate> {
 test('the cluster knows its own certificates by their signature, and OpenSSL accepts them strictly', async () => {
   const authority = await caOf(newDomain());
   const leaf = await leafOf(authority);
-  const judgement = new Trust([authority.certificate]).judge({ leaf, authorities: [] });
+  const judgement = new Trust([authority.certificate]).verify({ leaf, authorities: [] });
   expect(judgement).toMatchObject({
     kind: 'trusted',
     identity: pi1,
@@ -56,11 +56,11 @@ test('an authority of the same name is foreign, and so is one that merely comes 
   const leaf = await leafOf(twin);
   const trust = new Trust([own.certificate]);
   const refused = { kind: 'refused', reason: expect.stringContaining('not signed by the authority') };
-  expect(trust.judge({ leaf, authorities: [] })).toEqual(refused);
-  expect(trust.judge({ leaf, authorities: [new X509Certificate(twin.certificate)] })).toEqual(refused);
+  expect(trust.verify({ leaf, authorities: [] })).toEqual(refused);
+  expect(trust.verify({ leaf, authorities: [new X509Certificate(twin.certificate)] })).toEqual(refused);
   // A certificate of a node signs nothing.
   const node = await leafOf(own);
-  expect(trust.judge({ leaf, authorities: [node] })).toEqual(refused);
+  expect(trust.verify({ leaf, authorities: [node] })).toEqual(refused);
 });
 
 test('machines that trust the authority before follow to the next one', async () => {
@@ -72,15 +72,15 @@ test('machines that trust the authority before follow to the next one', async ()
   const cross = new X509Certificate(await crossCertificate({ domain, publicKey }, before, nowMs, issueHere));
   const leaf = await leafOf(next);
   const trust = new Trust([before.certificate]);
-  expect(trust.judge({ leaf, authorities: [cross] })).toMatchObject({ kind: 'trusted', identity: pi1 });
-  expect(trust.judge({ leaf, authorities: [] })).toMatchObject({ kind: 'refused' });
+  expect(trust.verify({ leaf, authorities: [cross] })).toMatchObject({ kind: 'trusted', identity: pi1 });
+  expect(trust.verify({ leaf, authorities: [] })).toMatchObject({ kind: 'refused' });
 });
 
 test('an authority vouches for its own cluster alone', async () => {
   const own = await caOf(newDomain());
   const other = newDomain();
   const leaf = await leafOf({ ...own, domain: other });
-  expect(new Trust([own.certificate]).judge({ leaf, authorities: [] })).toMatchObject({ kind: 'refused' });
+  expect(new Trust([own.certificate]).verify({ leaf, authorities: [] })).toMatchObject({ kind: 'refused' });
   expect(domainOf(new X509Certificate(own.certificate))).toBe(own.domain);
 });
 

@@ -96,7 +96,7 @@ test('the recovery key gives a restored peer credentials, the keys of its cluste
   const { secrets } = deliver('pi-1', assigned('a', script('', { usedSecrets })));
   const box = present(agent.credentials.current, 'an agent has credentials').box;
   expect(openSecret('db', present(secrets?.['db'], 'it is delivered'), box).toString()).toBe('pass');
-  const judgement = new Trust([founded.authority]).judge({ leaf: leafOf(credentials), authorities: [] });
+  const judgement = new Trust([founded.authority]).verify({ leaf: leafOf(credentials), authorities: [] });
   expect(judgement).toMatchObject({ kind: 'trusted', identity: { role: 'peer', name: 'pi-1' } });
 });
 
@@ -107,7 +107,7 @@ test('a box joins with a token, once, and gets the next one', async () => {
   const answer = await joinCluster(founded.token, [peer, agent]);
   expect(answer.authorities).toEqual([founded.authority]);
   const credentials = new CredentialFile(peer.directory);
-  const judgement = new Trust([founded.authority]).judge({ leaf: leafOf(credentials), authorities: [] });
+  const judgement = new Trust([founded.authority]).verify({ leaf: leafOf(credentials), authorities: [] });
   expect(judgement).toMatchObject({ kind: 'trusted', identity: { role: 'peer', name: 'pi-2' } });
   const row = lab.state.security.credential('peer', 'pi-2');
   const publicKey = createPublicKey(credentials.current?.privateKey ?? '');
@@ -201,7 +201,7 @@ test('the authority is replaced while everybody follows, also machines that were
     // Both still trust those that have not followed.
     const trust = new Trust(agent.credentials.current?.authorities ?? []);
     const leaf = new X509Certificate(before?.certificates[0] ?? '');
-    expect(trust.judge({ leaf, authorities: [] }).kind).toBe('trusted');
+    expect(trust.verify({ leaf, authorities: [] }).kind).toBe('trusted');
     await expect(registrar.rotate({ finish: false }, origin)).rejects.toThrow('yet: agent pi-9');
     await registrar.rotate({ finish: true }, origin);
     await renewal.look();

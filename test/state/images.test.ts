@@ -3,7 +3,7 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
-import { checkFit, roomOf } from '../../src/model/scheduling/fit.ts';
+import { checkFit, freeCapacityOf } from '../../src/model/scheduling/fit.ts';
 import { withoutStopMarks } from '../../src/model/services/stop-signal.ts';
 import { progressOf } from '../../src/server/control/services/rollout-progress.ts';
 import { slotsOf } from '../../src/server/control/services/slots.ts';
@@ -176,7 +176,7 @@ test('a node whose engine is unusable says why, instead of asking for an install
   lab.run(applying({}));
   register(lab, 'a', 'Docker does not listen');
   const node = lab.node('a');
-  const verdicts = checkFit(lab.service('web'), node, roomOf(node, []));
+  const verdicts = checkFit(lab.service('web'), node, freeCapacityOf(node, []));
   expect(verdicts.filter(({ passed }) => !passed)).toMatchObject([
     { remedy: 'on a, Docker does not listen' },
   ]);

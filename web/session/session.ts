@@ -101,8 +101,8 @@ export async function logOut(): Promise<void> {
 async function tellCluster(method: 'POST' | 'DELETE'): Promise<string | undefined> {
   for (const target of new Set([location.origin, ...client.peers.map(originOf)])) {
     const signal = AbortSignal.timeout(answerMs);
-    const answer = await transport.text({ target }, { method, path, signal }).catch(() => undefined);
-    if (answer !== undefined && (answer.status < 300 || answer.status === 401)) return answer.body;
+    const response = await transport.text({ target }, { method, path, signal }).catch(() => undefined);
+    if (response !== undefined && (response.status < 300 || response.status === 401)) return response.body;
   }
   return undefined;
 }
@@ -119,14 +119,14 @@ async function start(headers: Readonly<Record<string, string>>): Promise<void> {
 
 async function renew(): Promise<void> {
   const before = state.value;
-  const answer = await tellCluster('POST');
+  const response = await tellCluster('POST');
   if (state.value !== before) return; // The session was refused, or the user logged out.
-  if (answer === undefined) schedule(renew, renewAgainMs);
-  else enter(answer);
+  if (response === undefined) schedule(renew, renewAgainMs);
+  else enter(response);
 }
 
-function enter(answer: string): void {
-  state.set({ kind: 'in', ...(JSON.parse(answer) as SessionResponse) });
+function enter(response: string): void {
+  state.set({ kind: 'in', ...(JSON.parse(response) as SessionResponse) });
   if (ticket() !== undefined) schedule(renew, renewEveryMs);
 }
 

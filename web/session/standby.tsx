@@ -34,6 +34,6 @@ export function StandbyPeers(): VNode | null {
 async function unreachablePeers(): Promise<readonly string[]> {
   await client.cluster();
   const origins = [...new Set(client.clusterPeers.map(originOf))];
-  const answers = await Promise.allSettled(origins.map((origin) => ping(origin)));
-  return origins.filter((_origin, at) => answers[at]?.status === 'rejected');
+  const responses = await Promise.allSettled(origins.map((origin) => ping(origin)));
+  return origins.filter((_origin, at) => responses[at]?.status === 'rejected');
 }

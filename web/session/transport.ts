@@ -65,14 +65,14 @@ export class Transport implements Http {
     const ticket = this.#options.ticket();
     const reads = this.#reads.get(peer) ?? new AbortController();
     this.#reads.set(peer, reads);
-    const answer = await send({
+    const response = await send({
       ...request,
       ...uncached,
       headers: { ...headers, ...(ticket !== undefined && { authorization: `Ticket ${ticket}` }) },
       signal: method === 'GET' ? AbortSignal.any([signal, reads.signal]) : signal,
     });
-    if (answer.status === 401 && ticket === this.#options.ticket()) this.#options.onRefused();
-    return answer;
+    if (response.status === 401 && ticket === this.#options.ticket()) this.#options.onRefused();
+    return response;
   }
 
   async *#watched(peer: string, body: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {

@@ -16,10 +16,10 @@ import type { About } from './lists.tsx';
 import { Rollout } from './rollout.tsx';
 
 /** The verdicts depend on every replica of the cluster, so they are not computed for each render. */
-const judgeMs = 2_000;
+const refreshMs = 2_000;
 
 export function Why({ subject }: About): VNode {
-  return useMemo(() => <Explanation subject={subject} />, [Math.floor(performance.now() / judgeMs)]);
+  return useMemo(() => <Explanation subject={subject} />, [Math.floor(performance.now() / refreshMs)]);
 }
 
 function Explanation({ subject }: About): VNode {

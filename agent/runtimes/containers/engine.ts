@@ -67,8 +67,8 @@ export class Engine {
 
   /** Returns the response as JSON. Throws EngineError or EngineGone. */
   async ask<T>(asked: EngineRequest): Promise<T> {
-    const answer = await text(await this.open(asked));
-    return (answer === '' ? undefined : JSON.parse(answer)) as T;
+    const reply = await text(await this.open(asked));
+    return (reply === '' ? undefined : JSON.parse(reply)) as T;
   }
 
   /** Returns the response as a stream. Throws EngineError or EngineGone. */
@@ -145,7 +145,7 @@ export class Engine {
           return;
         }
         void text(response).then(
-          (answer) => reject(new EngineError(statusCode, messageIn(answer))),
+          (reply) => reject(new EngineError(statusCode, messageIn(reply))),
           (error: unknown) => reject(new EngineError(statusCode, messageOf(error))),
         );
       });
@@ -156,14 +156,14 @@ export class Engine {
 }
 
 /** Extracts the message from an error response. */
-export function messageIn(answer: string): string {
+export function messageIn(reply: string): string {
   try {
-    const { message } = JSON.parse(answer) as { readonly message?: unknown };
+    const { message } = JSON.parse(reply) as { readonly message?: unknown };
     if (typeof message === 'string') return message.trim();
   } catch {
     // Not JSON.
   }
-  return answer.trim().slice(0, 1_000);
+  return reply.trim().slice(0, 1_000);
 }
 
 export const isStatus = (error: unknown, ...statuses: readonly number[]): boolean =>

@@ -127,8 +127,8 @@ export class LiveContainer {
     const endMs = performance.now() + agentLimits.containerEndMs;
     while (performance.now() < endMs && !this.#isDropped) {
       try {
-        const answer = await ask();
-        if (answer !== undefined) return answer;
+        const response = await ask();
+        if (response !== undefined) return response;
       } catch (error) {
         if (isStatus(error, 404) || isErrno(error, 'ENOENT')) return undefined; // The container was removed externally.
       }

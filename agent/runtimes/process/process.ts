@@ -91,7 +91,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
   fs.rmSync(pipePathOf(logFile), { force: true });
   const { process } = readRun(runFile) ?? {};
   if (process === undefined) {
-    return { kind: 'failed', message: `the shell that starts it ended first; is there room in ${runFile}?` };
+    return { kind: 'failed', message: `its shim exited first; is there free space for ${runFile}?` };
   }
   // In a later turn: the caller learns of the start before it learns of the end.
   void exited.then(() => setImmediate(() => options.onExit(process)));

@@ -149,21 +149,21 @@ function typeOf(path: string): string {
 }
 
 /** Whether the client's cached copy is current. */
-function isKnown({ headers }: IncomingMessage, answer: OutgoingHttpHeaders): boolean {
+function isKnown({ headers }: IncomingMessage, reply: OutgoingHttpHeaders): boolean {
   const tags = headers['if-none-match'];
   if (tags !== undefined) {
     return (
-      tags.trim() === '*' || tags.split(',').some((tag) => tag.trim().replace('W/', '') === answer['etag'])
+      tags.trim() === '*' || tags.split(',').some((tag) => tag.trim().replace('W/', '') === reply['etag'])
     );
   }
   // Not by "later than": an older version may have been restored.
-  return headers['if-modified-since'] === answer['last-modified'];
+  return headers['if-modified-since'] === reply['last-modified'];
 }
 
 /** Whether the requested range belongs to the version that the client has begun to download. */
-function isSame({ headers }: IncomingMessage, answer: OutgoingHttpHeaders): boolean {
+function isSame({ headers }: IncomingMessage, reply: OutgoingHttpHeaders): boolean {
   const condition = headers['if-range'];
-  return condition === undefined || condition === answer['etag'] || condition === answer['last-modified'];
+  return condition === undefined || condition === reply['etag'] || condition === reply['last-modified'];
 }
 
 /** Undefined if the whole file is sent: for multiple ranges, or an invalid header. */

@@ -33,8 +33,8 @@ export class SiteFiles {
   readonly #fallback: string | undefined;
 
   /** `fallback` is a file of the site that is served for paths without a file. */
-  constructor(folder: string, fallback: string | undefined) {
-    this.#folder = folder;
+  constructor(directory: string, fallback: string | undefined) {
+    this.#folder = directory;
     this.#fallback = fallback;
   }
 
@@ -43,11 +43,11 @@ export class SiteFiles {
     const names = namesIn(path);
     if (names === undefined) return { kind: 'malformed' };
     if (names.some(isHidden)) return this.#missing(); // F2
-    const isFolder = path.endsWith('/');
-    const file = await this.open(isFolder ? [...names, indexPage] : names);
+    const isDirectory = path.endsWith('/');
+    const file = await this.open(isDirectory ? [...names, indexPage] : names);
     if (file !== undefined) return { kind: 'file', file };
     const name = names.at(-1);
-    if (name !== undefined && !isFolder) {
+    if (name !== undefined && !isDirectory) {
       const page = await this.open([...names.slice(0, -1), `${name}.html`]);
       if (page !== undefined) return { kind: 'file', file: page };
       const index = await this.open([...names, indexPage]);
@@ -71,8 +71,8 @@ export class SiteFiles {
   async #openAt(wanted: string): Promise<SiteFile | undefined> {
     let handle: FileHandle | undefined;
     try {
-      const [folder, path] = await Promise.all([realpath(this.#folder), realpath(wanted)]);
-      if (!path.startsWith(folder.endsWith(sep) ? folder : folder + sep)) return undefined;
+      const [directory, path] = await Promise.all([realpath(this.#folder), realpath(wanted)]);
+      if (!path.startsWith(directory.endsWith(sep) ? directory : directory + sep)) return undefined;
       handle = await open(path, constants.O_RDONLY | constants.O_NONBLOCK); // It may be a pipe.
       const stats = await handle.stat();
       if (stats.isFile()) return { path, handle, stats };

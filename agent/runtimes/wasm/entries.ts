@@ -13,14 +13,15 @@ const pagesMax = 65_536;
 
 const main = helperPath('wasm');
 
-const isFolder = (path: string): boolean => statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
+const isDirectory = (path: string): boolean =>
+  statSync(path, { throwIfNoEntry: false })?.isDirectory() ?? false;
 
 export const wasmEntries: Entries = {
   ownMemory: 128 * 2 ** 20,
   isInstalled: () => true,
   obstacle({ mounts = [] }: Workload): string | undefined {
-    const missing = mounts.find(({ source }) => !isFolder(source));
-    return missing && `the folder ${missing.source} of its mounts does not exist on this node`;
+    const missing = mounts.find(({ source }) => !isDirectory(source));
+    return missing && `the directory ${missing.source} of its mounts does not exist on this node`;
   },
   command({ path, entry = '', mounts = [], resources }: Workload): readonly string[] {
     const { memory } = resources.limits ?? {};

@@ -67,5 +67,5 @@ function parse(text: string): DevState | undefined {
 }
 
 export function writeDevState(directory: string, state: DevState): void {
-  replaceFile(fileOf(directory), `${JSON.stringify(state, undefined, 2)}\n`, { mode: 0o644 });
+  replaceFile(fileOf(directory), `${JSON.stringify(state, undefined, 2)}\n`);
 }

@@ -94,14 +94,14 @@ export class Draft {
 
   /** Writes `text` again, `error` on top, and each issue above its line. */
   async complain(text: string, error: OrionError): Promise<void> {
-    const told = new Map<number, string[]>();
+    const reported = new Map<number, string[]>();
     for (const issue of error.issues) {
       const line = issue.line ?? lineOf(text, issue.path) ?? 1;
       const { line: _, ...rest } = issue;
-      told.set(line, [...(told.get(line) ?? []), `${mark} ${describeIssue(rest)}`]);
+      reported.set(line, [...(reported.get(line) ?? []), `${mark} ${describeIssue(rest)}`]);
     }
     const lines: string[] = [];
-    for (const [at, line] of text.split('\n').entries()) lines.push(...(told.get(at + 1) ?? []), line);
+    for (const [at, line] of text.split('\n').entries()) lines.push(...(reported.get(at + 1) ?? []), line);
     await this.#write([`${mark} Refused: ${messageFor(error).split('\n')[0] ?? ''}`], lines.join('\n'));
   }
 

@@ -237,12 +237,12 @@ function filesAt(paths: readonly string[]): {
     throw new OrionError('USAGE', 'standard input can be read only once: give one -f -');
   }
   const each = paths.map((path) =>
-    path === standardInput || !isFolder(path) ? { manifests: [path], notes: [] } : manifestsIn(path),
+    path === standardInput || !isDirectory(path) ? { manifests: [path], notes: [] } : manifestsIn(path),
   );
   return { files: each.flatMap(({ manifests }) => manifests), notes: each.flatMap(({ notes }) => notes) };
 }
 
-function isFolder(path: string): boolean {
+function isDirectory(path: string): boolean {
   try {
     return statSync(path).isDirectory();
   } catch (error) {

@@ -25,9 +25,9 @@ const hints: Readonly<Record<string, (host: string) => string>> = {
   dns: (host) => `make a DNS record that leads ${host} to your nodes`,
   unauthorized: (host) => `see that ${host} leads to nodes of this cluster, and to nothing else`,
   incorrectResponse: (host) => `see that ${host} leads to nodes of this cluster, and to nothing else`,
-  caa: (host) => `allow this authority in the CAA record of ${host}`,
-  rateLimited: () => 'nothing has to be done: the next order comes when the authority takes it',
-  rejectedIdentifier: () => 'bring a certificate of another authority with `orion cert set`',
+  caa: (host) => `allow this CA in the CAA record of ${host}`,
+  rateLimited: () => 'no action needed: the order is retried when the CA allows it',
+  rejectedIdentifier: () => 'upload a certificate from another CA with `orion cert set`',
   invalidContact: () => 'correct `email` in the setting orion-acme',
   externalAccountRequired: () => 'choose another `directory` in the setting orion-acme',
 };

@@ -32,7 +32,7 @@ export type Answer =
 /** Returns the chain in PEM. `serve` resolves once the CA may validate. Throws an {@link OrderError}. */
 export type PlaceOrder = (
   order: AcmeOrder,
-  options: { readonly serve: (answer: Answer) => Promise<void>; readonly signal: AbortSignal },
+  options: { readonly serve: (response: Answer) => Promise<void>; readonly signal: AbortSignal },
 ) => Promise<string>;
 
 /** Why a CA rejected an order. */

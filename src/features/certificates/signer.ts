@@ -73,12 +73,12 @@ export class Signer {
       if (record !== undefined) await recordsFor(host, term, signal).remove(record);
       record = undefined;
     };
-    const serve = async (answer: Answer): Promise<void> => {
-      const isRecord = answer.type === 'dns-01';
-      if (isRecord) record = answer.value;
-      const asked = isRecord ? { record: answer.value } : { challenges: [answer] };
+    const serve = async (response: Answer): Promise<void> => {
+      const isRecord = response.type === 'dns-01';
+      if (isRecord) record = response.value;
+      const asked = isRecord ? { record: response.value } : { challenges: [response] };
       await order.tell(asked);
-      if (isRecord) await recordsFor(host, term, signal).add(answer.value);
+      if (isRecord) await recordsFor(host, term, signal).add(response.value);
       await wait(isRecord ? dnsSeconds * 1_000 : certificateLimits.challengeSpreadMs, signal);
     };
     await removeRecord(); // Left by an earlier leader.

@@ -32,7 +32,7 @@ const recordsSchema = z.array(
   }),
 );
 
-type Answer = z.infer<typeof responseSchema>;
+type Reply = z.infer<typeof responseSchema>;
 
 /** Codes of requests whose token is not in the right form. */
 const tokenCodes = new Set([6003, 6111, 9106, 9109, 10000]);
@@ -95,7 +95,7 @@ export class Cloudflare extends RowProvider {
     throw new ProviderError('NOT_FOUND', message);
   }
 
-  async #ask(request: LinkRequest): Promise<Answer> {
+  async #ask(request: LinkRequest): Promise<Reply> {
     const response = await this.link.ask({ ...request, headers: this.headers });
     const parsed = responseSchema.safeParse(jsonOf(response.text));
     if (response.status === 200 && parsed.data?.success === true) return parsed.data;

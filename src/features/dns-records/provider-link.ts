@@ -92,7 +92,7 @@ export class ProviderLink {
   /** Another client changed a record set between two requests. */
   conflict(name: string): ProviderError {
     const { provider } = this.#options;
-    return new ProviderError('CONFLICT', `somebody changed the records of ${name} at ${provider} just now`);
+    return new ProviderError('CONFLICT', `the records of ${name} at ${provider} were changed concurrently`);
   }
 
   /** L2. Allows a burst after a pause. */

@@ -8,7 +8,7 @@ export const triggerSchema = z
     hook: nameSchema.optional().describe('`POST /hooks/NAME` starts a run, with the payload as its input.'),
     secret: nameSchema
       .optional()
-      .describe('The secret that authenticates callers of the webhook; in an open cluster, a setting.'),
+      .describe('The secret that authenticates callers of the webhook; in an insecure cluster, a setting.'),
     queue: nameSchema.optional().describe('Each message of this queue starts a run, as its input.'),
   })
   .refine(

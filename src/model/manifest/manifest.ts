@@ -68,7 +68,7 @@ export interface SourceManifest {
   readonly document: SourceDocument;
 }
 
-/** As {@link parseManifests}, for whoever has to say later where something stands. */
+/** As {@link parseManifests}, for callers that report line numbers later. */
 export function readManifests(
   source: string,
   format: DocumentFormat,
@@ -359,13 +359,13 @@ export function schemaIssues(error: z.ZodError, document: SourceDocument): reado
       const keys = issue.keys.slice(0, limits.issuesMax);
       return keys.map((key) => oddOr(document, [...issue.path, key], unknownKey(key)));
     }
-    // A key that is not valid has its own issues: what the record says of it helps nobody.
+    // An invalid key has its own issues; the record's summary adds nothing.
     const message = issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined;
     return [oddOr(document, issue.path, message ?? issue.message)];
   });
 }
 
-/** An issue at `path`; where a character stands there that nobody can see, that is what is wrong. */
+/** An issue at `path`; an invisible character there is reported as the cause. */
 function oddOr(document: SourceDocument, path: readonly PropertyKey[], message: string): Issue {
   const odd = document.oddAt(path);
   if (odd !== undefined) {

@@ -126,7 +126,7 @@ const variable =
   /\$(?:\{[A-Za-z_]\w*(?:[:?+=-][^}]{0,64})?\}|env:\w+|[A-Za-z_]\w*|\([^)]{0,64}\)?)|`[^`]{1,64}`|%[A-Z_]+%/;
 const builtins = new Set(['cd', 'export', 'source', '.', 'exec', 'set', 'ulimit', 'umask', 'alias', 'eval']);
 
-/** Words that only a shell would understand, or that nobody fills in. */
+/** Words that only a shell would understand, or placeholders that are never expanded. */
 function commandMistakes(
   words: readonly string[],
   commandLength: number,

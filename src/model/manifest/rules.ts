@@ -104,11 +104,11 @@ function programIssues({ path, fields: service }: Program, document: SourceDocum
     taken.add(place);
   }
   if (isRaw(env)) {
-    const told = new Set([...toldEnv, ...portVariables(portList), ...urlVariables(service['dependsOn'])]);
+    const reported = new Set([...toldEnv, ...portVariables(portList), ...urlVariables(service['dependsOn'])]);
     for (const [name, value] of Object.entries(env)) {
       const problem = supervisionEnv.has(name)
         ? 'agents set this variable, and find the processes of a replica by it'
-        : told.has(name)
+        : reported.has(name)
           ? 'orion sets this variable for each replica: a value from here would never reach it'
           : (envProblem(name, value) ?? secretProblem(name, value));
       if (problem !== undefined) add(['env', name], problem);

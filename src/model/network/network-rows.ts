@@ -83,7 +83,7 @@ export const networkRowSchemas = {
 export type NetworkKind = keyof typeof networkRowSchemas;
 export type NetworkRowOf = { readonly [Kind in NetworkKind]: z.infer<(typeof networkRowSchemas)[Kind]> };
 
-/** What it holds is judged by the leader that made it, and not again by each receiver: there may be thousands of rows. */
+/** Validated by the leader, and not again by each receiver: there may be thousands of rows. */
 export const networkRowsSchema = z.custom<NetworkRows>(
   (value) => typeof value === 'object' && value !== null,
 );

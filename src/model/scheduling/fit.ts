@@ -13,7 +13,7 @@ import { isSchedulable } from './node.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
 
 /** The free capacity of a node. May be negative: a returning node can have more assigned than it offers. */
-export interface Room {
+export interface FreeCapacity {
   readonly milliCpu: number;
   /** Bytes. */
   readonly memory: number;
@@ -41,10 +41,10 @@ export interface FitFilter {
   readonly name: string;
   /** Whether the filter applies to the service. Default: it applies to all. */
   concerns?(service: Asking): boolean;
-  check(service: Asking, node: Node, room: Room): boolean;
+  check(service: Asking, node: Node, free: FreeCapacity): boolean;
   explain(count: number, service: Asking): string;
   /** The compared values, whether or not the check passed, such as `needs 2, has 0.5`. */
-  detail(service: Asking, node: Node, room: Room): string;
+  detail(service: Asking, node: Node, free: FreeCapacity): string;
   /** A hint for the user if the check fails. */
   remedy?(service: Asking, node: Node): string;
 }
@@ -117,24 +117,24 @@ const hasLabels: FitFilter = {
 };
 const hasCpu: FitFilter = {
   name: 'cpu',
-  check: ({ spec }, _node, room) => spec.resources.cpu === 0 || milli(spec.resources.cpu) <= room.milliCpu,
+  check: ({ spec }, _node, free) => spec.resources.cpu === 0 || milli(spec.resources.cpu) <= free.milliCpu,
   explain: (count) => `${count} node(s) lack cpu`,
-  detail: ({ spec }, _node, room) => `needs ${spec.resources.cpu}, has ${room.milliCpu / 1_000}`,
+  detail: ({ spec }, _node, free) => `needs ${spec.resources.cpu}, has ${free.milliCpu / 1_000}`,
 };
 const hasMemory: FitFilter = {
   name: 'memory',
-  check: ({ spec }, _node, room) => spec.resources.memory === 0 || spec.resources.memory <= room.memory,
+  check: ({ spec }, _node, free) => spec.resources.memory === 0 || spec.resources.memory <= free.memory,
   explain: (count) => `${count} node(s) lack memory`,
-  detail: ({ spec }, _node, room) =>
-    `needs ${mebibytes(spec.resources.memory)}, has ${mebibytes(room.memory)}`,
+  detail: ({ spec }, _node, free) =>
+    `needs ${mebibytes(spec.resources.memory)}, has ${mebibytes(free.memory)}`,
 };
 const hasPorts: FitFilter = {
   name: 'ports',
-  check: ({ spec }, _node, room) =>
-    spec.ports.every(({ port }) => port === undefined || !room.ports.has(port)),
+  check: ({ spec }, _node, free) =>
+    spec.ports.every(({ port }) => port === undefined || !free.ports.has(port)),
   explain: (count) => `${count} node(s) have a fixed port in use`,
-  detail: ({ spec }, _node, room) => {
-    const taken = takenPorts(spec, room);
+  detail: ({ spec }, _node, free) => {
+    const taken = takenPorts(spec, free);
     return taken.length === 0 ? 'free' : `${taken.join(' ')} in use`;
   },
 };
@@ -142,10 +142,10 @@ const hasPorts: FitFilter = {
 const hasGpus: FitFilter = {
   name: 'gpus',
   concerns: ({ spec }) => spec.placement.gpus !== undefined,
-  check: ({ spec }, _node, room) => (spec.placement.gpus ?? 0) <= room.gpus.length,
+  check: ({ spec }, _node, free) => (spec.placement.gpus ?? 0) <= free.gpus.length,
   explain: (count) => `${count} node(s) lack free graphics processors`,
-  detail: ({ spec }, { status }, room) =>
-    `needs ${spec.placement.gpus ?? 0}, has ${room.gpus.length} free of ${status.capacity.gpus?.length ?? 0}`,
+  detail: ({ spec }, { status }, free) =>
+    `needs ${spec.placement.gpus ?? 0}, has ${free.gpus.length} free of ${status.capacity.gpus?.length ?? 0}`,
 };
 
 const matchesWhere: FitFilter = {
@@ -161,9 +161,9 @@ const matchesWhere: FitFilter = {
 const isApart: FitFilter = {
   name: 'apart',
   concerns: ({ spec }) => spec.placement.apart === true,
-  check: (service, _node, room) => service.spec.placement.apart !== true || !hasReplica(service, room),
+  check: (service, _node, free) => service.spec.placement.apart !== true || !hasReplica(service, free),
   explain: (count) => `${count} node(s) have a replica already`,
-  detail: (service, _node, room) => (hasReplica(service, room) ? 'has a replica already' : 'has none'),
+  detail: (service, _node, free) => (hasReplica(service, free) ? 'has a replica already' : 'has none'),
 };
 
 /** Whether the labels of `node` permit an existing replica to stay. */
@@ -172,11 +172,11 @@ export const meetsPlacement = (spec: ServiceSpec, node: Node): boolean =>
   unmetTerms(spec.placement, node.metadata.labels).length === 0;
 
 /** Searches from the end: the newest replicas are last, and most lookups are for them. */
-const hasReplica = ({ metadata }: Asking, room: Room): boolean =>
-  room.services.lastIndexOf(metadata.name) >= 0;
+const hasReplica = ({ metadata }: Asking, free: FreeCapacity): boolean =>
+  free.services.lastIndexOf(metadata.name) >= 0;
 
-export function takenPorts(spec: ServiceSpec, room: Room): number[] {
-  return fixedPorts(spec).filter((port) => room.ports.has(port));
+export function takenPorts(spec: ServiceSpec, free: FreeCapacity): number[] {
+  return fixedPorts(spec).filter((port) => free.ports.has(port));
 }
 
 export interface FitVerdict {
@@ -192,10 +192,10 @@ export interface FitVerdict {
  */
 const canBeTold: FitFilter = {
   name: 'settings',
-  check: (_service, _node, room) => room.setBytes >= modelLimits.workloadBytesMax,
+  check: (_service, _node, free) => free.setBytes >= modelLimits.workloadBytesMax,
   explain: (count) => `${count} node(s) run as much as an agent can be told of`,
-  detail: (_service, _node, room) =>
-    `needs up to ${mebibytes(modelLimits.workloadBytesMax)}, can be told of ${mebibytes(Math.max(0, room.setBytes))} more`,
+  detail: (_service, _node, free) =>
+    `needs up to ${mebibytes(modelLimits.workloadBytesMax)}, can be told of ${mebibytes(Math.max(0, free.setBytes))} more`,
 };
 
 /** In order of relevance to the user: the first that fails is the reported reason. */
@@ -216,25 +216,37 @@ const fitFilters: readonly FitFilter[] = [
 ];
 
 /** Whether a filter checks capacity that other replicas could release. */
-export const isCapacityFilter = (filter: object): boolean => wantsOfRoom.has(filter);
+export const isCapacityFilter = (filter: object): boolean => capacityShortages.has(filter);
 
-const wantsOfRoom: ReadonlySet<object> = new Set([isApart, hasCpu, hasMemory, hasPorts, hasGpus, canBeTold]);
+const capacityShortages: ReadonlySet<object> = new Set([
+  isApart,
+  hasCpu,
+  hasMemory,
+  hasPorts,
+  hasGpus,
+  canBeTold,
+]);
 
 /** Filters that a held replica has to pass only once its predecessor has exited. */
 const capacityFilters: readonly FitFilter[] = [isApart, hasCpu, hasMemory, hasPorts, hasGpus];
 const heldFilters = fitFilters.filter((filter) => !capacityFilters.includes(filter));
 
-export const misfitWhileHeld = (service: Asking, node: Node, room: Room): FitFilter | undefined =>
-  misfit(service, node, room, heldFilters);
+export const misfitWhileHeld = (service: Asking, node: Node, free: FreeCapacity): FitFilter | undefined =>
+  misfit(service, node, free, heldFilters);
 
-export const misfitOfCapacity = (service: Asking, node: Node, room: Room): FitFilter | undefined =>
-  misfit(service, node, room, capacityFilters);
+export const misfitOfCapacity = (service: Asking, node: Node, free: FreeCapacity): FitFilter | undefined =>
+  misfit(service, node, free, capacityFilters);
 
 export const milli = (cores: number): number => Math.round(cores * 1_000);
 
 /** Why `node` cannot take one more replica of `service`; undefined when it can. */
-export function misfit(service: Asking, node: Node, room: Room, filters = fitFilters): FitFilter | undefined {
-  for (const filter of filters) if (!filter.check(service, node, room)) return filter;
+export function misfit(
+  service: Asking,
+  node: Node,
+  free: FreeCapacity,
+  filters = fitFilters,
+): FitFilter | undefined {
+  for (const filter of filters) if (!filter.check(service, node, free)) return filter;
   return undefined;
 }
 
@@ -259,12 +271,12 @@ export const fitKey = ({ metadata, spec }: Asking): string =>
   ]);
 
 /** Every filter's verdict on one more replica of `service` on `node`. */
-export function checkFit(service: Asking, node: Node, room: Room): readonly FitVerdict[] {
+export function checkFit(service: Asking, node: Node, free: FreeCapacity): readonly FitVerdict[] {
   const asked = fitFilters.filter((filter) => filter.concerns?.(service) ?? true);
   return asked.map((filter) => {
-    const passed = filter.check(service, node, room);
+    const passed = filter.check(service, node, free);
     const remedy = passed ? undefined : filter.remedy?.(service, node);
-    const verdict = { filter: filter.name, passed, detail: filter.detail(service, node, room) };
+    const verdict = { filter: filter.name, passed, detail: filter.detail(service, node, free) };
     return remedy === undefined ? verdict : Object.assign(verdict, { remedy });
   });
 }
@@ -283,9 +295,9 @@ export function allocated(assignments: Iterable<Assignment>): Resources {
 
 const noPorts: ReadonlySet<number> = new Set();
 
-export function roomOf({ status }: Node, assignments: readonly Assignment[]): Room {
+export function freeCapacityOf({ status }: Node, assignments: readonly Assignment[]): FreeCapacity {
   const { cpu, memory, gpus = [] } = status.capacity;
-  const whole: Room = {
+  const whole: FreeCapacity = {
     milliCpu: milli(cpu),
     memory,
     ports: noPorts,
@@ -293,12 +305,12 @@ export function roomOf({ status }: Node, assignments: readonly Assignment[]): Ro
     setBytes: modelLimits.agentSetBytesMax,
     services: [],
   };
-  return roomBeside(whole, assignments);
+  return freeBeside(whole, assignments);
 }
 
 /** `room` minus the reservations of `assignments`. */
-export function roomBeside(room: Room, assignments: readonly Assignment[]): Room {
-  let { milliCpu, memory, setBytes, gpus } = room;
+export function freeBeside(free: FreeCapacity, assignments: readonly Assignment[]): FreeCapacity {
+  let { milliCpu, memory, setBytes, gpus } = free;
   const taken: number[] = [];
   const services: string[] = [];
   for (const assignment of assignments) {
@@ -313,37 +325,37 @@ export function roomBeside(room: Room, assignments: readonly Assignment[]): Room
     if (given !== undefined) gpus = gpus.filter((id) => !given.includes(id));
     services.push(service);
   }
-  const ports = taken.length === 0 ? room.ports : new Set([...room.ports, ...taken]);
-  return { milliCpu, memory, ports, gpus, setBytes, services: room.services.concat(services) };
+  const ports = taken.length === 0 ? free.ports : new Set([...free.ports, ...taken]);
+  return { milliCpu, memory, ports, gpus, setBytes, services: free.services.concat(services) };
 }
 
 /** `room` after one replica of `service` is placed. */
-export function roomWith(room: Room, { metadata, spec }: Asking): Room {
+export function freeWith(free: FreeCapacity, { metadata, spec }: Asking): FreeCapacity {
   const fixed = fixedPorts(spec);
   return {
-    milliCpu: room.milliCpu - milli(spec.resources.cpu),
-    memory: room.memory - spec.resources.memory,
-    ports: fixed.length === 0 ? room.ports : new Set([...room.ports, ...fixed]),
-    gpus: spec.placement.gpus === undefined ? room.gpus : room.gpus.slice(spec.placement.gpus),
-    setBytes: room.setBytes - toldBytesOf(spec),
-    services: spec.placement.apart === true ? [...room.services, metadata.name] : room.services,
+    milliCpu: free.milliCpu - milli(spec.resources.cpu),
+    memory: free.memory - spec.resources.memory,
+    ports: fixed.length === 0 ? free.ports : new Set([...free.ports, ...fixed]),
+    gpus: spec.placement.gpus === undefined ? free.gpus : free.gpus.slice(spec.placement.gpus),
+    setBytes: free.setBytes - toldBytesOf(spec),
+    services: spec.placement.apart === true ? [...free.services, metadata.name] : free.services,
   };
 }
 
 /** `room` after `assignment` is removed. */
-export function roomWithout(room: Room, assignment: Assignment): Room {
-  const setBytes = room.setBytes + toldBytesOf(assignment.spec.workload);
-  if (!isReserving(assignment)) return { ...room, setBytes };
+export function freeWithout(free: FreeCapacity, assignment: Assignment): FreeCapacity {
+  const setBytes = free.setBytes + toldBytesOf(assignment.spec.workload);
+  if (!isReserving(assignment)) return { ...free, setBytes };
   const { resources } = assignment.spec.workload;
   const freed = portsOf(assignment);
-  const at = room.services.indexOf(assignment.spec.service);
+  const at = free.services.indexOf(assignment.spec.service);
   return {
-    milliCpu: room.milliCpu + milli(resources.cpu),
-    memory: room.memory + resources.memory,
-    ports: new Set([...room.ports].filter((port) => !freed.includes(port))),
-    gpus: assignment.spec.gpus === undefined ? room.gpus : [...room.gpus, ...assignment.spec.gpus],
+    milliCpu: free.milliCpu + milli(resources.cpu),
+    memory: free.memory + resources.memory,
+    ports: new Set([...free.ports].filter((port) => !freed.includes(port))),
+    gpus: assignment.spec.gpus === undefined ? free.gpus : [...free.gpus, ...assignment.spec.gpus],
     setBytes,
-    services: room.services.filter((_, position) => position !== at),
+    services: free.services.filter((_, position) => position !== at),
   };
 }
 

@@ -2,7 +2,7 @@
 // replica and its predecessors. Apply and the controllers use the same functions, so that they agree.
 
 import type { Assignment, Node, Service } from '../objects.ts';
-import { misfitOfCapacity, roomOf } from '../scheduling/fit.ts';
+import { misfitOfCapacity, freeCapacityOf } from '../scheduling/fit.ts';
 import { sharesData } from './binding.ts';
 import { isHeld, isReserving } from './replica.ts';
 
@@ -50,5 +50,5 @@ export function predecessorsOf(
 /** Whether a held replica of `service` would not fit alongside the replicas that may run on `node`. */
 export function lacksCapacity(service: Service, node: Node, assignments: readonly Assignment[]): boolean {
   const running = assignments.filter((row) => !isHeld(row));
-  return misfitOfCapacity(service, node, roomOf(node, running)) !== undefined;
+  return misfitOfCapacity(service, node, freeCapacityOf(node, running)) !== undefined;
 }

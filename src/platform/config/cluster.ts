@@ -81,8 +81,8 @@ export function loadCluster(file: string, options: ClusterOptions = {}): Cluster
   try {
     bytes = readFileSync(file);
   } catch (error) {
-    const remedy = 'create it from cluster.example.toml, or pass another file with --config';
-    throw new OrionError('USAGE', `cannot read ${file}: ${messageOf(error)}; ${remedy}`, {
+    const hint = 'create it from cluster.example.toml, or pass another file with --config';
+    throw new OrionError('USAGE', `cannot read ${file}: ${messageOf(error)}; ${hint}`, {
       cause: error,
     });
   }
@@ -130,11 +130,11 @@ function lineNear(path: string, lines: ReadonlyMap<string, number>): number | un
 }
 
 function invalid(fileName: string, issues: readonly Issue[]): OrionError {
-  const told = issues.map(({ path, line, message }) => {
+  const reported = issues.map(({ path, line, message }) => {
     const place = line === undefined ? fileName : `${fileName}:${line}`;
     return path === '' ? `${place}: ${message}` : `${place}: ${path}: ${message}`;
   });
-  return new OrionError('CONFIG_INVALID', told.join('\n'), { issues });
+  return new OrionError('CONFIG_INVALID', reported.join('\n'), { issues });
 }
 
 function schemaProblems(issue: z.core.$ZodIssue): Issue[] {
@@ -204,7 +204,7 @@ function addressProblems(options: {
       message: `${address.host} is a wildcard address; use the address of that machine`,
     });
   } else if (!mayBeReached && !isLoopback(address.host)) {
-    const message = `other machines reach ${address.host}, and this peer has no credentials: let it join a locked cluster with \`orion cluster join\`, or set insecure = true in [cluster] if that network is yours alone`;
+    const message = `other machines reach ${address.host}, and this peer has no credentials: let it join a secure cluster with \`orion cluster join\`, or set insecure = true in [cluster] if that network is yours alone`;
     problems.push({ path, message });
   }
   return problems;

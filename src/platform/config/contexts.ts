@@ -45,8 +45,8 @@ export function parseContexts(text: string, file: string): Contexts {
 
 /** TOML assigns every line below a header to that table, regardless of layout. */
 function strayKey(key: string, table: string): string {
-  const remedy = key === 'current' ? `: write it above the first [${table.split('.')[0] ?? ''}...]` : '';
-  return `unknown key "${key}" in [${table}]${remedy}`;
+  const hint = key === 'current' ? `: write it above the first [${table.split('.')[0] ?? ''}...]` : '';
+  return `unknown key "${key}" in [${table}]${hint}`;
 }
 
 /** Edits `text` so that it parses as `wanted` (X1). */

@@ -21,14 +21,14 @@ interface NodeHttp extends Http {
 export const nodeHttp: NodeHttp = {
   text: async (endpoint, request) => {
     if (endpoint.security === undefined) return fetchHttp.text(endpoint, request);
-    const answer = await open(endpoint, request, agentOf(endpoint.security));
-    return { status: answer.statusCode ?? 0, body: await textOf(answer) };
+    const response = await open(endpoint, request, agentOf(endpoint.security));
+    return { status: response.statusCode ?? 0, body: await textOf(response) };
   },
   stream: async (endpoint, request) => {
     // A dedicated connection, so that no other request queues behind the stream.
     const agent = endpoint.security === undefined ? false : new SecureAgent(endpoint.security, {});
-    const answer = await open(endpoint, request, agent);
-    return { status: answer.statusCode ?? 0, headers: answer.headers, body: answer };
+    const response = await open(endpoint, request, agent);
+    return { status: response.statusCode ?? 0, headers: response.headers, body: response };
   },
 };
 

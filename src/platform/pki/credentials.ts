@@ -111,8 +111,8 @@ function read(path: string): Credentials | undefined {
   }
   const credentials = parsed(text);
   if (credentials !== undefined) return credentials;
-  const remedy = 'restore it from a copy, or rejoin the cluster with `orion cluster join`';
-  throw new OrionError('CONFIG_INVALID', `${path} is damaged: ${remedy}`);
+  const hint = 'restore it from a copy, or rejoin the cluster with `orion cluster join`';
+  throw new OrionError('CONFIG_INVALID', `${path} is damaged: ${hint}`);
 }
 
 function parsed(text: string): Credentials | undefined {

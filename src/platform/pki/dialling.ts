@@ -30,7 +30,7 @@ export function connectSecurely(
     rejectUnauthorized: false, // verified below
   });
   socket.once('secureConnect', () => {
-    validateWith((presented) => judge(security, presented), socket);
+    validateWith((presented) => verify(security, presented), socket);
     const verdict = verdictOf(socket);
     if (verdict?.kind === 'trusted' && verdict.identity.role === 'peer') return;
     const reason = verdict?.kind === 'refused' ? verdict.reason : 'its certificate is not that of a peer';
@@ -52,8 +52,8 @@ function contextOf(security: Security): SecureContext {
   return context;
 }
 
-function judge({ authorities }: Security, presented: Presented): Verdict {
+function verify({ authorities }: Security, presented: Presented): Verdict {
   const named = presented.authorities.filter((one) => authorities.includes(fingerprintOf(one)));
   const known = authorities.filter((one) => one.includes('BEGIN CERTIFICATE'));
-  return new Trust([...known, ...named.map(String)]).judge(presented);
+  return new Trust([...known, ...named.map(String)]).verify(presented);
 }

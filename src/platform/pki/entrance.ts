@@ -142,7 +142,7 @@ export class Entrance {
     const trust = new Trust(current.authorities);
     this.#server = createServer(serverOptions(current), (socket) => {
       const take = this.#shaking.get(endsOf(socket));
-      validateWith((presented) => trust.judge(presented), socket);
+      validateWith((presented) => trust.verify(presented), socket);
       if (take === undefined) socket.destroy(); // it closed meanwhile
       else take(socket);
     });

@@ -27,8 +27,8 @@ export function readFirstCommand(directory: string): FirstCommand | undefined {
   try {
     return JSON.parse(text) as FirstCommand;
   } catch (error) {
-    const remedy = 'empty the data directory, and start again with `orion cluster init` or `orion restore`';
-    throw new OrionError('CONFIG_INVALID', `${path} is damaged: ${remedy}`, { cause: error });
+    const hint = 'empty the data directory, and start again with `orion cluster init` or `orion restore`';
+    throw new OrionError('CONFIG_INVALID', `${path} is damaged: ${hint}`, { cause: error });
   }
 }
 

@@ -47,11 +47,11 @@ export async function joinCluster(token: string, machines: readonly JoiningMachi
     secret,
     machines: joining.map(({ machine, keys }) => provedMachine(secret, machine, keys)),
   };
-  const answer = joinResponseSchema.parse(JSON.parse((await askInTurn(invitation, body)).body));
+  const response = joinResponseSchema.parse(JSON.parse((await askInTurn(invitation, body)).body));
   for (const [at, { file, keys }] of joining.entries()) {
-    file.replace(newCredentials(keys, answer.certificates[at] ?? '', answer));
+    file.replace(newCredentials(keys, response.certificates[at] ?? '', response));
   }
-  return answer;
+  return response;
 }
 
 /** J2. The first response from any peer. */
@@ -69,9 +69,9 @@ async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Prom
         isTrusted = refusal === undefined;
         return refusal;
       };
-      const answer = await callPeer({ address, path: '/api/join', body, refusalOf });
-      if (answer.status === 200) return answer;
-      throw problemError(answer.status, answer.body);
+      const response = await callPeer({ address, path: '/api/join', body, refusalOf });
+      if (response.status === 200) return response;
+      throw problemError(response.status, response.body);
     } catch (error) {
       // Just after a rotation, some peers do not present the new CA yet.
       const hasOthers = !isTrusted && turn + 1 < peers.length;

@@ -24,7 +24,7 @@ export async function tokenOfMachine({ directory, api, name }: MachineTokenOptio
   if (credentials === undefined) {
     throw new OrionError(
       'CONFIG_INVALID',
-      `${directory} is not the data directory of a peer in a locked cluster.`,
+      `${directory} is not the data directory of a peer in a secure cluster.`,
     );
   }
   const trust = new Trust(credentials.authorities);

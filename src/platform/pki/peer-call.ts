@@ -66,8 +66,8 @@ export async function callPeer({
         },
         signal,
       },
-      (answer) => {
-        text(answer).then((body) => resolve({ status: answer.statusCode ?? 0, body }), fail);
+      (response) => {
+        text(response).then((body) => resolve({ status: response.statusCode ?? 0, body }), fail);
       },
     );
     request.on('error', fail);

@@ -21,8 +21,8 @@ export async function askForRenewal(
   if (current === undefined) return;
   for (const [at, url] of peers.entries()) {
     try {
-      const answer = await ask(url, current, addresses);
-      const next = withTrust(current, answer, answer.certificate);
+      const response = await ask(url, current, addresses);
+      const next = withTrust(current, response, response.certificate);
       if (next !== current) file.replace(next);
       return;
     } catch (error) {

@@ -10,7 +10,7 @@ const verdicts = new WeakMap<object, Verdict>();
 export const verdictOf = (socket: object): Verdict | undefined => verdicts.get(socket);
 
 /** After the handshake, which proved that the other side has the key of its certificate. */
-export function validateWith(judge: (presented: Presented) => Verdict, socket: TLSSocket): void {
+export function validateWith(verify: (presented: Presented) => Verdict, socket: TLSSocket): void {
   const presented = presentedBy(socket);
-  if (presented !== undefined) verdicts.set(socket, judge(presented));
+  if (presented !== undefined) verdicts.set(socket, verify(presented));
 }

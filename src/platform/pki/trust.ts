@@ -49,7 +49,7 @@ export class Trust {
     return known.slice(this.#authorities.length);
   }
 
-  judge({ leaf, authorities }: Presented): Verdict {
+  verify({ leaf, authorities }: Presented): Verdict {
     const authority =
       this.#authorities.find((one) => isSignedBy(leaf, one)) ??
       this.#followed(authorities).find((one) => isSignedBy(leaf, one));
@@ -74,7 +74,7 @@ export class Trust {
 
   /** Why the other side is no peer of this cluster, or undefined. */
   refusalOfPeer(presented: Presented): string | undefined {
-    const verdict = this.judge(presented);
+    const verdict = this.verify(presented);
     if (verdict.kind === 'refused') return verdict.reason;
     return verdict.identity.role === 'peer' ? undefined : 'it is not a peer';
   }

@@ -10,8 +10,8 @@ process.on('disconnect', () => process.kill(process.pid, 'SIGKILL')); // an exit
 process.on('message', (message) => {
   const name = String(message);
   lookup(name, { all: true }, (error, addresses) => {
-    const answer: LookupReply =
+    const response: LookupReply =
       error === null ? { name, addresses } : { name, code: error.code ?? 'EAI_FAIL' };
-    process.send?.(answer, () => undefined); // Without a parent, `disconnect` is next.
+    process.send?.(response, () => undefined); // Without a parent, `disconnect` is next.
   });
 });

@@ -59,20 +59,20 @@ export class LookupProcess {
       },
       execArgv: ['--max-semi-space-size=1', '--max-old-space-size=32'],
     });
-    child.on('message', (answer) => this.#onAnswer(answer as LookupReply));
+    child.on('message', (response) => this.#onAnswer(response as LookupReply));
     child.once('error', () => this.#onEnd(child));
     child.once('exit', () => this.#onEnd(child));
     child.channel?.unref();
     return child;
   }
 
-  #onAnswer(answer: LookupReply): void {
-    const question = this.#questions.get(answer.name);
+  #onAnswer(response: LookupReply): void {
+    const question = this.#questions.get(response.name);
     if (question === undefined) return;
     clearTimeout(question.deadline);
-    this.#questions.delete(answer.name);
-    if ('code' in answer) question.reject(lookupError(answer.code, answer.name));
-    else question.resolve(answer.addresses);
+    this.#questions.delete(response.name);
+    if ('code' in response) question.reject(lookupError(response.code, response.name));
+    else question.resolve(response.addresses);
     if (this.#questions.size > 0) return;
     this.#child?.unref();
     this.#idle = setTimeout(() => this.close(), resolverLimits.lookupIdleMs).unref(); // L1

@@ -55,14 +55,14 @@ export class Resolver {
   /** The `lookup` option of `net.connect` and of everything that is built on it. */
   readonly lookup: LookupFunction = (host, { all, family }, callback) => {
     const wanted = family === 'IPv4' ? 4 : family === 'IPv6' ? 6 : (family ?? 0);
-    const answer = (found: readonly LookupAddress[]): void => {
+    const response = (found: readonly LookupAddress[]): void => {
       const addresses = found.filter((one) => wanted === 0 || one.family === wanted);
       const first = addresses[0];
       if (first === undefined) callback(lookupError('ENOTFOUND', host), '');
       else if (all === true) callback(null, addresses);
       else callback(null, first.address, first.family);
     };
-    void this.addressesOf(host).then(answer, (error: NodeJS.ErrnoException) => callback(error, ''));
+    void this.addressesOf(host).then(response, (error: NodeJS.ErrnoException) => callback(error, ''));
   };
 
   // N1

@@ -9,7 +9,7 @@ import type { TarEntry } from './tar-header.ts';
 import { Turns } from './turns.ts';
 
 /** Decides whether an entry of one directory is packed. */
-export type Selection = (name: string, isFolder: boolean) => boolean;
+export type Selection = (name: string, isDirectory: boolean) => boolean;
 
 export interface ListOptions {
   /** Called for each directory (relative; '' for the root) before its entries. Default: pack everything. */
@@ -50,10 +50,10 @@ export async function entriesOf(directory: string, options: ListOptions): Promis
     );
   }
   if (faults.length > 0) {
-    const told = faults.toSorted().slice(0, faultsMax);
-    if (faults.length > faultsMax) told.push(`and ${faults.length - faultsMax} more`);
+    const reported = faults.toSorted().slice(0, faultsMax);
+    if (faults.length > faultsMax) reported.push(`and ${faults.length - faultsMax} more`);
     const end = remedy === undefined ? '' : `. ${remedy}`;
-    throw new OrionError('INVALID', `${directory} cannot be packed: ${told.join('; ')}${end}`);
+    throw new OrionError('INVALID', `${directory} cannot be packed: ${reported.join('; ')}${end}`);
   }
   return entries.sort((a, b) => (a.path < b.path ? -1 : 1));
 }

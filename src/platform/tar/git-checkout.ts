@@ -35,11 +35,11 @@ export function gitPlaceOf(source: string, base: string): GitPlace | undefined {
 
 /** Throws `USAGE` if git is not installed, or cannot find the repository or revision. */
 export async function checkOut({ url, revision }: GitPlace): Promise<Checkout> {
-  const told = withoutPassword(url);
+  const reported = withoutPassword(url);
   if (!/^[\w][\w./@^~+-]*$/.test(revision)) {
     throw new OrionError(
       'USAGE',
-      `"${revision}" is not a revision of ${told}: name a branch, a tag or a commit`,
+      `"${revision}" is not a revision of ${reported}: name a branch, a tag or a commit`,
     );
   }
   const directory = mkdtempSync(join(tmpdir(), 'orion-git-'));
@@ -57,7 +57,7 @@ export async function checkOut({ url, revision }: GitPlace): Promise<Checkout> {
   } catch (error) {
     remove();
     if (isOrionError(error)) throw error;
-    throw new OrionError('USAGE', `cannot check out ${told}: ${messageOf(error)}`, { cause: error });
+    throw new OrionError('USAGE', `cannot check out ${reported}: ${messageOf(error)}`, { cause: error });
   }
 }
 
@@ -65,7 +65,7 @@ type Run = (...args: readonly string[]) => Promise<string>;
 
 /** Fetches `revision`, and returns its local name. */
 async function fetched(run: Run, { url, revision }: GitPlace): Promise<string> {
-  const told = withoutPassword(url);
+  const reported = withoutPassword(url);
   try {
     await run('fetch', '--quiet', '--depth', '1', '--no-tags', url, revision);
     return 'FETCH_HEAD';
@@ -73,15 +73,15 @@ async function fetched(run: Run, { url, revision }: GitPlace): Promise<string> {
     if (isOrionError(error)) throw error;
     const isAbsent = /couldn't find remote ref|not our ref|unadvertised object/.test(messageOf(error));
     if (!isAbsent)
-      throw new OrionError('USAGE', `cannot fetch ${told}: ${messageOf(error)}`, { cause: error });
-    if (!/^[0-9a-f]{4,64}$/.test(revision)) throw absent(told, revision, error);
+      throw new OrionError('USAGE', `cannot fetch ${reported}: ${messageOf(error)}`, { cause: error });
+    if (!/^[0-9a-f]{4,64}$/.test(revision)) throw absent(reported, revision, error);
   }
   // Servers resolve only full commit ids, and some resolve none, so fetch all branches and tags.
   await run('fetch', '--quiet', url, '+refs/heads/*:refs/remotes/origin/*', '+refs/tags/*:refs/tags/*');
   try {
     return await run('rev-parse', '--verify', `${revision}^{commit}`);
   } catch (error) {
-    throw absent(told, revision, error);
+    throw absent(reported, revision, error);
   }
 }
 

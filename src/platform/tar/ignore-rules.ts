@@ -37,8 +37,8 @@ export function ignoreRules(directory: string, options: IgnoreOptions): (inside:
     const own = rulesIn(root, path, outer ?? none, options);
     rules.set(inside, own);
     const before = path === '' ? '' : `${path}/`;
-    return (name, isFolder) =>
-      name !== '.git' && !own.matcher.ignores(`${before}${name}${isFolder ? '/' : ''}`);
+    return (name, isDirectory) =>
+      name !== '.git' && !own.matcher.ignores(`${before}${name}${isDirectory ? '/' : ''}`);
   };
 }
 

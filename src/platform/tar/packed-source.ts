@@ -29,7 +29,7 @@ export async function listSource(directory: string, options: SourceOptions): Pro
     select: (inside) => {
       const isKept = rules(inside);
       const before = inside === '' ? `${directory}/` : `${directory}/${inside}/`;
-      return (name, isFolder) => !excluded.has(`${before}${name}`) && isKept(name, isFolder);
+      return (name, isDirectory) => !excluded.has(`${before}${name}`) && isKept(name, isDirectory);
     },
     entriesMax: limits.sourceFilesMax,
     remedy: 'List in .orionignore what is not part of the program.',

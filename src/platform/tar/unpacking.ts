@@ -231,14 +231,14 @@ function entryOf(header: RawHeader, extra: ReadonlyMap<string, string>): TarEntr
   if (kind === undefined || [...extra.keys()].some((key) => key.startsWith('GNU.sparse.'))) {
     throw refused(path, 'it is not a file, directory or link');
   }
-  const isFolder = kind === 'folder' || (kind === 'file' && path.endsWith('/'));
-  const bytes = kind === 'file' && !isFolder ? Number(extra.get('size') ?? header.bytes) : 0;
+  const isDirectory = kind === 'folder' || (kind === 'file' && path.endsWith('/'));
+  const bytes = kind === 'file' && !isDirectory ? Number(extra.get('size') ?? header.bytes) : 0;
   if (!Number.isSafeInteger(bytes) || bytes < 0) {
     throw new OrionError('MALFORMED', `This tar file is damaged: the size of ${path} is invalid.`);
   }
   return {
     path,
-    kind: isFolder ? 'folder' : kind,
+    kind: isDirectory ? 'folder' : kind,
     mode: header.mode,
     bytes,
     target: extra.get('linkpath') ?? header.linkName,

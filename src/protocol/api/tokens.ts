@@ -27,12 +27,12 @@ export const sessionResponseSchema = z.strictObject({
   ticket: z
     .string()
     .optional()
-    .describe('For the header `Authorization: Ticket TICKET`. Absent in an open cluster.'),
+    .describe('For the header `Authorization: Ticket TICKET`. Absent in an insecure cluster.'),
 });
 
 export const loginLinkSchema = z.strictObject({
-  path: z.string().describe('Append it to the URL of any peer. In an open cluster it is `/`.'),
-  ttlSeconds: z.int().optional().describe('How long the link is valid. Absent in an open cluster.'),
+  path: z.string().describe('Append it to the URL of any peer. In an insecure cluster it is `/`.'),
+  ttlSeconds: z.int().optional().describe('How long the link is valid. Absent in an insecure cluster.'),
 });
 
 export type SessionResponse = z.infer<typeof sessionResponseSchema>;

@@ -76,7 +76,7 @@ export function admitAs(request: Admitted, caller: Caller, access: Access): void
   if (access !== 'public' && !may(caller, access)) throw forbidden(caller, access);
 }
 
-/** Of a request that a peer passes on for somebody (L3). */
+/** For a request that another peer forwards (L3). */
 const callerHeader = 'orion-caller';
 
 export function callerHeaders(request: IncomingMessage): Record<string, string> {

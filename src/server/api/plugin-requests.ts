@@ -54,7 +54,7 @@ export class PluginRequests {
     if (!returnsJson(method, url)) {
       throw new OrionError(
         'FORBIDDEN',
-        'Plugins can call only routes that answer with JSON: use the client library for streams.',
+        'Plugins can call only routes that return JSON: use the client library for streams.',
       );
     }
   }

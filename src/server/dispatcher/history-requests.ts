@@ -11,7 +11,7 @@ type History = Extract<AgentUp, { type: 'usage.history' }>;
 export class HistoryRequests {
   readonly #send: (message: AgentDown) => void;
   readonly #clock: Clock;
-  readonly #waiting = new Map<number, (answer: History | undefined) => void>();
+  readonly #waiting = new Map<number, (response: History | undefined) => void>();
   #lastId = 0;
 
   constructor(clock: Clock, send: (message: AgentDown) => void) {
@@ -31,25 +31,25 @@ export class HistoryRequests {
       const cancel = this.#clock.after(dispatcherLimits.usageAnswerMs, () =>
         this.#settle(requestId, undefined),
       );
-      this.#waiting.set(requestId, (answer) => {
+      this.#waiting.set(requestId, (response) => {
         cancel();
-        resolve(answer);
+        resolve(response);
       });
       this.#send({ type: 'usage.read', requestId, ...(service !== undefined && { service }) });
     });
   }
 
-  onResponse(answer: History): void {
-    this.#settle(answer.requestId, answer);
+  onResponse(response: History): void {
+    this.#settle(response.requestId, response);
   }
 
   endAll(): void {
     for (const requestId of this.#waiting.keys()) this.#settle(requestId, undefined);
   }
 
-  #settle(requestId: number, answer: History | undefined): void {
+  #settle(requestId: number, response: History | undefined): void {
     const settle = this.#waiting.get(requestId);
     this.#waiting.delete(requestId);
-    settle?.(answer);
+    settle?.(response);
   }
 }

@@ -48,8 +48,8 @@ export class FleetTraffic {
     const fresh = this.#fresh();
     if (fresh.length === 0) return undefined;
     return fresh.reduce((sum, { seconds, services }) => {
-      const answers = services[service]?.answers ?? [];
-      return sum + answers.reduce((total, count) => total + count, 0) / Math.max(seconds, 1);
+      const responses = services[service]?.answers ?? [];
+      return sum + responses.reduce((total, count) => total + count, 0) / Math.max(seconds, 1);
     }, 0);
   }
 

@@ -80,9 +80,9 @@ export class FleetUsage implements UsageSource {
     const { view, historyOf } = this.#options;
     const running = view.assignmentsOfService(service).filter(hasProcess).toSorted(byReplica);
     const nodes = [...new Set(running.map(({ spec }) => spec.node))];
-    const answers = await Promise.all(nodes.map(async (node) => historyOf(node)?.ask(service)));
+    const responses = await Promise.all(nodes.map(async (node) => historyOf(node)?.ask(service)));
     const histories = new Map(
-      answers.flatMap((answer) => answer?.replicas ?? []).map((one) => [one.assignmentId, one]),
+      responses.flatMap((response) => response?.replicas ?? []).map((one) => [one.assignmentId, one]),
     );
     return {
       stepSeconds: (limits.usageSampleMs * limits.usageStepSamples) / 1_000,
@@ -92,7 +92,7 @@ export class FleetUsage implements UsageSource {
         const { assignmentId: assignment, ...series } = history;
         return [{ index, assignment, node, ...series }];
       }),
-      missing: nodes.filter((_, at) => answers[at] === undefined).toSorted(),
+      missing: nodes.filter((_, at) => responses[at] === undefined).toSorted(),
     };
   }
 

@@ -41,12 +41,12 @@ export class LeaderCalls {
     for (;;) {
       const withinMs = deadlineMs - clock.monotonicMs();
       if (withinMs <= 0) throw noLeader();
-      const answer = await this.#attempt(request, withinMs);
-      switch (answer.kind) {
+      const response = await this.#attempt(request, withinMs);
+      switch (response.kind) {
         case 'done':
-          return answer.value;
+          return response.value;
         case 'failed':
-          throw new OrionError(answer.code, answer.message);
+          throw new OrionError(response.code, response.message);
         case 'unknown':
           throw new OrionError(
             'OUTCOME_UNKNOWN',
@@ -56,7 +56,7 @@ export class LeaderCalls {
           await leadership.changed(Math.min(limits.leaderRetryMs, withinMs));
           break;
         default:
-          unreachable(answer);
+          unreachable(response);
       }
     }
   }

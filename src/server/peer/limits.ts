@@ -75,7 +75,7 @@ assert(limits.tickMs * 10 < peerLimits.diskStallMs, 'ticks tell how long a write
 assert(peerLimits.diskGiveUpMs < peerLimits.installGiveUpMs, 'a whole state takes longer than a write');
 assert(peerLimits.diskStallMs * 2 < peerLimits.diskGiveUpMs, 'a leader hands over before its peer ends');
 assert(peerLimits.handOverMs + peerLimits.diskGiveUpMs < limits.stopMs, 'a slow disk makes no stop a kill');
-assert(peerLimits.handOverLookMs < peerLimits.handOverMs, 'whoever waits looks');
+assert(peerLimits.handOverLookMs < peerLimits.handOverMs, 'a handover is polled before it times out');
 assert(
   eventLimits.waitingProposalsMax < peerLimits.proposalsMax,
   'events give way before writes are refused',

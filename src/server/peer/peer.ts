@@ -204,8 +204,8 @@ export class Peer implements ControlPlane {
   async transferLeadership(to: string | undefined, origin: Origin): Promise<TransferResponse> {
     const { clock, logger } = this.#options;
     const deadlineMs = clock.monotonicMs() + limits.requestMs;
-    const answer = (await this.#leaderCalls.call({ kind: 'transfer', to })) as TransferResponse;
-    const { before, leader: after } = answer;
+    const response = (await this.#leaderCalls.call({ kind: 'transfer', to })) as TransferResponse;
+    const { before, leader: after } = response;
     await new Promise<void>((resolve) => {
       const cancelTimer = clock.after(Math.max(0, deadlineMs - clock.monotonicMs()), resolve); // E3
       this.propose({ kind: 'leadership.moved', before, after }, origin)
@@ -214,7 +214,7 @@ export class Peer implements ControlPlane {
         )
         .finally(() => (cancelTimer(), resolve()));
     });
-    return answer;
+    return response;
   }
 
   async stats(): Promise<LeaderStats> {

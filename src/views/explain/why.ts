@@ -8,7 +8,13 @@ import type { Condition } from '../../model/metadata.ts';
 import type { Assignment, Event, Node, Service } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
-import { type Asking, type FitVerdict, checkFit, roomOf, roomWithout } from '../../model/scheduling/fit.ts';
+import {
+  type Asking,
+  type FitVerdict,
+  checkFit,
+  freeCapacityOf,
+  freeWithout,
+} from '../../model/scheduling/fit.ts';
 import { proxyType } from '../../model/scheduling/node.ts';
 import { bindingLines, boundNode, returnHint, unbindHint } from '../../model/services/binding.ts';
 import {
@@ -171,9 +177,9 @@ export function checkNodes(
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
     .map((node) => {
       const { name } = node.metadata;
-      const all = roomOf(node, ofNode.get(name) ?? []);
-      const room = freed?.spec.node === name ? roomWithout(all, freed) : all;
-      const filters = checkFit(service, node, room);
+      const all = freeCapacityOf(node, ofNode.get(name) ?? []);
+      const free = freed?.spec.node === name ? freeWithout(all, freed) : all;
+      const filters = checkFit(service, node, free);
       return { node: name, fits: filters.every(({ passed }) => passed), filters };
     });
 }

@@ -21,7 +21,7 @@ export interface DriveOptions {
   readonly prng: Prng;
   readonly failsSync: () => boolean;
   /** Of a write to the state, now and then. */
-  readonly lacksRoom: () => boolean;
+  readonly lacksCapacity: () => boolean;
 }
 
 /** What a disk held at some moment, of the store that it then was. */
@@ -142,11 +142,11 @@ export class Drive {
   }
 
   #prepare(disk: SimDisk): SimDisk {
-    const { failsSync, lacksRoom } = this.#options;
+    const { failsSync, lacksCapacity } = this.#options;
     disk.fault = (operation, path) => {
       if (operation === 'datasync' && failsSync()) return new Error('EIO: a sync failed');
       const isOfState = operation === 'write' && path.includes('/state/');
-      return isOfState && (this.holds('full', path) || lacksRoom())
+      return isOfState && (this.holds('full', path) || lacksCapacity())
         ? new Error('ENOSPC: no room for a moment')
         : undefined;
     };

@@ -300,8 +300,8 @@ export class WholePeer {
   #makeDrive(): Drive {
     const { nextDrive, prng } = this.#options;
     const failsSync = (): boolean => this.#run?.peer !== undefined && prng.chance(this.#syncErrorChance);
-    const lacksRoom = (): boolean => this.#run?.peer !== undefined && prng.chance(this.#noRoomChance);
-    return new Drive({ nextNumber: nextDrive, prng, failsSync, lacksRoom });
+    const lacksCapacity = (): boolean => this.#run?.peer !== undefined && prng.chance(this.#noRoomChance);
+    return new Drive({ nextNumber: nextDrive, prng, failsSync, lacksCapacity });
   }
 
   #note(what: string, ...fields: (string | number | undefined)[]): void {

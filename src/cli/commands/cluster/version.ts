@@ -38,7 +38,7 @@ export class VersionCommand extends OutputCommand {
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
     const own = buildOf(version);
-    if (format === 'table' || format === 'wide') this.print(`client  ${own}  level ${supportedLevel}\n`); // known, whoever answers
+    if (format === 'table' || format === 'wide') this.print(`client  ${own}  level ${supportedLevel}\n`); // needs no peer
     const client = this.client();
     const view = await client.cluster();
     const stats = await client.stats().catch(() => undefined); // no leader, or one of the first release

@@ -65,12 +65,12 @@ export class CpCommand extends ClientCommand {
   }
 
   async #send(tunnel: Tunnel, path: string, source: Source | undefined): Promise<void> {
-    let answer = '';
+    let response = '';
     for await (const part of tunnel.output) {
-      answer = String(part);
+      response = String(part);
       break;
     }
-    const isInto = answer === 'folder';
+    const isInto = response === 'folder';
     if (source === undefined) {
       if (!isInto)
         throw new OrionError(

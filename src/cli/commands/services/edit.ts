@@ -57,7 +57,7 @@ export class EditCommand extends FollowCommand {
     try {
       response = await this.#untilApplied(client, draft, service);
     } catch (error) {
-      const left = await draft.text().catch(() => undefined); // undefined: no text that we can read, and somebody's all the same
+      const left = await draft.text().catch(() => undefined); // undefined: unreadable, but still the user's
       if (left !== undefined && draft.isUntouched(left)) await rm(directory, { recursive: true });
       else this.say(`nothing was changed; your text is kept in ${draft.file}`); // E1
       throw error;

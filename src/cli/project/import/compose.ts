@@ -67,7 +67,7 @@ export function importCompose(file: string, options: ImportOptions): ManifestDra
 const whyNot = (service: ComposeService | undefined): string => {
   const { build, image } = service?.value ?? {};
   if (build === undefined && image === undefined) return 'it has neither an image nor a directory to build';
-  return `orion could not tell what runs in ${shown(isRaw(build) ? build['context'] : build)}: add a service with source and command`;
+  return `orion could not detect what runs in ${shown(isRaw(build) ? build['context'] : build)}: add a service with source and command`;
 };
 
 function entryOf(

@@ -68,8 +68,8 @@ function serviceOf(
   };
   setPort(draft, env['PORT'] ?? app['port'], program?.port);
   const { PORT: _port, ...variables } = env;
-  const told = Object.entries(variables).filter(([, text]) => text !== undefined);
-  if (told.length > 0) draft.set('env', Object.fromEntries(told));
+  const reported = Object.entries(variables).filter(([, text]) => text !== undefined);
+  if (reported.length > 0) draft.set('env', Object.fromEntries(reported));
   setInstances(draft, app['instances']);
   const memory = sizeOf(app['max_memory_restart']);
   if (memory !== undefined) draft.set('resources', { limits: { memory } });

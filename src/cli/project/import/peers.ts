@@ -58,8 +58,9 @@ export function referencesIn(text: string, names: readonly string[], variable?: 
     const [, scheme] = /([a-z][\w+.-]*):\/\/(?:[^\s/]*@)?$/i.exec(text.slice(0, match.index)) ?? [];
     const isHostAlone = whole === text && port === undefined && isHostVariable(variable ?? '');
     if (port === undefined && scheme === undefined && !isHostAlone) return [];
-    const told = port === undefined ? schemePorts[scheme?.split('+')[0]?.toLowerCase() ?? ''] : Number(port);
-    return [{ peer, port: told, start: match.index, end: match.index + whole.length, isHostAlone }];
+    const reported =
+      port === undefined ? schemePorts[scheme?.split('+')[0]?.toLowerCase() ?? ''] : Number(port);
+    return [{ peer, port: reported, start: match.index, end: match.index + whole.length, isHostAlone }];
   });
 }
 

@@ -31,7 +31,7 @@ export interface Hooks {
 export type Handler = (exchange: Exchange, request: RoutedRequest) => void;
 
 /** A request that matched a route. Middleware edits its destination in place. */
-export interface RoutedRequest extends Destination {
+interface RoutedRequest extends Destination {
   /** Lower case, without the port. */
   readonly hostName: string;
   readonly path: RequestPath;

@@ -111,7 +111,7 @@ function idleRoutes(
   if (!gone.some(({ kind }) => kind === 'Service')) return [];
   return [...controlPlane.view.table('route').values()].flatMap(({ metadata: { name }, spec }) =>
     isGone('Service', spec.service) && !isGone('Route', name)
-      ? [`route "${name}" answers 503 from now on: its service "${spec.service}" is deleted`]
+      ? [`route "${name}" returns 503 from now on: its service "${spec.service}" is deleted`]
       : [],
   );
 }

@@ -43,7 +43,7 @@ function operationHtml(entry: {
 ${description === undefined ? '' : `<p>${escaped(description)}</p>`}
 ${parameters.length === 0 ? '' : `<h3>Parameters</h3><table>${parameters.map(parameterHtml).join('')}</table>`}
 ${body === undefined ? '' : `<h3>Body</h3><p>${types}, ${need}: ${typeHtml(body.schema)}</p>`}
-<p><small>In a locked cluster, this needs: ${access === 'public' ? 'nothing' : access}.</small></p>
+<p><small>In a secure cluster, this needs: ${access === 'public' ? 'nothing' : access}.</small></p>
 <h3>Answers</h3><table>${Object.entries(responses).map(responseHtml).join('')}</table></details>`;
 }
 

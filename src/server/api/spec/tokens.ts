@@ -27,7 +27,7 @@ export const routesOfTokens: readonly Route[] = [
     access: 'readonly',
     tag: 'tokens',
     summary: 'Get the name and role of the caller',
-    responses: { 200: jsonResponse('WhoAmI', 'the caller; `anonymous` in an open cluster') },
+    responses: { 200: jsonResponse('WhoAmI', 'the caller; `anonymous` in an insecure cluster') },
     errors: [],
   },
 ];

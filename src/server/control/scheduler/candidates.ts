@@ -3,12 +3,12 @@
 
 import { present } from '../../../lib/assert.ts';
 import type { Service } from '../../../model/objects.ts';
-import { milli, type Room, roomWith } from '../../../model/scheduling/fit.ts';
+import { milli, type FreeCapacity, freeWith } from '../../../model/scheduling/fit.ts';
 import type { Standing, StandingsNow, Use } from './standings.ts';
 
 export interface Candidate {
   readonly standing: Standing;
-  room: Room;
+  free: FreeCapacity;
   use: Use;
 }
 
@@ -27,7 +27,7 @@ export class Candidates {
     const made = this.#made.get(position);
     if (made !== undefined) return made;
     const standing = present(this.now.byName[position], 'a position has a standing');
-    const candidate = { standing, room: standing.room, use: standing.use };
+    const candidate = { standing, free: standing.free, use: standing.use };
     this.#made.set(position, candidate);
     return candidate;
   }
@@ -45,7 +45,7 @@ export class Candidates {
   /** Places a replica of `service`. */
   add(candidate: Candidate, service: Service): void {
     const { cpu, memory } = service.spec.resources;
-    candidate.room = roomWith(candidate.room, service);
+    candidate.free = freeWith(candidate.free, service);
     const { use } = candidate;
     candidate.use = {
       milliCpu: use.milliCpu + milli(cpu),

@@ -8,7 +8,7 @@
 //     does not return to it.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { milli, portsOf, type Room, roomWithout, takenPorts } from '../../../model/scheduling/fit.ts';
+import { milli, portsOf, type FreeCapacity, freeWithout, takenPorts } from '../../../model/scheduling/fit.ts';
 import { isReserving, priorityOf } from '../../../model/services/replica.ts';
 import type { PreemptCommand } from '../plan.ts';
 import type { SchedulingPass, SchedulingView } from './scheduler.ts';
@@ -40,11 +40,11 @@ export function preempt(
       .map((assignment) => ({ assignment, priority: priorityOf(view.services.get(assignment.spec.service)) }))
       .filter((victim) => victim.priority < priority); // P1
     const freed = own.filter(({ spec }) => spec.node === full.node);
-    const room = freed.reduce(roomWithout, full.room);
+    const free = freed.reduce(freeWithout, full.free);
     const levels = [...new Set(lower.map((victim) => victim.priority))].sort((a, b) => a - b);
     for (const level of levels) {
       const victims = victimsIn(
-        room,
+        free,
         service,
         lower.filter((victim) => victim.priority <= level),
       );
@@ -67,13 +67,13 @@ const highest = (victims: readonly Victim[]): number => Math.max(...victims.map(
  * The fewest of `lower` whose removal gives `service` its CPU, memory, ports and GPUs on a node; undefined if
  * all of them are not enough.
  */
-function victimsIn(room: Room, service: Service, lower: readonly Victim[]): Victim[] | undefined {
+function victimsIn(free: FreeCapacity, service: Service, lower: readonly Victim[]): Victim[] | undefined {
   const { cpu, memory } = service.spec.resources;
   const lacking = {
-    milliCpu: cpu === 0 ? 0 : milli(cpu) - room.milliCpu,
-    memory: memory === 0 ? 0 : memory - room.memory,
-    ports: takenPorts(service.spec, room),
-    gpus: (service.spec.placement.gpus ?? 0) - room.gpus.length,
+    milliCpu: cpu === 0 ? 0 : milli(cpu) - free.milliCpu,
+    memory: memory === 0 ? 0 : memory - free.memory,
+    ports: takenPorts(service.spec, free),
+    gpus: (service.spec.placement.gpus ?? 0) - free.gpus.length,
   };
   const left = new Set(lower);
   const victims: Victim[] = [];

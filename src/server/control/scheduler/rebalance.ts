@@ -8,7 +8,13 @@
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';
-import { misfit, type Room, roomOf, roomWith, roomWithout } from '../../../model/scheduling/fit.ts';
+import {
+  misfit,
+  type FreeCapacity,
+  freeCapacityOf,
+  freeWith,
+  freeWithout,
+} from '../../../model/scheduling/fit.ts';
 import { sharesData } from '../../../model/services/binding.ts';
 import { resultOf } from '../../../model/services/progress.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
@@ -19,7 +25,7 @@ import { controlLimits } from '../limits.ts';
 
 interface Place {
   readonly node: Node;
-  room: Room;
+  free: FreeCapacity;
   /** Replicas of all services. */
   total: number;
 }
@@ -34,7 +40,7 @@ export function* planRebalance(
 ): Generator<void, readonly PlannedMove[]> {
   const places = [...view.nodes.values()].map((node): Place => {
     const assignments = view.assignmentsOfNode(node.metadata.name);
-    return { node, room: roomOf(node, assignments), total: assignments.filter(isReserving).length };
+    return { node, free: freeCapacityOf(node, assignments), total: assignments.filter(isReserving).length };
   });
   const usable = places.filter(({ node }) => liveNodes?.has(node.metadata.name) ?? true);
   const services = [...view.services.values()].filter((service) => mayMove(service, view));
@@ -55,9 +61,9 @@ export function* planRebalance(
         service,
         rows.map((one) => (one === row ? moved(row, to.node) : one)),
       );
-      from.room = roomWithout(from.room, row);
+      from.free = freeWithout(from.free, row);
       from.total -= 1;
-      to.room = roomWith(to.room, service);
+      to.free = freeWith(to.free, service);
       to.total += 1;
       const { service: name, index } = row.spec;
       const names = { from: from.node.metadata.name, to: to.node.metadata.name };
@@ -117,7 +123,7 @@ function nextMove(
     own.get(node.metadata.name) ?? 0,
     total + more,
   ];
-  const fitting = targets.filter(({ node, room }) => misfit(service, node, room) === undefined);
+  const fitting = targets.filter(({ node, free }) => misfit(service, node, free) === undefined);
   // The fullest node of each value: if none of its replicas gains by a move, no other one there does.
   const fullest = new Map<string | undefined, Place>();
   for (const place of places) {

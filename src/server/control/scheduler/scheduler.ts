@@ -34,9 +34,9 @@ import {
   isCapacityFilter,
   misfit,
   ownFilters,
-  type Room,
-  roomWith,
-  roomWithout,
+  type FreeCapacity,
+  freeWith,
+  freeWithout,
 } from '../../../model/scheduling/fit.ts';
 import { bindingOf, boundNode, returnHint, unbindHint } from '../../../model/services/binding.ts';
 import { isLive, priorityOf } from '../../../model/services/replica.ts';
@@ -55,7 +55,7 @@ interface Unplaced {
   /** Such as `2 node(s) lack cpu, 1 node(s) are not ready`. */
   readonly explanation: string;
   /** Some node would fit if other replicas released capacity. */
-  readonly lacksRoom: boolean;
+  readonly lacksCapacity: boolean;
   /** Some ready node has no session but may connect at any moment, such as after a leader change. */
   readonly isProvisional: boolean;
   /** Such a node will take the replica (D9), so no capacity has to be freed. */
@@ -92,7 +92,7 @@ export interface Claim {
 /** A node that lacks only capacity. */
 export interface FullNode {
   readonly node: string;
-  readonly room: Room;
+  readonly free: FreeCapacity;
   readonly assignments: readonly Assignment[];
 }
 
@@ -156,8 +156,8 @@ export class SchedulingPass {
     for (const [node, gone] of byNode(freed)) {
       const place = search.placeOn(node);
       if (place === undefined) continue;
-      const room = gone.reduce(roomWithout, place.candidate.room);
-      if (this.#misfit(service, place.candidate, room) === undefined) fitting.push(place);
+      const free = gone.reduce(freeWithout, place.candidate.free);
+      if (this.#misfit(service, place.candidate, free) === undefined) fitting.push(place);
     }
     fitting.sort((a, b) => a.candidate.standing.position - b.candidate.standing.position);
     const best = this.#best(search, fitting, service, wanted);
@@ -169,10 +169,10 @@ export class SchedulingPass {
   /** Nodes on which replica `index` of `service` would fit if other replicas released enough capacity. */
   fullNodes(service: Service, index: number): readonly FullNode[] {
     return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
-      const reason = this.#misfit(service, candidate, candidate.room);
+      const reason = this.#misfit(service, candidate, candidate.free);
       if (reason === undefined || !isCapacityFilter(reason)) return [];
       const { name } = candidate.standing;
-      return { node: name, room: candidate.room, assignments: this.#options.view.assignmentsOfNode(name) };
+      return { node: name, free: candidate.free, assignments: this.#options.view.assignmentsOfNode(name) };
     });
   }
 
@@ -243,7 +243,7 @@ export class SchedulingPass {
     const node = bound ?? nodeOfIndex(service, index);
     const place = node === undefined ? undefined : search.placeOn(node);
     if (place === undefined && bound === undefined) return unplaced(search.reasons(), service);
-    const reason = place && this.#misfit(service, place.candidate, place.candidate.room);
+    const reason = place && this.#misfit(service, place.candidate, place.candidate.free);
     const { explanation, ...rest } = unplaced(new Map(reason && [[reason, 1]]), service);
     if (bound === undefined) return { ...rest, explanation: `${explanation} (${node})` };
     const state = place === undefined ? 'is gone' : stateOfBoundNode(service, place.candidate, reason);
@@ -276,7 +276,7 @@ export class SchedulingPass {
 
   #maybeBar(search: Search, service: Service, place: Place | undefined): void {
     if (place === undefined || !isOpen(place)) return;
-    const barrier = this.#barrier(service, place.candidate, place.candidate.room);
+    const barrier = this.#barrier(service, place.candidate, place.candidate.free);
     if (barrier !== undefined) search.bar(place, barrier);
   }
 
@@ -286,40 +286,40 @@ export class SchedulingPass {
     return new Search({
       candidates,
       spreadBy: service.spec.placement.spreadBy,
-      misfit: (candidate) => this.#commonMisfit(service, candidate, candidate.room),
-      awaited: silent.filter((one) => this.#misfitOfNode(service, one, one.room) === undefined), // D9
+      misfit: (candidate) => this.#commonMisfit(service, candidate, candidate.free),
+      awaited: silent.filter((one) => this.#misfitOfNode(service, one, one.free) === undefined), // D9
     });
   }
 
-  #misfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
-    return this.#commonMisfit(service, candidate, room) ?? this.#barrier(service, candidate, room);
+  #misfit(service: Service, candidate: Candidate, free: FreeCapacity): Reason | undefined {
+    return this.#commonMisfit(service, candidate, free) ?? this.#barrier(service, candidate, free);
   }
 
   /** The checks that give the same result for all services that share a search. */
-  #commonMisfit(service: Service, candidate: Candidate, room: Room): Reason | undefined {
+  #commonMisfit(service: Service, candidate: Candidate, free: FreeCapacity): Reason | undefined {
     const { metadata, status } = candidate.standing.node;
     if (status.state === 'ready' && !this.#options.liveNodes.has(metadata.name)) return hasSession; // D3
-    return this.#misfitOfNode(service, candidate, room);
+    return this.#misfitOfNode(service, candidate, free);
   }
 
   /** Based only on the node's rows. */
-  #misfitOfNode(service: Service, { standing: { node } }: Candidate, room: Room): Reason | undefined {
-    return misfit(service, node, this.#unclaimed(service, node.metadata.name, room), commonFilters);
+  #misfitOfNode(service: Service, { standing: { node } }: Candidate, free: FreeCapacity): Reason | undefined {
+    return misfit(service, node, this.#unclaimed(service, node.metadata.name, free), commonFilters);
   }
 
-  #barrier(service: Service, { standing: { node } }: Candidate, room: Room): Reason | undefined {
-    const reason = misfit(service, node, room, ownFilters);
+  #barrier(service: Service, { standing: { node } }: Candidate, free: FreeCapacity): Reason | undefined {
+    const reason = misfit(service, node, free, ownFilters);
     return reason ?? (this.#troubledNodes(service).has(node.metadata.name) ? hasStarted : undefined);
   }
 
   /** D8. */
-  #unclaimed(service: Service, node: string, room: Room): Room {
+  #unclaimed(service: Service, node: string, free: FreeCapacity): FreeCapacity {
     const { claims } = this.#options;
-    if (claims === undefined || claims.size === 0) return room;
+    if (claims === undefined || claims.size === 0) return free;
     const priority = priorityOf(service);
     return [...claims.values()]
       .filter((claim) => claim.node === node && priorityOf(claim.service) > priority)
-      .reduce((left, claim) => roomWith(left, claim.service), room);
+      .reduce((left, claim) => freeWith(left, claim.service), free);
   }
 
   /** D5. */
@@ -369,7 +369,7 @@ function unplaced(reasons: ReadonlyMap<Reason, number>, service: Service): Unpla
   return {
     kind: 'unplaced',
     explanation: lines.join(', ') || 'there is no node',
-    lacksRoom: [...reasons.keys()].some(isCapacityFilter),
+    lacksCapacity: [...reasons.keys()].some(isCapacityFilter),
     isProvisional: reasons.has(hasSession),
   };
 }
@@ -391,12 +391,12 @@ interface Wanted {
 /** Why a bound replica cannot start on its node, as a predicate that follows the node's name. */
 function stateOfBoundNode(
   service: Service,
-  { standing, room }: Candidate,
+  { standing, free }: Candidate,
   reason: Reason | undefined,
 ): string {
-  const filter = misfit(service, standing.node, room);
+  const filter = misfit(service, standing.node, free);
   if (filter === undefined) return reason === hasStarted ? 'could not start it' : 'cannot take it now';
-  const detail = filter.detail(service, standing.node, room);
+  const detail = filter.detail(service, standing.node, free);
   return filter.name === 'ready' || filter.name === 'usable'
     ? detail
     : `cannot take it (${filter.name}: ${detail})`;

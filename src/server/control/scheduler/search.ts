@@ -3,7 +3,7 @@
 // Replicas and barriers are those of one service at a time.
 
 import { present } from '../../../lib/assert.ts';
-import type { FitFilter, Room } from '../../../model/scheduling/fit.ts';
+import type { FitFilter, FreeCapacity } from '../../../model/scheduling/fit.ts';
 import type { Candidate, Candidates } from './candidates.ts';
 import { LeastUsed, type Ranked } from './ranking.ts';
 
@@ -15,7 +15,7 @@ export interface Place extends Ranked {
   own: number;
   readonly value: { own: number };
   /** The free capacity at its last evaluation. */
-  evaluated: Room | undefined;
+  evaluated: FreeCapacity | undefined;
   /** Why no service with these requirements fits. */
   misfit: Reason | undefined;
   /** Why this service may not use a node that others may. */
@@ -121,9 +121,9 @@ export class Search {
 
   #fits(place: Place): boolean {
     const { candidate } = place;
-    if (place.misfit === undefined && place.evaluated !== candidate.room) {
+    if (place.misfit === undefined && place.evaluated !== candidate.free) {
       place.misfit = this.#options.misfit(candidate);
-      place.evaluated = candidate.room;
+      place.evaluated = candidate.free;
     }
     return place.misfit === undefined;
   }

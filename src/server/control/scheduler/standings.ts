@@ -6,7 +6,7 @@ import { present } from '../../../lib/assert.ts';
 import { firstWhere } from '../../../lib/first-where.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';
 import type { Assignment, Node } from '../../../model/objects.ts';
-import { milli, type Room, roomBeside, roomOf } from '../../../model/scheduling/fit.ts';
+import { milli, type FreeCapacity, freeBeside, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { isLive } from '../../../model/services/replica.ts';
 import type { RowChange, View } from '../../state/view.ts';
 
@@ -47,7 +47,7 @@ export function putInOrder<T extends Rank>(ranks: T[], rank: T): void {
 export interface Standing extends Rank {
   readonly name: string;
   readonly node: Node;
-  readonly room: Room;
+  readonly free: FreeCapacity;
 }
 
 /** A snapshot of all nodes. */
@@ -102,11 +102,11 @@ export class Standings {
     for (const [position, added] of this.#stale) {
       const before = present(byName[position], 'a position has a standing');
       const node = present(view.nodes.get(before.name), 'node deletions reach onChanges');
-      const { room, use } = before;
+      const { free, use } = before;
       const standing =
         added === undefined || node.status.capacity !== before.node.status.capacity
           ? standingOf(node, position, view)
-          : standingWith(node, position, roomBeside(room, added), use.replicas + added.filter(isLive).length);
+          : standingWith(node, position, freeBeside(free, added), use.replicas + added.filter(isLive).length);
       byName[position] = standing;
       byUse.splice(byUse.indexOf(before), 1);
       putInOrder(byUse, standing);
@@ -133,11 +133,11 @@ function labelValues(standings: readonly Standing[]): StandingsNow['valuesOf'] {
 
 function standingOf(node: Node, position: number, view: NodesView): Standing {
   const assignments = view.assignmentsOfNode(node.metadata.name);
-  return standingWith(node, position, roomOf(node, assignments), assignments.filter(isLive).length);
+  return standingWith(node, position, freeCapacityOf(node, assignments), assignments.filter(isLive).length);
 }
 
-function standingWith(node: Node, position: number, room: Room, replicas: number): Standing {
+function standingWith(node: Node, position: number, free: FreeCapacity, replicas: number): Standing {
   const { cpu, memory } = node.status.capacity;
-  const use = { milliCpu: milli(cpu) - room.milliCpu, memory: memory - room.memory, replicas };
-  return { name: node.metadata.name, position, node, room, use };
+  const use = { milliCpu: milli(cpu) - free.milliCpu, memory: memory - free.memory, replicas };
+  return { name: node.metadata.name, position, node, free, use };
 }

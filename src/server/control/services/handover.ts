@@ -8,7 +8,7 @@
 
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
-import { misfitWhileHeld, roomOf } from '../../../model/scheduling/fit.ts';
+import { misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { isRecreated, lacksCapacity, predecessorsOf } from '../../../model/services/recreate.ts';
 import { isHeld, isLive, isReady, isReserving } from '../../../model/services/replica.ts';
@@ -32,7 +32,7 @@ export function heldCreation(
   if (view.level < 3 || !hasOwnFiles(service.spec) || !old.some(isReserving) || node === undefined)
     return undefined;
   if (node.status.capabilities?.includes('holding') !== true) return undefined;
-  if (misfitWhileHeld(service, node, roomOf(node, view.assignmentsOfNode(name))) !== undefined)
+  if (misfitWhileHeld(service, node, freeCapacityOf(node, view.assignmentsOfNode(name))) !== undefined)
     return undefined;
   return { ...creation(service, index, name), held: true };
 }

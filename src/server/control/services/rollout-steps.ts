@@ -135,7 +135,7 @@ function fill(slot: Slot, planning: Planning): Step {
   const placement = pass.place(service, index, succeeded);
   if (placement.kind === 'placed') return { commands: [creation(service, index, placement.node)] };
   if (slot.isVacating) return { commands: [], isWaiting: true };
-  if (placement.lacksRoom && outlook(service, slot, planning) !== 'never') {
+  if (placement.lacksCapacity && outlook(service, slot, planning) !== 'never') {
     return { commands: [], isWaiting: true };
   }
   return { commands: [], obstacle: { index, ...placement } };
@@ -218,7 +218,7 @@ function stopFirst(slot: Slot, live: readonly Assignment[], planning: Planning):
   if (freed.kind === 'placed') return giveWay(freed.node);
   const placement = pass.wouldPlace(service, index, []);
   if (placement.kind === 'placed') return none;
-  const chances = placement.lacksRoom ? outlook(service, slot, planning) : 'never';
+  const chances = placement.lacksCapacity ? outlook(service, slot, planning) : 'never';
   switch (chances) {
     case 'giveWay':
       return giveWay(nodeBeingFreed(service, slot, planning));

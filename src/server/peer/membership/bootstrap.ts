@@ -70,7 +70,7 @@ export class Bootstrap {
   }
 
   #heard(storeId: StoreId): PeerIdentity {
-    return present(this.#links.identity(storeId), 'a founder that was judged by is heard');
+    return present(this.#links.identity(storeId), 'the identity of every initial member is known');
   }
 
   /** Writes genesis as entry 1, in place of an earlier one that was never acted on. */

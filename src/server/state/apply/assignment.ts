@@ -20,7 +20,7 @@ import type { AssignmentReport, CommandResult, NewReplica } from '../../../model
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
-import { misfit, misfitWhileHeld, roomOf } from '../../../model/scheduling/fit.ts';
+import { misfit, misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import type { Placement } from '../../../model/scheduling/placement-schema.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import {
@@ -147,7 +147,7 @@ export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignme
 function gpusFor(overlay: Overlay, name: string, { gpus }: Placement): Pick<Assignment['spec'], 'gpus'> {
   const node = overlay.get('node', name);
   if (gpus === undefined || node === undefined) return {};
-  return { gpus: roomOf(node, overlay.assignmentsOfNode(name)).gpus.slice(0, gpus) };
+  return { gpus: freeCapacityOf(node, overlay.assignmentsOfNode(name)).gpus.slice(0, gpus) };
 }
 
 /**
@@ -203,8 +203,8 @@ function obstacleOnNode(
 ): string | undefined {
   const node = overlay.get('node', name);
   if (node === undefined) return `node "${name}" is gone`;
-  const room = roomOf(node, overlay.assignmentsOfNode(name));
-  const reason = held === true ? misfitWhileHeld(service, node, room) : misfit(service, node, room);
+  const free = freeCapacityOf(node, overlay.assignmentsOfNode(name));
+  const reason = held === true ? misfitWhileHeld(service, node, free) : misfit(service, node, free);
   return reason && `it does not fit node "${name}" (${reason.explain(1, service)})`;
 }
 

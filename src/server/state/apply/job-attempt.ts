@@ -22,7 +22,7 @@ import {
   startDeadlineMs,
 } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Job, Run, Workload } from '../../../model/objects.ts';
-import { misfit, roomOf } from '../../../model/scheduling/fit.ts';
+import { misfit, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { lastLinesHeading } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
@@ -53,9 +53,9 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
   if (blockingRun(job, run.spec.number, others) !== undefined) return stale('another run has to end first');
   if (blockingAttempt(job, { run, task: index }, others.attempts) !== undefined)
     return stale('an earlier attempt has to end first');
-  const room = roomOf(node, overlay.assignmentsOfNode(command.node));
+  const free = freeCapacityOf(node, overlay.assignmentsOfNode(command.node));
   const owner = asService(job);
-  if (isBoundElsewhere(owner, command) || misfit(owner, node, room) !== undefined)
+  if (isBoundElsewhere(owner, command) || misfit(owner, node, free) !== undefined)
     return stale(`it does not fit node "${command.node}"`);
   const name = `${command.run.slice(0, 40)}-${index}-${overlay.index.toString(36)}`;
   const { gpus } = job.spec.placement;
@@ -74,7 +74,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
       ...knownDataFor(owner, command),
       ...mountRulesFor(overlay, job),
       ...(isolationOf(job.spec) === 'stop' && { onIsolation: 'stop' }),
-      ...(gpus !== undefined && { gpus: room.gpus.slice(0, gpus) }),
+      ...(gpus !== undefined && { gpus: free.gpus.slice(0, gpus) }),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
   });

@@ -26,7 +26,7 @@ export const controlMutations: readonly Mutation[] = [
     file: 'src/model/scheduling/fit.ts',
     edits: [
       {
-        find: 'check: (service, _node, room) => service.spec.placement.apart !== true || !hasReplica(service, room),',
+        find: 'check: (service, _node, free) => service.spec.placement.apart !== true || !hasReplica(service, free),',
         replace: 'check: () => true,',
       },
     ],
