@@ -12,7 +12,7 @@ import type { ApiContext } from './api/context.ts';
 import type { Route } from './api/spec/route.ts';
 import type { Controller } from './control/leader-loop.ts';
 import type { Dispatcher } from './dispatcher/dispatcher.ts';
-import { Peer } from './peer/peer.ts';
+import type { Peer } from './peer/peer.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
 import type { Metric } from './telemetry/metrics.ts';
 

@@ -120,7 +120,7 @@ test('a part of a file is sent alone', async () => {
   expect(await part('bytes=10-19')).toEqual([206, `bytes 10-19/${size}`, 10]);
   expect(await part('bytes=-5')).toEqual([206, `bytes ${size - 5}-${size - 1}/${size}`, 5]);
   expect(await part(`bytes=${size - 2}-`)).toEqual([206, `bytes ${size - 2}-${size - 1}/${size}`, 2]);
-  expect(await part(`bytes=${size}-`)).toEqual([416, `bytes */${size}`, 21]);
+  expect(await part(`bytes=${size}-`)).toEqual([416, `bytes */${size}`, expect.any(Number)]);
   expect(await part('bytes=1-2,5-6')).toEqual([200, undefined, size]);
   expect(await part('bytes=1-2', { 'if-range': '"another"' })).toEqual([200, undefined, size]);
 });

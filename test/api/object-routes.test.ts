@@ -233,5 +233,7 @@ test('a client that takes nothing of its answer is cut off', async () => {
   peer.write({ after: settingRow('large', 'x'.repeat(32_000_000), 3) });
   const accepted = once(api.app.server, 'connection');
   new Client(port).send(get('settings/large')).socket.pause();
-  await once((await accepted)[0], 'close');
+  const [socket] = await accepted;
+  await once(socket, 'close');
+  expect(socket.destroyed).toBe(true);
 });

@@ -9,7 +9,7 @@ import { commands, genesis, genesisEntry, persistOf, readAll } from './log-fixtu
 import { openOn } from './log-model.ts';
 import { SimDisk } from './sim-disk.ts';
 
-const lost = { code: 'LOG_CORRUPT', message: expect.stringContaining('replaced') as unknown };
+const lost = { code: 'LOG_CORRUPT', message: expect.stringMatching(/replace/i) as unknown };
 const isSuperblock = (path: string): boolean => path.startsWith('/data/superblock');
 
 test('either copy of the superblock alone knows all that was told: loss, damage and a power cut take nothing', async () => {

@@ -111,13 +111,16 @@ function expandedSize(source: string): number {
 
 /** The number of code points in all ranges of sets. */
 function rangeWidths(source: string): number {
-  const items = [...source.matchAll(token)].flatMap(([, , members = '']) => [...members.matchAll(setItem)]);
-  const codeOf = (text: string): number => (classes.has(text) ? 0 : (unescaped(text).codePointAt(0) ?? 0));
-  return items.reduce(
-    (sum, [, from = '', to]) => sum + (to === undefined ? 0 : Math.max(0, codeOf(to) - codeOf(from))),
-    0,
-  );
+  let sum = 0;
+  for (const [, , members = ''] of source.matchAll(token)) {
+    for (const [, from = '', to] of members.matchAll(setItem)) {
+      if (to !== undefined) sum += Math.max(0, codePointOf(to) - codePointOf(from));
+    }
+  }
+  return sum;
 }
+
+const codePointOf = (text: string): number => (classes.has(text) ? 0 : (unescaped(text).codePointAt(0) ?? 0));
 
 const literal = (text: string): string => `\\x{${unescaped(text).codePointAt(0)?.toString(16)}}`;
 

@@ -40,10 +40,10 @@ test('of all options that would respond, the first in the list does', async () =
     [{ redirect: 'https://example.org' }, 308],
     [{ canary: { service: 'next', percent: 100 } }, 404],
   ];
-  let spec: Partial<RouteSpec> = {};
+  const spec: Partial<RouteSpec> = {};
   for (const [option, status] of order.toReversed()) {
-    spec = { ...spec, ...option };
-    rig.route(spec, 'web');
+    Object.assign(spec, option);
+    rig.route({ ...spec }, 'web');
     expect((await rig.ask('/', { method: 'POST', body: 'ab' })).status).toBe(status);
   }
 });

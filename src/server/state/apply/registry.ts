@@ -12,6 +12,7 @@ import type { View } from '../view.ts';
 /** Does not compile if a command in src/model/features.ts has no apply function. */
 const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
 
+// oxlint-disable-next-line typescript/no-generated-empty-object-type -- empty while no feature has a section
 const sections: Readonly<Record<SectionName, SectionApplier>> = mergeParts(features, 'sections');
 
 export const sectionAppliers: readonly SectionApplier[] = Object.values(sections);
