@@ -137,7 +137,7 @@ test('a route shows a certificate from files; files that do not fit are refused 
     const paths = ['--chain', join(cluster.directory, 'chain'), '--key', join(cluster.directory, key)];
     return orion(['cert', 'set', 'own', ...paths, '--peers', cluster.peerUrls().join(',')], env);
   };
-  expect((await set('other')).stderr).toContain('this private key fits no certificate of the chain');
+  expect((await set('other')).stderr).toContain('matches no certificate of the chain');
   expect((await set('key')).stdout).toMatch(/^certificate\/own set: for localhost, until /);
   await apply(['localhost'], 'own');
   const served = cluster.until('the proxy serves it', () => curl('localhost', authority.certificate));

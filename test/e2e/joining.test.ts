@@ -141,7 +141,7 @@ test('the recovery key brings the cluster back from a backup, with the access to
   const place = ['--config', cluster.configFile, '--id', first.id, '--data-dir', dataDir];
   const restore = (...more: string[]): Promise<unknown> =>
     promisify(execFile)(process.execPath, [mainFile, 'restore', backupFile, ...place, ...more]);
-  await expect(restore()).rejects.toThrow('of a locked cluster');
+  await expect(restore()).rejects.toThrow('--key');
   await restore('--key', keyFile);
   const logFile = join(directory, 'logs', 'restored.log');
   const restored = new Program({ id: 'restored', args: ['peer', 'start', ...place], dataDir, logFile });

@@ -67,7 +67,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     screen.keys('4');
     await screen.shows(new RegExp(`${follower.id} .* \\d+(\\.\\d)? s `));
     screen.keys('0');
-    await screen.shows(`peer/${follower.id} was heard`);
+    await screen.shows(`peer/${follower.id} last contact`);
   });
 
   test('of a minority it says that nothing can be written, and is live again with the majority', async () => {
