@@ -75,7 +75,7 @@ describe.skipIf(!hasChromium)('the dashboard of an open cluster', () => {
 
   test('the page moves to the other peer when its own is killed', async () => {
     await cluster.peer('peer-1').kill();
-    await see(page, 'NO LEADER: peer-2 hears none');
+    await see(page, 'NO LEADER: peer-2 cannot reach one');
     expect(new URL(page.url()).origin).toBe(home);
     cluster.peer('peer-1').start();
     await cluster.ready();

@@ -98,7 +98,7 @@ export class Stage {
     });
   }
 
-  /** `victim` hears none of `others` until the log of `leader`, one of them, begins behind all that it holds. */
+  /** `victim` cannot reach one of `others` until the log of `leader`, one of them, begins behind all that it holds. */
   leaveBehind(
     { victim, leader, others }: { victim: WholePeer; leader: WholePeer; others: readonly WholePeer[] },
     act: () => void,
