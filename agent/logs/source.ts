@@ -51,7 +51,7 @@ export class OneLog implements LogSource {
     if (skipped > 0) {
       // Dated before the next line, so a reader that resumes from its last timestamp finds its place.
       const time = new Date((read.lines[0]?.timeMs ?? Date.now()) - 1).toISOString();
-      const about = skipped < 10_000 ? '' : 'about '; // C4 of log-cut.ts
+      const about = skipped < 10_000 ? '' : 'about '; // C4 of cut.ts
       const line = `[orion] ${about}${skipped} ${skipped === 1 ? 'line' : 'lines'} of replica ${index} skipped: they were written faster than they could be sent`;
       return { lines: [{ index, time, line, ...(isTolerant() && { skipped }) }, ...lines], state: 'more' };
     }

@@ -47,7 +47,7 @@ export const networkRowSchemas = {
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
   /**
-   * A domain for whose route hosts the nodes' DNS servers are authoritative (provider `local`, dns-zones.ts).
+   * A domain for whose route hosts the nodes' DNS servers are authoritative (provider `local`, src/features/dns-records/schema.ts).
    */
   zone: z.strictObject({ ttl: z.int() }),
   /** Its private key is in the secret {@link certificateSecret}. */
