@@ -67,6 +67,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     file: 'src/server/api/watch/watcher.js',
     replace: ['this.#position = options.from;', 'this.#position = options.from + 5;'],
     symptom: /missed \d+ changes/,
+    seconds: 30, // A watcher must be on the killed peer, and the skipped entries must be changes that it watches.
     scenario: 'watching',
     fault: 'kill-leader',
   },
@@ -146,7 +147,7 @@ export function brokenText({ file, replace: [correct, wrong] }: Bug): string {
   return parts.join(wrong);
 }
 
-/** Returns the main file. `folder` is inside the project, so that the copy finds its packages. The copy has no bundle, so it runs the patched file. */
+/** Returns the main file. `directory` is inside the project, so that the copy finds its packages. The copy has no bundle, so it runs the patched file. */
 export function buildWith(bug: Bug, directory: string): string {
   for (const part of ['package.json', 'dist/src', 'dist/raft', 'dist/agent']) {
     cpSync(join(projectRoot, part), join(directory, part), { recursive: true });
