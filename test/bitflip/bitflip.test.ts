@@ -44,11 +44,11 @@ test('a start that serves what was not written, or hides what it lost, is found 
   expect(() => judge({ entries: [...found.entries.slice(0, -1), changed] })).toThrow(
     'those that were written',
   );
-  expect(() => judge({ entries: found.entries.slice(0, -1) })).toThrow('what is lost is told');
+  expect(() => judge({ entries: found.entries.slice(0, -1) })).toThrow('lost data is reported');
   expect(judge({ entries: found.entries.slice(0, -1), impaired: true })).toBe('impaired');
   expect(() => judge({ rows: new Map([...found.rows].slice(1)) })).toThrow('rows are of one flush');
-  expect(() => judge({ snapshot: undefined, rows: new Map() })).toThrow('the log goes on from the state');
-  expect(() => judge({ hardState: { term: asTerm(0), vote: undefined } })).toThrow('what is lost is told');
+  expect(() => judge({ snapshot: undefined, rows: new Map() })).toThrow('the log continues from the state');
+  expect(() => judge({ hardState: { term: asTerm(0), vote: undefined } })).toThrow('lost data is reported');
   expect(() => judge({ base: { ...found.base, index: asIndex(found.base.index - 1) } })).toThrow('the base');
   expect(() => judge({ storeId: 'other' })).toThrow('who it was');
 });
