@@ -53,7 +53,12 @@ export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string)
     const directory = join(memory, name);
     if (fs.lstatSync(directory, { throwIfNoEntry: false })?.uid !== process.getuid?.()) continue;
     const isEmpty = namesIn(directory).length === 0;
-    if (directory !== own && !isEmpty && !fs.existsSync(join(directory, ownerName))) removeTree(directory);
+    if (directory === own || isEmpty || fs.existsSync(join(directory, ownerName))) continue;
+    try {
+      removeTree(directory);
+    } catch {
+      // Another agent that starts at the same time removes it, too. The next start removes what is left.
+    }
   }
 }
 
