@@ -133,7 +133,7 @@ export const suites: readonly Suite[] = [
     ['src/server/api/', 'src/protocol/', 'src/features/', 'src/client/', 'src/lib/'],
     ['test/contract/', 'test/fuzz/', ...filesIn('e2e', 'refusals register-load')],
   ),
-  tests('install', installer, filesIn('hosts', 'install')),
+  tests('install', installer, filesIn('hosts', 'install'), 2), // four machines boot at once
   tests('security', ['src/server/security/', 'src/platform/pki/'], filesIn('e2e', 'lock')),
   tests(
     'network',
