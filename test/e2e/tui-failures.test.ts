@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { Cluster } from './cluster.ts';
+import { request } from './http.ts';
 import type { Peer } from './peer.ts';
 import { mainFile } from './program.ts';
 import { canDraw, Pane } from './tmux.ts';
@@ -24,24 +25,31 @@ describe.skipIf(!canDraw)('the screen', () => {
   });
   afterAll(() => cluster.stop());
 
-  /** A screen that hears `peer`, with the node selected in its place. */
-  const openAt = async (peer: Peer): Promise<Pane> => {
-    const urls = [peer, ...cluster.peers.filter((one) => one !== peer)].map((one) => one.api);
+  /**
+   * Opens a screen on a node's description, and gives `role` to the peer that serves it. The test cannot choose that peer: the
+   * client takes the first one that responds.
+   */
+  const openAt = async (role: 'leader' | 'follower'): Promise<[Pane, Peer]> => {
     pane = new Pane({
-      command: `node ${mainFile} tui --peers ${urls.join(',')}; exec cat`,
+      command: `node ${mainFile} tui --peers ${cluster.peers.map(({ api }) => api).join(',')}; exec cat`,
       env: { XDG_STATE_HOME: join(cluster.directory, 'state') },
     });
-    await pane.shows(`via ${peer.id} ● live`);
+    const live = /via (peer-\d) ● live/;
+    const peer = cluster.peer(present(live.exec(await pane.shows(live))?.[1], 'a peer'));
+    if (((await cluster.leader()) === peer) !== (role === 'leader')) {
+      const body = role === 'leader' ? { to: peer.id } : {};
+      expect((await request(`${peer.api}/api/cluster/transfer`, { method: 'POST', body })).status).toBe(200);
+    }
+    await pane.shows(`leader ${(await cluster.leader()).id}`);
     pane.keys('3', 'd');
     await pane.shows('Describe node/node-1');
-    return pane;
+    return [pane, peer];
   };
 
   const others = (peer: Peer): readonly Peer[] => cluster.peers.filter((one) => one !== peer);
 
   test('goes on with another peer and its place when the leader that it hears is killed', async () => {
-    const leader = await cluster.leader();
-    const screen = await openAt(leader);
+    const [screen, leader] = await openAt('leader');
     await leader.kill();
     await screen.shows(new RegExp(`switched to peer-\\d; ${leader.id} is unreachable`));
     await screen.shows(new RegExp(`leader (?!${leader.id})peer-\\d · 2/3 voters, can lose 0`));
@@ -50,8 +58,7 @@ describe.skipIf(!canDraw)('the screen', () => {
   });
 
   test('calls itself stale while the leader that it hears stands still, and then hears another one', async () => {
-    const leader = await cluster.leader();
-    const screen = await openAt(leader);
+    const [screen, leader] = await openAt('leader');
     leader.pause();
     expect(await screen.shows('STALE')).toMatch(/STALE \d+ s: no data from peer-\d/);
     await screen.shows(new RegExp(`via (?!${leader.id})peer-\\d ● live`));
@@ -60,8 +67,7 @@ describe.skipIf(!canDraw)('the screen', () => {
   });
 
   test('a follower that stands still is left, too; one that nobody hears is seen in the table of peers', async () => {
-    const follower = present((await cluster.followers())[0], 'a follower');
-    const screen = await openAt(follower);
+    const [screen, follower] = await openAt('follower');
     follower.pause();
     await screen.shows(new RegExp(`via (?!${follower.id})peer-\\d ● live`));
     screen.keys('4');
@@ -71,8 +77,7 @@ describe.skipIf(!canDraw)('the screen', () => {
   });
 
   test('of a minority it says that nothing can be written, and is live again with the majority', async () => {
-    const peer = present((await cluster.followers())[0], 'a follower');
-    const screen = await openAt(peer);
+    const [screen, peer] = await openAt('follower');
     for (const other of others(peer)) other.pause();
     await screen.shows(/NO LEADER: peer-\d cannot reach one|STALE \d+ s/);
     await screen.shows(/NO LEADER: peer-\d cannot reach one/);
@@ -83,7 +88,7 @@ describe.skipIf(!canDraw)('the screen', () => {
   });
 
   test('with all peers dead it counts, names whom it tries, and is live again once they are', async () => {
-    const screen = await openAt(await cluster.leader());
+    const [screen] = await openAt('leader');
     await Promise.all(cluster.peers.map((peer) => peer.kill()));
     expect(await screen.shows('STALE')).toMatch(/STALE \d+ s, trying peer-\d/);
     screen.keys('Escape');
