@@ -17,7 +17,7 @@ import type { Meter } from './meter.ts';
 
 assert(
   raftDefaults.uncommittedBytesMax * 2 <= storageLimits.diskFullBytes,
-  'the reserve takes what a leader may have under way',
+  'the reserve holds what a leader may have in flight',
 );
 
 export class SpaceWatch {

@@ -61,7 +61,7 @@ export class SnapshotSender {
 
   /** `term`: that this peer leads. */
   request({ to, atLeast }: SnapshotRequest, term: Term): void {
-    assert(!this.#sendings.has(to), 'N1: one is under way to each follower');
+    assert(!this.#sendings.has(to), 'N1: at most one is in flight to each follower');
     this.#sendings.set(to, { atLeast, term, transfer: undefined, lease: undefined });
     this.#startNext();
   }
