@@ -115,6 +115,9 @@ const workloadShape = {
     .optional()
     .describe('Directories of the node to mount into a container or a WebAssembly program.'),
   static: staticSchema.optional().describe('How the files of a static site are served.'),
+  app: nameSchema
+    .optional()
+    .describe('Its app, whose services and jobs share one node: the name of a manifest with `together`.'),
 };
 
 const fileShape = {
@@ -202,7 +205,9 @@ export const serviceSpecSchema = z.strictObject({
     .min(1)
     .max(32)
     .optional()
-    .describe('Services that must be available before its first replicas start.'),
+    .describe(
+      'Services that must be available before its first replicas, or a run, start. In an app, one with `restart: never` must have exited with status 0.',
+    ),
   onIsolation: z
     .literal('stop')
     .optional()
@@ -572,13 +577,14 @@ export const sharedWithJobs = {
   resources: true,
   placement: true,
   stop: true,
+  dependsOn: true,
 } as const;
 
 const jobSchema = z.strictObject({
   kind: z.literal('Job').describe('The kind of the object.'),
   metadata: metadataSchema.describe('Its name, labels and versions.'),
   spec: serviceSpecSchema
-    .pick({ ...sharedWithJobs, secrets: true })
+    .pick({ ...sharedWithJobs, secrets: true, app: true })
     .extend(jobShape)
     .describe('The program, and when it runs.'),
   status: jobStatusSchema.describe('Its runs and ticks so far.'),

@@ -3,7 +3,7 @@
 import { type CommandBody, commandLevels } from './command.ts';
 import { firstLevel } from './level.ts';
 import { sectionsLevel } from './manifest/sections.ts';
-import type { ServiceSpec } from './objects.ts';
+import type { JobSpec, ServiceSpec } from './objects.ts';
 import type { Placement } from './scheduling/placement-schema.ts';
 import type { Mount } from './services/container-schema.ts';
 import { isFirstRuntime } from './services/runtime-names.ts';
@@ -28,6 +28,7 @@ const fieldLevels = {
   mounts: 2,
   static: 2,
   stopped: 2,
+  app: 3,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */
@@ -35,6 +36,9 @@ const runtimesLevel = 2;
 
 /** Of `spec.routes` and `spec.jobs`. */
 const listsLevel = 2;
+
+/** Fields that jobs had not from the start. */
+const jobLevels = { app: 3, dependsOn: 3 } as const satisfies Partial<Record<keyof JobSpec, number>>;
 
 /** Of `orion restart --pull`. */
 const pullLevel = 3;
@@ -83,7 +87,7 @@ export function levelOf(body: CommandBody): number {
     : ofKind;
   const ofJobs = body.manifests
     .flatMap(({ jobs = [] }) => jobs)
-    .reduce((level, { spec }) => Math.max(level, containerLevel(spec)), ofLists);
+    .reduce((level, { spec }) => Math.max(level, levelIn(spec, jobLevels), containerLevel(spec)), ofLists);
   const ofSections = body.manifests.map(({ sections }) => sectionsLevel(sections));
   return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), Math.max(ofJobs, ...ofSections));
 }

@@ -3,7 +3,7 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { briefService, inOrder } from '../../src/model/manifest/brief-service.ts';
-import { askedIn, documentOf } from '../../src/model/manifest/manifest.ts';
+import { askedIn, documentOf, togetherFor } from '../../src/model/manifest/manifest.ts';
 import type { Service } from '../../src/model/objects.ts';
 import type { Line } from '../../src/views/model/cells.ts';
 import { textOf } from '../../src/views/model/table.ts';
@@ -17,7 +17,10 @@ import type { About } from './lists.tsx';
 
 function manifestLines({ metadata: { name, labels, owner = name }, spec }: Service): readonly Line[] {
   const services = [briefService(inOrder({ name, labels, ...askedIn(spec) }))];
-  return yamlLines({ ...documentOf({ owner, services: [] }), spec: { services } });
+  return yamlLines({
+    ...documentOf({ owner, services: [] }),
+    spec: { ...togetherFor([{ spec }]), services },
+  });
 }
 
 export function Manifest({ subject }: About): VNode {

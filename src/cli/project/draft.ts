@@ -8,7 +8,7 @@ import { decodeText } from '../../lib/text-encoding.ts';
 import type { Manifest } from '../../model/command.ts';
 import { partsOf } from '../../model/documents/document.ts';
 import { inOrder } from '../../model/manifest/brief-service.ts';
-import { askedIn, documentOf, readManifests } from '../../model/manifest/manifest.ts';
+import { askedIn, documentOf, readManifests, togetherFor } from '../../model/manifest/manifest.ts';
 import type { Service } from '../../model/objects.ts';
 import { objectName } from '../kinds.ts';
 import { messageFor } from '../output/hints.ts';
@@ -32,7 +32,7 @@ export class Draft {
     this.#owner = owner;
     const service = inOrder({ name, labels, ...askedIn(spec) });
     this.#original = stringify(
-      { ...documentOf({ owner, services: [] }), spec: { services: [service] } },
+      { ...documentOf({ owner, services: [] }), spec: { ...togetherFor([{ spec }]), services: [service] } },
       { lineWidth: 0 },
     );
     this.#head = [

@@ -87,7 +87,7 @@ class Forms {
     return {
       ...long,
       spec: {
-        ...this.#filled(spec, new Set(['routes', 'jobs'])),
+        ...this.#filled(spec, new Set(['together', 'routes', 'jobs'])),
         ...(((jobs !== undefined && jobs !== null) || sectionsIn(spec) !== undefined) && {
           services: services ?? [],
         }),

@@ -99,12 +99,14 @@ export function readManifests(
     const { metadata, spec } = parsed.data;
     const { routes = [], jobs = [] } = spec;
     const sections = sectionsIn(spec);
+    const inApp = <T extends ManifestService | ManifestJob>(member: T): T =>
+      spec.together === true ? { ...member, spec: { ...member.spec, app: metadata.name } } : member;
     read.push({
       manifest: {
         owner: metadata.name,
-        services: spec.services.map(normalised),
+        services: spec.services.map(normalised).map(inApp),
         ...(routes.length > 0 && { routes: routes.map(storedRoute) }),
-        ...(jobs.length > 0 && { jobs: jobs.map(normalisedJob) }),
+        ...(jobs.length > 0 && { jobs: jobs.map(normalisedJob).map(inApp) }),
         ...(sections !== undefined && { sections }),
       },
       document,
@@ -191,6 +193,7 @@ export function documentOf({ owner, services, routes, jobs, sections }: Manifest
     kind: 'Config',
     metadata: { name: owner },
     spec: {
+      ...togetherFor([...services, ...(jobs ?? [])]),
       services: services.map(({ name, labels, spec }) => ({ name, labels, ...askedIn(spec) })),
       ...(routes !== undefined && { routes: routes.map(writtenRoute) }),
       ...(jobs !== undefined && {
@@ -201,9 +204,15 @@ export function documentOf({ owner, services, routes, jobs, sections }: Manifest
   };
 }
 
+/** `spec.together` of a manifest that lists `members`. */
+export const togetherFor = (
+  members: readonly { readonly spec: Pick<ServiceSpec, 'app'> }[],
+): { readonly together?: true } =>
+  members.some(({ spec }) => spec.app !== undefined) ? { together: true } : {};
+
 /** The fields of `spec` as a manifest has them. */
 export function askedIn(spec: ServiceSpec): object {
-  const { replicas, env, files, secrets, ports, publish, stopped: _stopped, ...rest } = spec;
+  const { replicas, env, files, secrets, ports, publish, stopped: _stopped, app: _app, ...rest } = spec;
   const fields = {
     ...rest,
     stop: writtenStop(spec),
@@ -214,7 +223,7 @@ export function askedIn(spec: ServiceSpec): object {
 }
 
 /** The same for a job. */
-export function askedInJob({ env, files, secrets, ...rest }: ManifestJob['spec']): object {
+export function askedInJob({ env, files, secrets, app: _app, ...rest }: ManifestJob['spec']): object {
   return { ...rest, stop: writtenStop(rest), ...writtenFields({ env, files, secrets }) };
 }
 

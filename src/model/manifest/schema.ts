@@ -282,6 +282,12 @@ export const manifestSchema = z.strictObject({
     .describe('Identifies the manifest.'),
   spec: z
     .strictObject({
+      together: z
+        .boolean()
+        .optional()
+        .describe(
+          'true: the services and jobs form an app. They run on one node, and move and fail over as one.',
+        ),
       services: z
         .array(manifestServiceSchema)
         .max(limits.manifestServicesMax)

@@ -34,6 +34,7 @@ const essentialCapabilities = {
   mounts: 'runtimes',
   static: 'runtimes',
   run: 'jobs',
+  app: 'apps',
 } as const satisfies Partial<Record<keyof Workload, Capability>>;
 
 type OuterField = keyof typeof fieldCapabilities;

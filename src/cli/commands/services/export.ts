@@ -4,7 +4,7 @@ import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { collectionOf } from '../../../model/kinds.ts';
 import { briefService, inOrder } from '../../../model/manifest/brief-service.ts';
-import { askedIn, askedInJob, documentOf } from '../../../model/manifest/manifest.ts';
+import { askedIn, askedInJob, documentOf, togetherFor } from '../../../model/manifest/manifest.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Job, Service } from '../../../model/objects.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
@@ -63,6 +63,7 @@ function exported(owner: string, chosen: readonly Workload[], objects: Objects):
     readonly spec: { readonly routes: object[] };
   };
   const spec = {
+    ...togetherFor([...services, ...jobs]),
     ...(services.length > 0 && { services: services.map(written) }),
     ...(routes.length > 0 && { routes: manifest.spec.routes }),
     ...(jobs.length > 0 && { jobs: jobs.map(written) }),
