@@ -51,6 +51,8 @@ const resourcesLevels = { limits: 2 } as const satisfies Partial<
   Record<keyof ServiceSpec['resources'], number>
 >;
 
+const publishLevels = { address: 3 } as const;
+
 const mountLevels = { shared: 3 } as const satisfies Partial<Record<keyof Mount, number>>;
 
 const levelIn = (part: object, levels: Readonly<Record<string, number>>): number =>
@@ -72,6 +74,7 @@ const specLevel = (spec: ServiceSpec): number =>
     levelIn(spec, fieldLevels),
     levelIn(spec.placement, placementLevels),
     levelIn(spec.resources, resourcesLevels),
+    ...Object.values(spec.publish ?? {}).map((port) => levelIn(port, publishLevels)),
     containerLevel(spec),
     isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,
   );

@@ -333,6 +333,7 @@ const nestedKeys: ReadonlySet<string> = new Set([
   'port',
   'publish',
   'protocol',
+  'address',
   'target',
   'setting',
   'secret',

@@ -98,6 +98,7 @@ export const manifestPortSchema = z.strictObject({
   ...stored.ports.element.shape,
   publish: describedAs(publishedPortSchema.shape.port, publishedPortSchema.shape.port),
   protocol: z.enum(['tcp', 'udp']).optional().describe('Protocol of this port. Absent: tcp.'),
+  address: publishedPortSchema.shape.address,
 });
 
 /** Podman takes mounts as texts with commas between their parts. */

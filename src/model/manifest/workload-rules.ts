@@ -28,7 +28,11 @@ export function workloadIssues(service: Raw): readonly RuleIssue[] {
     issues.push({ path: ['path'], message: 'must be within the source or image: write it without ..' });
   }
   for (const [at, port] of (Array.isArray(ports) ? ports : []).entries()) {
-    if (!isRaw(port) || port['target'] === undefined || runtime === 'container') continue;
+    if (!isRaw(port)) continue;
+    if (port['address'] !== undefined && port['publish'] === undefined) {
+      issues.push({ path: ['ports', at, 'address'], message: 'only a published port has it: add publish' });
+    }
+    if (port['target'] === undefined || runtime === 'container') continue;
     const message = 'only containers have their own ports: use port or publish';
     issues.push({ path: ['ports', at, 'target'], message });
   }

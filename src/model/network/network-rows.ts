@@ -23,6 +23,8 @@ export const networkRowSchemas = {
         port: z.int(),
         /** On every node. */
         publish: z.int().optional(),
+        /** `port` is published at this address only. `publish` is then absent: older proxies would open it at all addresses. */
+        address: z.string().optional(),
       }),
     ),
     /**

@@ -1,6 +1,7 @@
 // The schema of a published port in a stored service (published-ports.ts).
 
 import { z } from 'zod';
+import { canonicalAddress } from './listening-address.ts';
 
 /** One row of `publish` in a stored service. At least one field is set. */
 export const publishedPortSchema = z.strictObject({
@@ -11,4 +12,12 @@ export const publishedPortSchema = z.strictObject({
     .optional()
     .describe('Port of every node that is forwarded to ready replicas. Absent: none.'),
   protocol: z.literal('udp').optional().describe('Protocol of this port. Absent: TCP.'),
+  address: z
+    .string()
+    .refine(
+      (text) => canonicalAddress(text) !== undefined,
+      'expected an IP address, such as 127.0.0.1 or "::1", without a port, brackets or a zone',
+    )
+    .optional()
+    .describe('The only address at which nodes listen on the published port. Absent: all.'),
 });

@@ -6,6 +6,7 @@
 // This file does not load zod, because the CLI uses it at startup.
 
 import type { ServiceSpec } from '../objects.ts';
+import { canonicalAddress } from './listening-address.ts';
 
 type Stored = Pick<ServiceSpec, 'ports' | 'publish'>;
 
@@ -18,6 +19,8 @@ interface Written {
   /** On every node. */
   readonly publish?: number | undefined;
   readonly protocol?: 'tcp' | 'udp' | undefined;
+  /** Restricts `publish` to one address. */
+  readonly address?: string | undefined;
 }
 
 export type ServicePort = Written & { readonly protocol: 'tcp' | 'udp' };
@@ -26,13 +29,18 @@ export type ServicePort = Written & { readonly protocol: 'tcp' | 'udp' };
 export const servicePorts = ({ ports, publish }: Stored): readonly ServicePort[] =>
   ports.map(({ name, port, target }) => {
     const published = publish !== undefined && Object.hasOwn(publish, name) ? publish[name] : undefined;
-    return { name, port, target, publish: published?.port, protocol: published?.protocol ?? 'tcp' };
+    const { port: number, protocol = 'tcp', address } = published ?? {};
+    return { name, port, target, publish: number, protocol, address };
   });
 
 /** The stored form, which omits defaults. */
 export function storedPorts(written: readonly Written[]): Stored {
-  const published = written.flatMap(({ name, publish: port, protocol }) => {
-    const own = { ...(port !== undefined && { port }), ...(protocol === 'udp' && { protocol }) };
+  const published = written.flatMap(({ name, publish: port, protocol, address }) => {
+    const own = {
+      ...(port !== undefined && { port }),
+      ...(protocol === 'udp' && { protocol }),
+      ...(port !== undefined && address !== undefined && { address: canonicalAddress(address) ?? address }),
+    };
     return Object.keys(own).length === 0 ? [] : [[name, own] as const];
   });
   return {
@@ -48,12 +56,13 @@ export function storedPorts(written: readonly Written[]): Stored {
 /** The manifest form. */
 export const writtenPorts = (stored: Stored): readonly Written[] => servicePorts(stored).map(writtenPort);
 
-const writtenPort = ({ name, port, target, publish, protocol }: ServicePort): Written => ({
+const writtenPort = ({ name, port, target, publish, protocol, address }: ServicePort): Written => ({
   name,
   ...(port !== undefined && { port }),
   ...(target !== undefined && { target }),
   ...(publish !== undefined && { publish }),
   ...(protocol === 'udp' && { protocol }),
+  ...(address !== undefined && { address }),
 });
 
 /**
@@ -69,9 +78,9 @@ export function publishedAgain(
   const known = new Map(servicePorts(now).map((one) => [one.name, one]));
   const fixed = new Set(earlier.ports.map(({ port }) => port));
   const ports = servicePorts(earlier).map((before) => {
-    const { publish, protocol } = known.get(before.name) ?? before;
+    const { publish, protocol, address } = known.get(before.name) ?? before;
     const isOpen = !fixed.has(publish) && (known.has(before.name) || !isTaken(before));
-    return { name: before.name, protocol, publish: isOpen ? publish : undefined };
+    return { name: before.name, protocol, address, publish: isOpen ? publish : undefined };
   });
   return storedPorts(ports).publish;
 }

@@ -92,9 +92,10 @@ export function withUrls(assigned: Assigned, { services }: Pick<View, 'services'
 
 const portsOf = (service: Service | undefined): NetworkRowOf['service']['ports'] =>
   (service === undefined ? [] : servicePorts(service.spec)).map((asked, position) => {
-    const { name, protocol, publish } = asked;
+    const { name, protocol, publish, address } = asked;
     const port = portOnAddress(asked, position);
-    return publish === undefined ? { name, protocol, port } : { name, protocol, port, publish };
+    const published = address === undefined ? publish !== undefined && { publish } : { address };
+    return { name, protocol, port, ...published };
   });
 
 function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | undefined {

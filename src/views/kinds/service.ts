@@ -168,9 +168,9 @@ function serviceFacts(service: Service): readonly Fact[] {
 const publishedText = (spec: ServiceSpec): string =>
   servicePorts(spec)
     .filter(({ publish }) => publish !== undefined)
-    .map(({ name, publish, protocol }) => {
+    .map(({ name, publish, protocol, address }) => {
       const kind = protocol === 'udp' ? 'UDP port' : 'port';
-      return `${name} on ${kind} ${publish} of every node`;
+      return `${name} on ${kind} ${publish} of ${address ?? 'every node'}`;
     })
     .join('\n');
 

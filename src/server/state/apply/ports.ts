@@ -1,8 +1,9 @@
 // Detects conflicts on the ports that every node listens on: published ports and route ports. Such a port
-// cannot be shared by two services or used as a replica's fixed port.
+// cannot be shared by two services, except at different addresses, or used as a replica's fixed port.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { addressesOverlap } from '../../../model/network/listening-address.ts';
 import { publishedAgain, servicePorts } from '../../../model/network/published-ports.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
@@ -14,6 +15,8 @@ const routePorts = { plain: 80, tls: 443 } as const;
 interface Claim {
   /** Such as `tcp/3000`. */
   readonly key: string;
+  /** Absent: all. */
+  readonly address?: string | undefined;
   readonly kind: 'published' | 'fixed' | 'routes';
   readonly service: string;
   /** Path in the request. Undefined for an existing object. */
@@ -22,12 +25,13 @@ interface Claim {
 
 /** The port conflicts of the services and routes in a request. */
 export function portIssues({ services, routes }: Outcome): readonly Issue[] {
-  const byKey = new Map<string, Claim>();
+  const byKey = new Map<string, Claim[]>();
   const issues: Issue[] = [];
   const claim = (one: Claim): void => {
-    const other = byKey.get(one.key);
+    const earlier = byKey.get(one.key) ?? [];
+    const other = earlier.find(({ address }) => addressesOverlap(address, one.address));
     if (other === undefined) {
-      if (one.kind !== 'fixed') byKey.set(one.key, one);
+      if (one.kind !== 'fixed') byKey.set(one.key, [...earlier, one]);
       return;
     }
     // Report the later claim of the request, never an existing one.
@@ -44,14 +48,14 @@ export function portIssues({ services, routes }: Outcome): readonly Issue[] {
 }
 
 function serviceClaims({ name, spec, path }: Outcome['services'][number]): readonly Claim[] {
-  return servicePorts(spec).flatMap(({ port, publish, protocol }, at) => {
+  return servicePorts(spec).flatMap(({ port, publish, protocol, address }, at) => {
     const placeOf = (field: string): string | undefined =>
       path === undefined ? undefined : `${path}${path === '' ? '' : '.'}ports[${at}].${field}`;
     const claims: Claim[] = [];
-    const add = (kind: Claim['kind'], number: number, field: string): void => {
-      claims.push({ key: `${protocol}/${number}`, kind, service: name, path: placeOf(field) });
+    const add = (kind: Claim['kind'], number: number, field: string, only?: string): void => {
+      claims.push({ key: `${protocol}/${number}`, address: only, kind, service: name, path: placeOf(field) });
     };
-    if (publish !== undefined) add('published', publish, 'publish');
+    if (publish !== undefined) add('published', publish, 'publish', address);
     if (port !== undefined) add('fixed', port, 'port');
     return claims;
   });
@@ -88,14 +92,17 @@ function messageFor(one: Claim, other: Claim): string {
 export function withPublished(overlay: Overlay, service: Service, earlier: ServiceSpec): ServiceSpec {
   const { publish: before, ...rest } = earlier;
   if (before === undefined && service.spec.publish === undefined) return earlier;
-  const taken = new Set(
-    overlay
-      .services()
-      .filter(({ metadata }) => metadata.name !== service.metadata.name)
-      .flatMap(({ spec }) => servicePorts(spec).map(({ protocol, publish }) => `${protocol}/${publish}`)),
-  );
+  const taken = overlay
+    .services()
+    .filter(({ metadata }) => metadata.name !== service.metadata.name)
+    .flatMap(({ spec }) => servicePorts(spec));
   const publish = publishedAgain(service.spec, earlier, (port) =>
-    taken.has(`${port.protocol}/${port.publish}`),
+    taken.some(
+      (other) =>
+        other.protocol === port.protocol &&
+        other.publish === port.publish &&
+        addressesOverlap(other.address, port.address),
+    ),
   );
   return { ...rest, ...(publish !== undefined && { publish }) };
 }
