@@ -45,12 +45,13 @@ export interface PeerProcess {
 export async function startPeer(options: PeerProcessOptions): Promise<PeerProcess> {
   let security: ClusterSecurity | undefined;
   const site = prepareSite(options, () => security?.mode === 'converting');
-  const storage = await openSiteStorage(site);
-  const closers = [site.close, () => storage.close()];
+  const closers = [site.close];
   const stop = async (): Promise<void> => {
     for (const close of closers.splice(0).toReversed()) await close();
   };
   try {
+    const storage = await openSiteStorage(site);
+    closers.push(() => storage.close());
     await startParts(
       site,
       storage,
