@@ -28,6 +28,11 @@ function wordsOf({ singular, plural, short }: Kind): readonly string[] {
   return [plural, singular, ...short];
 }
 
+/** `services (svc)` */
+export const kindNames: readonly string[] = kinds.map(({ plural, short }) =>
+  short.length === 0 ? plural : `${plural} (${short.join(', ')})`,
+);
+
 /** Singular, plural or short, in any case. Throws `USAGE` for anything else. */
 export function parseKind(text: string): Kind {
   const wanted = text.toLowerCase();
@@ -35,11 +40,8 @@ export function parseKind(text: string): Kind {
   if (kind !== undefined) return kind;
   if (/^queues?$/.test(wanted))
     throw new OrionError('USAGE', 'queues have their own commands: orion queue ls');
-  const all = kinds.map(({ plural, short }) =>
-    short.length === 0 ? plural : `${plural} (${short.join(', ')})`,
-  );
   const meant = didYouMean(text, kindWords) || '.';
-  throw new OrionError('USAGE', `unknown kind "${text}"${meant} Kinds: ${all.join(', ')}`);
+  throw new OrionError('USAGE', `unknown kind "${text}"${meant} Kinds: ${kindNames.join(', ')}`);
 }
 
 export interface Target {

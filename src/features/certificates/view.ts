@@ -1,7 +1,7 @@
 // The view of the certificates for hosts of routes.
 
 import type { Certificate } from '../../model/objects.ts';
-import { nameColumn, ageColumn } from '../../views/kinds/columns.ts';
+import { nameColumn, ageColumn, expiresColumn } from '../../views/kinds/columns.ts';
 import type { KindView, Fact } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
 import { deleteAction } from '../../views/model/questions.ts';
@@ -19,11 +19,7 @@ export const certificateView: KindView<Certificate> = {
     nameColumn,
     { title: 'HOSTS', cell: ({ spec }) => spec.hosts.join(','), leaves: 3 },
     { title: 'ISSUER', cell: ({ spec }) => spec.issuer, leaves: 2 },
-    {
-      title: 'EXPIRES',
-      cell: ({ status }) => status.notAfter?.slice(0, 10) ?? '',
-      tone: ({ status }, { nowMs }) => (Date.parse(status.notAfter ?? '') <= nowMs ? 'bad' : undefined),
-    },
+    expiresColumn((one: Certificate) => one.status.notAfter, ''),
     { ...ageColumn(), leaves: 1 },
     { title: 'NEXT ORDER', cell: ({ status }) => status.retryAt ?? '', isWide: true, ui: { from: 130 } },
     { title: 'REASON', cell: (one) => certificateProblem(one) ?? '', tone: () => 'bad', isCut: true },

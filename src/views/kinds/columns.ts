@@ -1,8 +1,9 @@
 // Columns that many kinds have.
 
 import type { OrionObject } from '../../model/objects.ts';
+import { span } from '../model/cells.ts';
 import { ageSeconds, pairs } from '../model/wording.ts';
-import { ageOf } from '../text.ts';
+import { ageOf, untilText } from '../text.ts';
 import type { KindColumn } from './kind-view.ts';
 
 type Shared<T> = Extract<KindColumn<T>, { readonly cell: unknown }>;
@@ -25,6 +26,23 @@ export const changedColumn: Shared<OrionObject> = {
   cell: (one, { nowMs }) => ageOf(one.metadata.updatedAt, nowMs),
   ui: { align: 'right', sort: (one, { now }) => ageSeconds(one.metadata.updatedAt, now.wallMs) },
 };
+
+/** `absent`: the text for an object without an expiry time. */
+export const expiresColumn = <T>(timeOf: (item: T) => string | undefined, absent: string): Shared<T> => ({
+  title: 'EXPIRES',
+  cell: (one) => timeOf(one)?.slice(0, 10) ?? absent,
+  tone: (one, { nowMs }) => (Date.parse(timeOf(one) ?? '') <= nowMs ? 'bad' : undefined),
+  ui: {
+    cell(one, { now: { wallMs } }) {
+      const time = timeOf(one);
+      if (time === undefined) return absent;
+      return Date.parse(time) > wallMs
+        ? untilText(time, wallMs)
+        : [span(`${ageOf(time, wallMs)} ago`, 'bad')];
+    },
+    sort: (one) => Date.parse(timeOf(one) ?? '') || Number.MAX_SAFE_INTEGER,
+  },
+});
 
 export const countColumn = <T>(
   title: string,

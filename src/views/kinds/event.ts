@@ -2,7 +2,7 @@
 
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Event } from '../../model/objects.ts';
-import { ageSeconds } from '../model/wording.ts';
+import { ageSeconds, plural } from '../model/wording.ts';
 import { eventsOf, regardingText } from '../pages/events.ts';
 import { ageOf } from '../text.ts';
 import { countColumn } from './columns.ts';
@@ -64,7 +64,7 @@ export const eventView: KindView<Event> = {
 };
 
 function objectText({ spec: { regarding } }: Event): string {
-  return `${regarding.kind.toLowerCase().replace(/s$/, '')}/${regarding.name}`;
+  return `${regarding.kind.toLowerCase()}/${regarding.name}`;
 }
 
 function eventFacts(event: Event): readonly Fact[] {
@@ -75,6 +75,9 @@ function eventFacts(event: Event): readonly Fact[] {
     { title: 'Reason', value: spec.reason },
     { title: 'Message', value: spec.message },
     { title: 'Source', value: spec.source },
-    { title: 'Seen', value: `${status.count} times, from ${status.firstSeen} to ${status.lastSeen}` },
+    {
+      title: 'Seen',
+      value: `${plural(status.count, 'time')}, from ${status.firstSeen} to ${status.lastSeen}`,
+    },
   ];
 }

@@ -129,7 +129,7 @@ export interface KindView<T> {
   readonly state?: (item: T) => Span;
   /** What `describe` shows in addition to the metadata. */
   readonly facts: (item: T, context: KindContext) => readonly Fact[];
-  /** Facts that need live data, as lines. Only the UIs show them. */
+  /** Facts that need live data, as lines. Only the UIs show them, in place of facts with the same title. */
   readonly liveFacts?: (item: T, context: LiveContext) => readonly Line[];
   /** Sections below the facts in the UIs, each after a `heading`. */
   readonly sections?: (item: T, context: LiveContext) => readonly Line[];

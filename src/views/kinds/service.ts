@@ -11,7 +11,7 @@ import { everyNodeText, requestsOf } from '../explain/service-text.ts';
 import { span, type Span, type Line } from '../model/cells.ts';
 import { bar, type Glyphs } from '../model/glyphs.ts';
 import { refOf } from '../model/refs.ts';
-import { reasonText, serviceState, whyOfService } from '../model/service-state.ts';
+import { firstFailed, reasonText, serviceState, whyOfService } from '../model/service-state.ts';
 import { lineRow, type Row } from '../model/table.ts';
 import type { ViewContext } from '../model/view.ts';
 import { age, pairs, stateSpan, plural } from '../model/wording.ts';
@@ -91,7 +91,7 @@ export const serviceView: KindView<Service> = {
   liveFacts: (one, context) => [
     ...rolloutLines(one, context),
     ...serviceUsageLines(one.metadata.name, context),
-    ...(one.spec.dependsOn === undefined ? [] : [field('Dependencies', ...dependencySpans(one, context))]),
+    ...(one.spec.dependsOn === undefined ? [] : [field('Depends on', ...dependencySpans(one, context))]),
   ],
   sections: (one, context) => [
     ...heading('Replicas'),
@@ -136,12 +136,8 @@ const restText = (conditions: readonly Condition[]): string | undefined =>
   conditions.find(({ reason }) => reason === 'ReplicasCompleted' || reason === sleepingReason)?.message;
 
 /** The first line of the most relevant failed condition. */
-function problemText(conditions: readonly Condition[]): string {
-  const wrong = ['Placed', 'Progressing', 'Available'].flatMap((type) =>
-    conditions.filter((one) => one.type === type && one.status === 'False'),
-  );
-  return wrong[0]?.message.split('\n')[0] ?? '';
-}
+const problemText = (conditions: readonly Condition[]): string =>
+  firstFailed(conditions)?.message.split('\n')[0] ?? '';
 
 function serviceFacts(service: Service): readonly Fact[] {
   const { metadata, spec, status } = service;

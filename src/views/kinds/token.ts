@@ -3,7 +3,7 @@
 import type { Token } from '../../model/objects.ts';
 import { machineOfToken } from '../../model/security/machine-tokens.ts';
 import { deleteAction } from '../model/questions.ts';
-import { nameColumn, ageColumn } from './columns.ts';
+import { nameColumn, ageColumn, expiresColumn } from './columns.ts';
 import type { KindView } from './kind-view.ts';
 
 export const tokenView: KindView<Token> = {
@@ -18,11 +18,7 @@ export const tokenView: KindView<Token> = {
   columns: [
     nameColumn,
     { title: 'ROLE', cell: (one) => one.spec.role },
-    {
-      title: 'EXPIRES',
-      cell: ({ spec }) => spec.expiresAt?.slice(0, 10) ?? 'never',
-      tone: ({ spec }, { nowMs }) => (Date.parse(spec.expiresAt ?? '') <= nowMs ? 'bad' : undefined),
-    },
+    expiresColumn((one: Token) => one.spec.expiresAt, 'never'),
     { ...ageColumn(), leaves: 1 },
     { title: 'MACHINE', cell: (one) => machineOfToken(one) ?? '-' },
   ],

@@ -53,7 +53,7 @@ export function serviceState({ spec, status }: Service): ServiceState {
 }
 
 /** The most relevant false condition. */
-function firstFailed(conditions: readonly Condition[]): Condition | undefined {
+export function firstFailed(conditions: readonly Condition[]): Condition | undefined {
   for (const type of ['Placed', progressingType, 'Available']) {
     const found = conditions.find((one) => one.type === type && one.status === 'False');
     if (found !== undefined) return found;

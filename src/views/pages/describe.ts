@@ -35,11 +35,14 @@ export function describeLines(ref: Ref, context: LiveContext): readonly Line[] {
   const view = kindView(ref.kind);
   const metadata = object === undefined ? [] : metadataFacts(object, now.wallMs);
   const alias = view.alias?.(item);
+  const live = view.liveFacts?.(item, context) ?? [];
+  const liveTitles = new Set(live.map(([title]) => title?.text.trim()));
+  const facts = view.facts(item, kindContext(context)).filter(({ title }) => !liveTitles.has(title));
   return [
     field(alias?.title ?? ref.kind, span(alias?.value ?? ref.name, 'strong'), '  ', view.state?.(item) ?? ''),
     ...(alias === undefined ? [] : [field('Name', ref.name)]),
-    ...(view.liveFacts?.(item, context) ?? []),
-    ...[...view.facts(item, kindContext(context)), ...metadata].flatMap(factLines),
+    ...live,
+    ...[...facts, ...metadata].flatMap(factLines),
     ...conditionLines(
       object !== undefined && 'conditions' in object.status ? object.status.conditions : [],
       context,

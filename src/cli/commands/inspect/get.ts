@@ -3,13 +3,9 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { collectionOf } from '../../../model/kinds.ts';
-import { kinds, type Kind, parseTarget } from '../../kinds.ts';
+import { kindNames, type Kind, parseTarget } from '../../kinds.ts';
 import type { OutputFormat } from '../../output/output.ts';
 import { KindCommand, listViews, oneViews } from './kind-command.ts';
-
-const kindNames = kinds.map(({ plural, short }) =>
-  short.length === 0 ? plural : `${plural} (${short.join(', ')})`,
-);
 
 export class GetCommand extends KindCommand {
   static override paths = [['get']];
