@@ -56,7 +56,7 @@ test('cert status of an open cluster says that nothing is encrypted', async () =
     'GET /api/security': { body: { mode: 'open', authorities: [], machines: [] } },
   });
   const { stdout } = await orion(['cert', 'status', '--peers', api.url]);
-  expect(stdout).toContain('This cluster is open');
+  expect(stdout).toContain('This cluster is insecure');
 });
 
 test('cert rotate --finish forgets earlier keys, and tells the new text of the own token', async () => {

@@ -25,7 +25,9 @@ const replicaUsageSchema = z.strictObject({
   ...replicaShape,
   restarts: z.int().min(0).describe('number of restarts'),
   cpu: cpu.exactOptional().describe('cores in use; absent: not known yet, or its agent does not report it'),
-  memory: memory.exactOptional().describe('bytes in use; absent if cpu is'),
+  memory: memory
+    .exactOptional()
+    .describe('bytes in use; absent: not known yet, or its agent does not report it'),
   eventLoopLagMs: lagMs.exactOptional(),
   limits: resourceLimitsSchema.exactOptional().describe('its limits; absent: unlimited'),
 });
@@ -107,7 +109,9 @@ export const serviceUsageSchema = z.strictObject({
   missing: z
     .array(z.string())
     .readonly()
-    .describe('nodes with replicas of the service that did not report: not connected, or too old'),
+    .describe(
+      'nodes with replicas of the service that did not report: not connected, or their agent is too old',
+    ),
 });
 /** `GET /api/services/NAME/usage`: the last 15 minutes. */
 export type ServiceUsage = z.infer<typeof serviceUsageSchema>;

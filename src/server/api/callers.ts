@@ -242,7 +242,7 @@ function may(caller: Caller, access: Exclude<Access, 'public'>): boolean {
 function unauthenticated({ headers }: IncomingMessage): OrionError {
   const why =
     headers.authorization === undefined
-      ? 'This cluster is locked, and the request has no token'
+      ? 'This cluster is secure, and the request has no token'
       : 'The token is not valid: it belongs to another cluster, has expired, or was revoked';
   return new OrionError('UNAUTHENTICATED', `${why}. \`orion login URL\` uses another one.`);
 }

@@ -102,7 +102,7 @@ export class Locking {
     throw new OrionError(
       'CONFLICT',
       cluster.mode === 'locked'
-        ? 'This cluster is locked already.'
+        ? 'This cluster is already secure.'
         : 'This cluster is being locked already: `orion cluster status` shows which machines still use plain text, and `orion cluster lock --finish` disables it.',
     );
   }
@@ -195,7 +195,7 @@ export class Locking {
     const { controlPlane } = this.#options;
     const { cluster } = controlPlane.view.security;
     if (cluster === undefined) {
-      throw new OrionError('CONFLICT', 'This cluster is open: begin with `orion cluster lock`.');
+      throw new OrionError('CONFLICT', 'This cluster is insecure: begin with `orion cluster lock`.');
     }
     if (cluster.mode === 'locked') return;
     const plain = plainMachines(controlPlane);

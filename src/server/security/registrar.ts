@@ -306,7 +306,7 @@ export class Registrar {
     const { signer } = security;
     if (signer !== undefined) return signer;
     if (security.mode === 'open') {
-      throw new OrionError('CONFLICT', 'This cluster is open: `orion cluster lock` protects it first.');
+      throw new OrionError('CONFLICT', 'This cluster is insecure: `orion cluster lock` protects it first.');
     }
     throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet: ask another one.');
   }

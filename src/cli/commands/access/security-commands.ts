@@ -108,7 +108,8 @@ const namesIn = ({ machines }: SecurityResponse): readonly string[] =>
   machines.map(({ role, name }) => objectName(role, name));
 
 function renderSecurity({ mode, authorities, machines, token }: SecurityResponse, style: TableStyle): string {
-  if (mode === 'open') return 'This cluster is open: nothing is encrypted, and there are no certificates.\n';
+  if (mode === 'open')
+    return 'This cluster is insecure: nothing is encrypted, and there are no certificates.\n';
   const [current, ...earlier] = authorities.toReversed();
   const lines = [
     `authority ${current?.fingerprint.slice(0, 16) ?? 'not known yet'}, valid until ${dayOf(current?.expires ?? '')}`,

@@ -32,7 +32,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     }
     if (sign === undefined) {
       const hint = 'Lock it first: orion cluster lock.';
-      throw new OrionError('CONFLICT', `This cluster is open, and tokens have no effect. ${hint}`);
+      throw new OrionError('CONFLICT', `This cluster is insecure, and tokens have no effect. ${hint}`);
     }
     const machine = context.access.machineOf(request.raw.socket);
     const isForMachine = machine?.role === 'peer' && request.headers.authorization === undefined;
