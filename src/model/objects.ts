@@ -19,7 +19,12 @@ import { routeSpecSchema } from './network/route-schema.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';
 import { roles } from './security/roles.ts';
-import { containerSchema, mountRulesSchema, mountSchema } from './services/container-schema.ts';
+import {
+  containerSchema,
+  devicesSchema,
+  mountRulesSchema,
+  mountSchema,
+} from './services/container-schema.ts';
 import { bindingsSchema, leftDataSchema, replicaDataSchema } from './services/data-schema.ts';
 import { healthSchema } from './services/health.ts';
 import { hookRunSchema, hooksSchema } from './services/hooks.ts';
@@ -115,6 +120,7 @@ const workloadShape = {
     .optional()
     .describe('Directories of the node to mount into a container or a WebAssembly program.'),
   static: staticSchema.optional().describe('How the files of a static site are served.'),
+  devices: devicesSchema,
   app: nameSchema
     .optional()
     .describe('Its app, whose services and jobs share one node: the name of a manifest with `together`.'),
@@ -569,6 +575,7 @@ export const sharedWithJobs = {
   image: true,
   container: true,
   mounts: true,
+  devices: true,
   entry: true,
   command: true,
   args: true,

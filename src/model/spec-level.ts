@@ -5,6 +5,7 @@ import { firstLevel } from './level.ts';
 import { sectionsLevel } from './manifest/sections.ts';
 import type { JobSpec, ServiceSpec } from './objects.ts';
 import type { Placement } from './scheduling/placement-schema.ts';
+import { appOptionsOf, shellVariablePattern } from './services/container-options.ts';
 import type { Mount } from './services/container-schema.ts';
 import { isFirstRuntime } from './services/runtime-names.ts';
 
@@ -29,6 +30,7 @@ const fieldLevels = {
   static: 2,
   stopped: 2,
   app: 3,
+  devices: 3,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */
@@ -38,7 +40,9 @@ const runtimesLevel = 2;
 const listsLevel = 2;
 
 /** Fields that jobs had not from the start. */
-const jobLevels = { app: 3, dependsOn: 3 } as const satisfies Partial<Record<keyof JobSpec, number>>;
+const jobLevels = { app: 3, devices: 3, dependsOn: 3 } as const satisfies Partial<
+  Record<keyof JobSpec, number>
+>;
 
 /** Of `orion restart --pull`. */
 const pullLevel = 3;
@@ -69,6 +73,13 @@ const containerLevel = ({ mounts = [], container = {} }: Pick<ServiceSpec, 'moun
     levelIn(container, containerLevels),
   );
 
+/** Of the container options for apps, and of variables such as `cluster.size`. */
+const appOptionsLevel = (spec: ServiceSpec | JobSpec): number =>
+  appOptionsOf(spec).length > 0 ||
+  Object.keys({ ...spec.env, ...spec.secrets?.env }).some((name) => !shellVariablePattern.test(name))
+    ? 3
+    : firstLevel;
+
 const specLevel = (spec: ServiceSpec): number =>
   Math.max(
     levelIn(spec, fieldLevels),
@@ -76,6 +87,7 @@ const specLevel = (spec: ServiceSpec): number =>
     levelIn(spec.resources, resourcesLevels),
     ...Object.values(spec.publish ?? {}).map((port) => levelIn(port, publishLevels)),
     containerLevel(spec),
+    appOptionsLevel(spec),
     isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,
   );
 
@@ -90,7 +102,11 @@ export function levelOf(body: CommandBody): number {
     : ofKind;
   const ofJobs = body.manifests
     .flatMap(({ jobs = [] }) => jobs)
-    .reduce((level, { spec }) => Math.max(level, levelIn(spec, jobLevels), containerLevel(spec)), ofLists);
+    .reduce(
+      (level, { spec }) =>
+        Math.max(level, levelIn(spec, jobLevels), appOptionsLevel(spec), containerLevel(spec)),
+      ofLists,
+    );
   const ofSections = body.manifests.map(({ sections }) => sectionsLevel(sections));
   return specs.reduce((level, spec) => Math.max(level, specLevel(spec)), Math.max(ofJobs, ...ofSections));
 }

@@ -9,10 +9,12 @@ import type { SourceDocument } from '../documents/document.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { ValuePath } from '../documents/yaml-value.ts';
 import { routeSpecSchema } from '../network/route-schema.ts';
+import { containerSchema } from '../services/container-schema.ts';
 import { checkSchema, healthSchema } from '../services/health.ts';
 import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
 import { rolloutPolicySchema } from '../services/rollout-policy.ts';
 import { scaleSchema } from '../services/scaling.ts';
+import { containerForms } from './containers.ts';
 import { type FormTools, hookForms } from './hooks.ts';
 import { jobForms } from './jobs.ts';
 import { routeForms } from './routes.ts';
@@ -116,6 +118,7 @@ class Forms {
       source: (source, at) => (typeof source === 'object' ? source : this.#text(source, at)),
       runtimeVersion: this.#text,
       image: this.#text,
+      ...this.#containers,
       entry: this.#text,
       command: this.#words,
       args: this.#arguments,
@@ -317,6 +320,7 @@ class Forms {
     refuse: (path, message) => this.#refuse(path, message),
   };
 
+  readonly #containers = containerForms(this.#tools);
   readonly #hooks = hookForms(this.#tools);
   readonly #routes = routeForms(this.#tools);
 
@@ -345,6 +349,7 @@ const nestedKeys: ReadonlySet<string> = new Set([
   'strategy',
   'signal',
   'graceSeconds',
+  ...Object.keys(containerSchema.shape),
   ...Object.keys(healthSchema.shape),
   ...Object.keys(checkSchema.shape),
   ...Object.keys(rolloutPolicySchema.shape),

@@ -22,6 +22,7 @@ import { type Check, checkDefaults, type Health, startSecondsDefault } from '../
 import { rolloutDefaults } from '../services/rollout-policy.ts';
 import { scaleDefaults } from '../services/scaling.ts';
 import { storedStop, writtenStop } from '../services/stop-signal.ts';
+import { storedContainer, storedDevice } from './containers.ts';
 import { foreignKind, foreignProgram, formFor } from './foreign-files.ts';
 import { longFormOf } from './forms.ts';
 import { storedHooks } from './hooks.ts';
@@ -258,6 +259,8 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
     replicas,
     hooks,
     mounts = [],
+    container,
+    devices = [],
     stop,
     envFile: _,
     ...rest
@@ -289,6 +292,8 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
       ...ownPart('everyNode', everyNode === true ? everyNode : undefined),
       ...ownPart('priority', priority === 0 ? undefined : priority),
       ...ownPart('hooks', storedHooks(hooks)),
+      ...ownPart('container', container && storedContainer(container)),
+      ...(devices.length > 0 && { devices: devices.map(storedDevice) }),
       ...(mounts.length > 0 && { mounts: mounts.map(storedMount) }),
     },
   };

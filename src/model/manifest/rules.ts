@@ -7,15 +7,17 @@ import { limits } from '../../lib/limits.ts';
 import { pathText, type SourceDocument } from '../documents/document.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import { urlVariableOf } from '../network/service-address.ts';
+import { shellVariablePattern } from '../services/container-options.ts';
 import { partsOf } from '../services/reference-parts.ts';
 import { malformedReference } from '../services/references.ts';
 import { limitIssues } from '../services/resource-limits.ts';
 import { scaleIssues } from '../services/scaling.ts';
+import { containerIssues, type Surroundings } from './containers.ts';
 import { hookIssues } from './hooks.ts';
 import { jobIssues } from './jobs.ts';
 import { routeIssues } from './route-rules.ts';
 import { everyNodeIssues, healthIssues, rolloutIssues } from './service-rules.ts';
-import { notWritable } from './values.ts';
+import { containerVariablePattern, notWritable, variableHint } from './values.ts';
 import { workloadIssues } from './workload-rules.ts';
 
 /** An agent uses these variables to find the processes that it started, even after it restarts. */
@@ -80,12 +82,18 @@ export const programsOf = (value: unknown): readonly Program[] =>
 
 export const routesOf = (value: unknown): readonly unknown[] => listOf(value, 'routes');
 
+const surroundingsOf = (value: unknown): Surroundings => ({
+  isTogether: isRaw(value) && isRaw(value['spec']) && value['spec']['together'] === true,
+  services: listOf(value, 'services').filter(isRaw),
+});
+
 function programIssues({ path, fields: service }: Program, document: SourceDocument): readonly Issue[] {
   const issues: Issue[] = [];
   const add = (field: readonly PropertyKey[], message: string): void => {
     issues.push(issueAt(document, [...path, ...field], message));
   };
-  const { env, files, ports } = service;
+  const { env, files, ports, runtime } = service;
+  const around = surroundingsOf(document.value);
   const portList: readonly unknown[] = Array.isArray(ports) ? ports : [];
   issues.push(...duplicateIssues(portList, [...path, 'ports'], document));
   const fixed = new Set<unknown>();
@@ -104,18 +112,23 @@ function programIssues({ path, fields: service }: Program, document: SourceDocum
     taken.add(place);
   }
   if (isRaw(env)) {
-    const reported = new Set([...toldEnv, ...portVariables(portList), ...urlVariables(service['dependsOn'])]);
+    const reported = new Set([
+      ...toldEnv,
+      ...portVariables(portList, around),
+      ...urlVariables(service['dependsOn']),
+    ]);
     for (const [name, value] of Object.entries(env)) {
       const problem = supervisionEnv.has(name)
         ? 'agents set this variable, and find the processes of a replica by it'
         : reported.has(name)
           ? 'orion sets this variable for each replica: a value from here would never reach it'
-          : (envProblem(name, value) ?? secretProblem(name, value));
+          : (nameProblem(name, runtime) ?? envProblem(name, value) ?? secretProblem(name, value));
       if (problem !== undefined) add(['env', name], problem);
     }
   }
   for (const { path: field, message } of [
     ...workloadIssues(service),
+    ...containerIssues(service, around),
     ...(path[1] === 'jobs' ? jobIssues(service) : []),
     ...healthIssues(service),
     ...rolloutIssues(service),
@@ -134,11 +147,20 @@ function placeOf(servicePath: unknown, filePath: unknown): string | undefined {
   return (filePath.startsWith('/') ? filePath : `${servicePath}/${filePath}`).replaceAll(/\/+/g, '/');
 }
 
-function portVariables(ports: readonly unknown[]): readonly string[] {
-  if (ports.length === 0) return [];
-  const names = ports.flatMap((port) => (isRaw(port) ? [String(port['name'])] : []));
-  return ['PORT', ...names.map((name) => `PORT_${name.toUpperCase().replaceAll('-', '_')}`)];
+/** In an app, a port with a `target` has no variable: its program chooses the number, as under Compose. */
+function portVariables(ports: readonly unknown[], { isTogether }: Surroundings): readonly string[] {
+  return ports.flatMap((port, at) => {
+    if (!isRaw(port) || (isTogether && port['target'] !== undefined)) return [];
+    const named = `PORT_${String(port['name']).toUpperCase().replaceAll('-', '_')}`;
+    return at === 0 ? ['PORT', named] : [named];
+  });
 }
+
+/** The schema reports the names that not even a container may have. */
+const nameProblem = (name: string, runtime: unknown): string | undefined =>
+  runtime === 'container' || shellVariablePattern.test(name) || !containerVariablePattern.test(name)
+    ? undefined
+    : variableHint(name);
 
 const urlVariables = (dependsOn: unknown): readonly string[] =>
   Array.isArray(dependsOn) ? dependsOn.map((service) => urlVariableOf(String(service))) : [];

@@ -10,7 +10,8 @@ import { nameSchema } from '../name-schema.ts';
 import { publishedPortSchema } from '../network/published-port-schema.ts';
 import { serviceSpecSchema, sharedWithJobs } from '../objects.ts';
 import { manifestPlacementShape } from '../scheduling/placement-schema.ts';
-import { mountSchema } from '../services/container-schema.ts';
+import { shellVariablePattern } from '../services/container-options.ts';
+import { containerSchema, mountSchema } from '../services/container-schema.ts';
 import { checkSchema, healthSchema } from '../services/health.ts';
 import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
 import { resourceLimitsSchema } from '../services/resource-limits.ts';
@@ -18,7 +19,15 @@ import { sourceSchema } from '../services/source-schema.ts';
 import { manifestRouteSchema } from './route-schema.ts';
 import { sectionShape } from './sections.ts';
 import { splitShellWords } from './shell-words.ts';
-import { describedAs, notWritable, sizeSchema, textSchema, withoutProto } from './values.ts';
+import {
+  containerVariablePattern,
+  describedAs,
+  notWritable,
+  sizeSchema,
+  textSchema,
+  variableHint,
+  withoutProto,
+} from './values.ts';
 
 const commandForm = 'a string, or a list of strings: [node, server.js]';
 
@@ -47,16 +56,14 @@ const envValueSchema = z.union([z.string(), z.number(), z.boolean()], {
       : 'must be a string: write it in quotes',
 });
 
-export const envNameSchema = z.string().regex(/^[A-Za-z_][A-Za-z0-9_]*$/, {
-  error: ({ input }) => {
-    const name = String(input)
-      .replaceAll(/\W/g, '_')
-      .replace(/^(?=\d)/, '_');
-    return `a variable name may contain only letters, digits and _: write ${name}`;
-  },
-});
+const variableError = { error: ({ input }: { readonly input?: unknown }) => variableHint(String(input)) };
 
-const envSchema = withoutProto.pipe(z.record(envNameSchema, envValueSchema));
+export const envNameSchema = z.string().regex(shellVariablePattern, variableError);
+
+/** rules.ts restricts the names further for programs that are not containers. */
+const envSchema = withoutProto.pipe(
+  z.record(z.string().regex(containerVariablePattern, variableError), envValueSchema),
+);
 
 const cpuSchema = z
   .number('a number of cores, such as 0.5, or thousandths of one, such as 500m')
@@ -144,7 +151,13 @@ export const manifestServiceSchema = z.strictObject({
   runtime: stored.runtime,
   runtimeVersion: stored.runtimeVersion,
   image: stored.image,
-  container: stored.container,
+  container: describedAs(
+    stored.container,
+    containerSchema
+      .extend({ shmSize: describedAs(containerSchema.shape.shmSize, sizeSchema.optional()) })
+      .optional(),
+  ),
+  devices: stored.devices,
   mounts: describedAs(stored.mounts, z.array(manifestMountSchema).optional()),
   static: stored.static,
   entry: describedAs(stored.entry, textSchema.min(1).optional()),

@@ -15,6 +15,12 @@ export const withoutProto = z.unknown().refine((value) => !Object.hasOwn(Object(
   message: 'unknown key __proto__',
 });
 
+/** Visible ASCII without `=`. No shell stands between the engine and the program of a container. */
+export const containerVariablePattern = /^[!-<>-~]+$/;
+
+export const variableHint = (name: string): string =>
+  `a variable name may contain only letters, digits and _: write ${name.replaceAll(/\W/g, '_').replace(/^(?=\d)/, '_')}`;
+
 const sizeForm = 'a size is whole bytes, or a number with Ki, Mi, Gi or Ti';
 
 export const sizeSchema = z

@@ -5,6 +5,7 @@
 
 import type { Capability } from '../capabilities.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
+import { appOptionsOf } from '../services/container-options.ts';
 import { isFirstRuntime } from '../services/runtime-names.ts';
 
 /** The capability for each field that agents of the first release do not know. */
@@ -35,11 +36,18 @@ const essentialCapabilities = {
   static: 'runtimes',
   run: 'jobs',
   app: 'apps',
+  devices: 'apps',
 } as const satisfies Partial<Record<keyof Workload, Capability>>;
 
 type OuterField = keyof typeof fieldCapabilities;
 type EssentialField = keyof typeof essentialCapabilities;
-type Field = OuterField | EssentialField | 'resources.limits' | 'placement.gpus' | 'runtime';
+type Field =
+  | OuterField
+  | EssentialField
+  | 'resources.limits'
+  | 'placement.gpus'
+  | 'runtime'
+  | 'container options';
 
 export const outerFields = Object.keys(fieldCapabilities) as OuterField[];
 
@@ -51,11 +59,13 @@ export const capabilities: Readonly<Record<Field, Capability>> = {
   'resources.limits': 'usage',
   'placement.gpus': 'hardware',
   runtime: 'runtimes',
+  'container options': 'apps',
 };
 
-export const essentialIn = (workload: ServiceSpec | Workload): readonly (EssentialField | 'runtime')[] => [
+export const essentialIn = (workload: ServiceSpec | Workload): readonly Field[] => [
   ...essentialFields.filter((field) => Object.hasOwn(workload, field)),
   ...(isFirstRuntime(workload.runtime) ? [] : (['runtime'] as const)),
+  ...(appOptionsOf(workload).length === 0 ? [] : (['container options'] as const)),
 ];
 
 /** Cached per stored spec, because every node is evaluated. */

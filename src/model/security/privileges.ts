@@ -16,8 +16,14 @@ export const mountsSetting = 'orion-mounts';
 
 const defaultDirectories = ['/srv', '/mnt', '/media'];
 
+/**
+ * `network: host` and `groups` are not among them: a container without `target` ports is on the node's network anyway, and `user` can
+ * name any group. `ipc: host` would show the node's /dev/shm to root in the container.
+ */
+const adminOptions = ['privileged', 'capAdd', 'sysctls', 'securityOptions', 'pid', 'ipc'] as const;
+
 /** The part of a service, job or workload that these rules are about. */
-export type Program = Pick<Workload, 'runtime' | 'mounts'>;
+export type Program = Pick<Workload, 'runtime' | 'mounts' | 'container' | 'devices'>;
 
 export interface Permitted {
   /** See {@link permittedDirectories}. */
@@ -28,6 +34,9 @@ export interface Permitted {
 
 /** P1. Why only `admin` may control `program`, such as "mounts /etc"; undefined if a developer may. */
 export function privilegeOf(program: Program, { directories, inherited }: Permitted): string | undefined {
+  if (program.devices !== undefined) return 'has devices';
+  const option = adminOptions.find((one) => program.container?.[one] !== undefined);
+  if (option !== undefined) return `sets container.${option}`;
   const outside = containerMounts(program).find(
     (mount) => !isWithin(mount.source, directories) && !inherited.some((one) => covers(one, mount)),
   );

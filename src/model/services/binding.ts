@@ -1,17 +1,18 @@
 // Bindings: a replica that keeps data on its node starts only there. Apply, the controllers and the clients share these functions.
 //
-// B1. Data is a writable mount that is not `shared`, or a VOLUME of the image that no mount covers. Sockets and devices are not data.
+// B1. Data is a writable mount that is not `shared`, or a VOLUME of the image that no mount or tmpfs covers. Sockets and devices are not data.
 // B2. A binding outlives its replica, and the revisions that do not use the data: a scale-up or an undo finds it again. So an index
 //     may have bindings on several nodes, of which one applies to each revision.
 // B3. A released binding is only a preference, until the next replica binds again.
 // B4. A replica that may use the same data as its successor ends before the successor starts.
 
 import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
+import { tmpfsOf } from './container-options.ts';
 import type { Mount } from './container-schema.ts';
 import type { Binding, ReplicaData } from './data-schema.ts';
 import { isHeld, isReady } from './replica.ts';
 
-type Storage = Pick<ServiceSpec, 'mounts' | 'image'>;
+type Storage = Pick<ServiceSpec, 'mounts' | 'image' | 'container'>;
 type Bindable = Pick<Service, 'spec' | 'status'>;
 
 /** Only the agent can see what a path is. Until it has reported, these paths count as sockets or devices. */
@@ -32,9 +33,13 @@ export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
   mounts.filter(isDataMount).map(({ source }) => normalPath(source));
 
 /** The image volumes in `data` that replicas of `spec` still use. */
-export function keptVolumesOf({ image, mounts = [] }: Storage, { imageVolumes }: ReplicaData): string[] {
+export function keptVolumesOf(
+  { container, image, mounts = [] }: Storage,
+  { imageVolumes }: ReplicaData,
+): string[] {
   if (image === undefined) return [];
   const targets = new Set(mounts.map(({ target }) => normalPath(target)));
+  for (const path of Object.keys(tmpfsOf({ container }))) targets.add(normalPath(path));
   return imageVolumes.filter((path) => !targets.has(normalPath(path)));
 }
 

@@ -17,6 +17,7 @@ import {
   type Program,
 } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
+import { joinedServiceOf } from '../../model/services/container-options.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { featureNeedsAdmin } from './apply/registry.ts';
 import { refused } from './apply/validate.ts';
@@ -46,8 +47,31 @@ export function refusalForDeveloper(
 /** Why a developer may neither change `owner` nor run commands in it. Undefined if they may. */
 export function protectionOf(view: View, owner: Owner | undefined): string | undefined {
   if (owner === undefined || !isEnforced(view)) return undefined;
-  const { kind, metadata, spec } = owner;
-  const permitted = { directories: directoriesIn(view), inherited: inheritanceOf(metadata)?.mounts ?? [] };
+  const privilege = ownPrivilegeOf(view, owner) ?? joinedPrivilegeOf(view, programsOf(view, owner));
+  return privilege && needsAdmin(owner, privilege);
+}
+
+function ownPrivilegeOf(view: View, owner: Owner): string | undefined {
+  const inherited = inheritanceOf(owner.metadata)?.mounts ?? [];
+  return programsOf(view, owner)
+    .map((program) => privilegeOf(program, { directories: directoriesIn(view), inherited }))
+    .find((one) => one !== undefined);
+}
+
+/** In the network namespace of a privileged container, a program reaches that one's loopback and abstract sockets. */
+function joinedPrivilegeOf(view: View, programs: readonly Program[]): string | undefined {
+  const joined = (all: readonly Program[]): readonly Service[] =>
+    all.flatMap(({ container }) => view.services.get(joinedServiceOf(container?.network) ?? '') ?? []);
+  const reached = new Set(joined(programs));
+  for (const service of reached) {
+    const privilege = ownPrivilegeOf(view, service);
+    if (privilege !== undefined) return `shares the network of "${service.metadata.name}" that ${privilege}`;
+    for (const next of joined(programsOf(view, service))) reached.add(next);
+  }
+  return undefined;
+}
+
+function programsOf(view: View, { kind, metadata, spec }: Owner): readonly Program[] {
   // Hooks and `exec` reach replicas of older revisions, and a failed rollout reverts to the last complete
   // one.
   const replicas = view.assignmentsOfService(kind === 'Job' ? serviceNameOf(metadata.name) : metadata.name);
@@ -55,15 +79,7 @@ export function protectionOf(view: View, owner: Owner | undefined): string | und
     kind === 'Job'
       ? undefined
       : view.revisionsOf(metadata.name).findLast(({ result }) => result === 'complete');
-  const programs: readonly Program[] = [
-    spec,
-    fallback?.spec ?? spec,
-    ...replicas.map((one) => one.spec.workload),
-  ];
-  const privilege = programs
-    .map((program) => privilegeOf(program, permitted))
-    .find((one) => one !== undefined);
-  return privilege && needsAdmin(owner, privilege);
+  return [spec, fallback?.spec ?? spec, ...replicas.map((one) => one.spec.workload)];
 }
 
 /** For commands that act on an object without changing its spec. */
@@ -112,7 +128,9 @@ function reasonForSpec(view: View, next: Owner, old: Owner | undefined): string 
   const inherited = held.filter((mount) =>
     inheritanceOf(next.metadata)?.mounts.some((one) => covers(one, mount)),
   );
-  const privilege = privilegeOf(next.spec, { directories: directoriesIn(view), inherited });
+  const privilege =
+    privilegeOf(next.spec, { directories: directoriesIn(view), inherited }) ??
+    joinedPrivilegeOf(view, [next.spec]);
   return privilege && needsAdmin(next, privilege);
 }
 
@@ -123,5 +141,7 @@ const uses = ({ spec }: Job, kind: string, name: string): boolean =>
 const directoriesIn = (view: View): readonly string[] =>
   permittedDirectories(view.settings.get(mountsSetting)?.spec.data);
 
+const mountsHint = ` Developers may mount from /srv, /mnt, /media and the directories in the setting ${mountsSetting}.`;
+
 const needsAdmin = ({ kind, metadata }: Owner, privilege: string): string =>
-  `The ${kind.toLowerCase()} "${metadata.name}" ${privilege}, which can lead to root on its node. This needs the role admin. Developers may mount from /srv, /mnt, /media and the directories in the setting ${mountsSetting}.`;
+  `The ${kind.toLowerCase()} "${metadata.name}" ${privilege}, which can lead to root on its node. This needs the role admin.${privilege.startsWith('mounts ') ? mountsHint : ''}`;

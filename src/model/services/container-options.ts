@@ -1,0 +1,31 @@
+// What the options of a container mean, for peers, agents and clients. Loads without zod.
+
+import type { Workload } from '../objects.ts';
+
+type Program = Pick<Workload, 'container'>;
+
+/** Options that take `service:NAME`, to share a namespace with a container of the same app. */
+export const namespaceOptions = ['network', 'pid', 'ipc'] as const;
+
+/** The NAME of `service:NAME`. */
+export const joinedServiceOf = (mode: unknown): string | undefined =>
+  typeof mode === 'string' ? /^service:(.+)$/.exec(mode)?.[1] : undefined;
+
+/** The options that agents have without the capability `apps`. */
+const basicOptions: ReadonlySet<string> = new Set(['pull', 'credentials', 'user', 'healthcheck']);
+
+/** Those of its options that need the capability `apps`, and feature level 3. */
+export const appOptionsOf = ({ container = {} }: Program): readonly string[] =>
+  Object.keys(container).filter((option) => !basicOptions.has(option));
+
+/** The mount options of each tmpfs, by its path. */
+export const tmpfsOf = ({ container }: Program): Readonly<Record<string, string>> =>
+  Object.fromEntries(
+    (container?.tmpfs ?? []).map((entry) => {
+      const [path = '', options = ''] = entry.split(':');
+      return [path, options];
+    }),
+  );
+
+/** Names that a shell can set. Only containers may have other variables. */
+export const shellVariablePattern = /^[A-Za-z_]\w*$/;
