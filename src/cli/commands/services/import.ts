@@ -1,8 +1,10 @@
 // `orion import FILE`: converts a Compose file, a PM2 ecosystem file or a Procfile to a manifest.
 
 import { Option } from 'clipanion';
+import { printable } from '../../../views/text.ts';
 import { OrionCommand } from '../../orion-command.ts';
-import { importFile } from '../../project/import/importing.ts';
+import { summaryOf, textOfDraft } from '../../project/import/draft.ts';
+import { draftOfFile } from '../../project/import/importing.ts';
 
 export class ImportCommand extends OrionCommand {
   static override paths = [['import']];
@@ -24,6 +26,10 @@ export class ImportCommand extends OrionCommand {
 
   protected override async run(): Promise<void> {
     const { profiles, environment, context } = this;
-    this.print(await importFile(this.file, { profiles, environment, env: context.env }));
+    const draft = await draftOfFile(this.file, { profiles, environment, env: context.env });
+    this.print(textOfDraft(draft, this.file));
+    const summary = summaryOf(draft);
+    this.say(summary.length === 0 ? 'Nothing needs attention.' : 'Needs attention (see the comments):');
+    for (const line of summary) this.say(`  - ${printable(line)}`);
   }
 }

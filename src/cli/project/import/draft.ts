@@ -6,12 +6,48 @@ import { manifestServiceSchema } from '../../../model/manifest/schema.ts';
 import { nameFrom } from '../project.ts';
 import { manifestText, type Remark } from './manifest-text.ts';
 
-export class ServiceDraft {
+/**
+ * `todo`: the result lacks something important until the user acts. `check`: it runs, but the user should know.
+ * `note`: a comment that the summary omits.
+ */
+export type Urgency = 'todo' | 'check' | 'note';
+
+export interface Finding extends Remark {
+  readonly urgency: Urgency;
+}
+
+/** The comments on a part of a manifest. Each stands above the field at `path`, or above the part. */
+export class Findings {
+  readonly #all: Finding[] = [];
+
+  add(urgency: Urgency, text: string, ...path: Remark['path']): void {
+    if (!this.#all.some((one) => one.text === text)) this.#all.push({ urgency, text, path });
+  }
+
+  todo(text: string, ...path: Remark['path']): void {
+    this.add('todo', text, ...path);
+  }
+
+  say(text: string, ...path: Remark['path']): void {
+    this.add('check', text, ...path);
+  }
+
+  note(text: string, ...path: Remark['path']): void {
+    this.add('note', text, ...path);
+  }
+
+  get all(): readonly Finding[] {
+    return this.#all;
+  }
+}
+
+/** A service or a job. */
+export class ServiceDraft extends Findings {
   readonly name: string;
   readonly #fields = new Map<string, unknown>();
-  readonly #remarks: Remark[] = [];
 
   constructor(name: string) {
+    super();
     this.name = name;
   }
 
@@ -26,11 +62,6 @@ export class ServiceDraft {
     return this.#fields.get(field);
   }
 
-  /** A comment above the field at `path`, or above the service. */
-  say(text: string, ...path: readonly (string | number)[]): void {
-    if (!this.#remarks.some((one) => one.text === text)) this.#remarks.push({ path, text });
-  }
-
   get fields(): Readonly<Record<string, unknown>> {
     const known = Object.keys(manifestServiceSchema.shape).filter((key) => this.#fields.has(key));
     const others = [...this.#fields.keys()].filter((key) => !known.includes(key));
@@ -39,38 +70,80 @@ export class ServiceDraft {
       ...Object.fromEntries([...known, ...others].map((key) => [key, this.#fields.get(key)])),
     };
   }
-
-  remarksAt(index: number): readonly Remark[] {
-    const root = ['spec', 'services', index];
-    return this.#remarks.map(({ path, text }) => ({
-      path: this.#fields.has(String(path[0])) ? [...root, ...path] : root,
-      text,
-    }));
-  }
 }
 
 export interface ManifestDraft {
   /** The project's name, which becomes the owner. */
   readonly name: string;
+  readonly together?: true;
   readonly services: readonly ServiceDraft[];
-  /** Notes about the whole file, or about omitted services. */
-  readonly notes: readonly string[];
+  readonly jobs?: readonly ServiceDraft[];
+  /** Further lists of `spec`, such as `routes`. */
+  readonly lists?: Readonly<Record<string, readonly object[]>>;
+  /** Comments on the whole file, or on omitted services. A string has the urgency `check`. */
+  readonly notes: readonly (string | Finding)[];
 }
 
-/** `from`: the file that it was made of, as the user named it. */
-export function textOfDraft({ name, services, notes }: ManifestDraft, from: string): string {
-  const manifest = {
+/** The manifest without its comments. */
+export function documentOfDraft({ name, together, services, jobs = [], lists }: ManifestDraft): object {
+  const others = Object.entries({ jobs: jobs.map(({ fields }) => fields), ...lists });
+  return {
     apiVersion: 'orion/v1',
     kind: 'Config',
     metadata: { name },
-    spec: { services: services.map(({ fields }) => fields) },
+    spec: {
+      ...(together && { together }),
+      services: services.map(({ fields }) => fields),
+      ...Object.fromEntries(others.filter(([, list]) => list.length > 0)),
+    },
   };
+}
+
+/** Every comment, with its path from the root of the manifest, and the service or job that it is about. */
+export function findingsOf(draft: ManifestDraft): readonly (Finding & { readonly subject?: string })[] {
+  const general = draft.notes.map((note): Finding =>
+    typeof note === 'string' ? { urgency: 'check', text: note, path: [] } : note,
+  );
+  const ofPrograms = (['services', 'jobs'] as const).flatMap((list) =>
+    (draft[list] ?? []).flatMap(({ name, all }, index) =>
+      all.map(({ urgency, text, path }) => ({
+        urgency,
+        text,
+        subject: name,
+        path: ['spec', list, index, ...path],
+      })),
+    ),
+  );
+  return [...general, ...ofPrograms];
+}
+
+/** `from`: the file that it was made of, as the user named it. */
+export function textOfDraft(draft: ManifestDraft, from: string): string {
+  const remarks = findingsOf(draft).map(({ urgency, text, path }) => ({ path, text: marked(urgency, text) }));
   const head = [
     `Made from ${from} by orion import. Review the comments, then run: orion apply -f FILE`,
-    ...notes.flatMap((note) => note.split('\n')),
+    ...remarks.filter(({ path }) => path.length === 0).map(({ text }) => text),
   ];
-  return manifestText(manifest, { head, remarks: services.flatMap((one, index) => one.remarksAt(index)) });
+  return manifestText(documentOfDraft(draft), {
+    head,
+    remarks: remarks.filter(({ path }) => path.length > 0),
+  });
 }
+
+/** The first line of each comment that needs attention, the urgent ones first. */
+export function summaryOf(draft: ManifestDraft): readonly string[] {
+  const findings = findingsOf(draft);
+  return (['todo', 'check'] as const).flatMap((wanted) =>
+    findings
+      .filter(({ urgency }) => urgency === wanted)
+      .map(({ subject, text }) => {
+        const [line = ''] = text.split('\n');
+        return marked(wanted, subject === undefined ? line : `${subject}: ${line}`);
+      }),
+  );
+}
+
+const marked = (urgency: Urgency, text: string): string => (urgency === 'todo' ? `TODO: ${text}` : text);
 
 /** Maps imported names to unique, valid orion names. */
 export function namesFor(given: readonly string[]): ReadonlyMap<string, string> {

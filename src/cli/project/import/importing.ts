@@ -8,7 +8,7 @@ import { foreignKind, foreignProgram } from '../../../model/manifest/foreign-fil
 import { describeIssue } from '../../output/report.ts';
 import { textOfFile } from '../input-text.ts';
 import { importCompose } from './compose.ts';
-import { textOfDraft } from './draft.ts';
+import { type ManifestDraft, textOfDraft } from './draft.ts';
 import { importEcosystem } from './ecosystem.ts';
 import { importProcfile, processLine } from './procfile.ts';
 
@@ -23,6 +23,11 @@ interface ImportOptions {
 
 /** The manifest for `file`. Throws `USAGE` for a file of another kind, and MALFORMED for one with a mistake in its syntax. */
 export async function importFile(file: string, options: ImportOptions): Promise<string> {
+  return textOfDraft(await draftOfFile(file, options), file);
+}
+
+/** As {@link importFile}, before it is rendered. */
+export async function draftOfFile(file: string, options: ImportOptions): Promise<ManifestDraft> {
   try {
     return await imported(file, options);
   } catch (error) {
@@ -32,14 +37,14 @@ export async function importFile(file: string, options: ImportOptions): Promise<
   }
 }
 
-async function imported(file: string, options: ImportOptions): Promise<string> {
+async function imported(file: string, options: ImportOptions): Promise<ManifestDraft> {
   switch (kindOf(file)) {
     case 'compose':
-      return textOfDraft(importCompose(file, options), file);
+      return importCompose(file, options);
     case 'ecosystem':
-      return textOfDraft(await importEcosystem(file, options.environment), file);
+      return importEcosystem(file, options.environment);
     case 'procfile':
-      return textOfDraft(importProcfile(file), file);
+      return importProcfile(file);
     default:
       throw new OrionError(
         'USAGE',

@@ -21,12 +21,16 @@ export function manifestText(
 ): string {
   const document = new Document(manifest, { aliasDuplicateObjects: false });
   for (const { path, text } of remarks) {
-    const node = nodeAt(document, path);
+    // A comment on an absent field stands above the nearest one that contains it.
+    const node = path.map((_, cut) => nodeAt(document, path.slice(0, path.length - cut))).find(Boolean);
     if (node === undefined) continue;
     const comment = commentOf(text);
     node.commentBefore = node.commentBefore ? `${node.commentBefore}\n${comment}` : comment;
   }
-  const title = head.map((line) => `${`# ${line}`.trimEnd()}\n`).join('');
+  const title = head
+    .flatMap((text) => commentOf(text).split('\n'))
+    .map((line) => `${`#${line}`.trimEnd()}\n`)
+    .join('');
   return title + document.toString({ lineWidth: 0 });
 }
 
