@@ -2,11 +2,11 @@
 // errors and warnings name them.
 
 /**
- * Spaces other than the ordinary one, line separators, format and control characters; typographic quotation marks. Joiners behind
- * a letter that is not Latin belong to its script, or to an emoji.
+ * Spaces other than the ordinary one, line separators, format and control characters; typographic quotation marks. Joiners and
+ * variation selectors behind a letter that is not Latin belong to its script, or to an emoji.
  */
 const odd =
-  /[^\S \t\r\n]|[\p{Zl}\p{Zp}\u034f\u115f\u3164\u201c-\u201f\u2018-\u201b]|(?!(?<=[^\0-\x7f])[\u200c\u200d])\p{Cf}|[^\P{Cc}\t\r\n]/u;
+  /[^\S \t\r\n]|[\p{Zl}\p{Zp}\u034f\u115f\u1160\u2800\u3164\uffa0\u201c-\u201f\u2018-\u201b]|(?!(?<=[^\0-\x7f])[\u200c\u200d])\p{Cf}|(?<![^\0-\x7f])[\ufe00-\ufe0f](?!\u20e3)|[^\P{Cc}\t\r\n]/u;
 const oddOnes = new RegExp(odd.source, 'gu');
 
 const names: Readonly<Record<string, string>> = {
@@ -26,6 +26,9 @@ const names: Readonly<Record<string, string>> = {
 export interface OddCharacter {
   /** Zero-based position in the text. */
   readonly index: number;
+  readonly character: string;
+  /** The plain character that it resembles; empty if it is invisible. */
+  readonly meant: string;
   /** `a no-break space (U+00A0)` */
   readonly name: string;
   /** The hint, such as `write an ordinary space`. */
@@ -57,7 +60,9 @@ function described({ 0: character, index }: RegExpExecArray): OddCharacter {
     : isSpace
       ? 'write an ordinary space'
       : 'remove it';
-  return { index, name: nameOf(character), remedy, isQuote };
+  const quote = /[\u2018-\u201b]/u.test(character) ? "'" : '"';
+  const meant = isQuote ? quote : isSpace ? ' ' : '';
+  return { index, character, meant, name: nameOf(character), remedy, isQuote };
 }
 
 function nameOf(character: string): string {

@@ -8,9 +8,9 @@
 import { Composer, type Document, isScalar, Lexer, LineCounter, Parser, type Scalar, visit } from 'yaml';
 import { type Issue, isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { oddCharactersIn } from '../../lib/odd-characters.ts';
 import { withLineFeeds } from '../../lib/text-encoding.ts';
 import { type JsonFault, jsonFault, repeatedKeys } from './json-fault.ts';
+import { pasteFaults } from './paste-faults.ts';
 import { nestingMax, notYaml, type OddPlace, tooDeep, type ValuePath, YamlValue } from './yaml-value.ts';
 
 export type DocumentFormat = 'yaml' | 'json';
@@ -36,9 +36,6 @@ const tokensMax = 400_000;
 const outerTokensMax = 10_000;
 
 const keyTwice = 'A key may stand once.';
-
-/** The search for confusable characters stops at this column, which keeps it linear (D2). */
-const oddColumnMax = 80;
 
 /** The result for a text without any document. */
 const nothing: SourceDocument = {
@@ -94,6 +91,27 @@ function parseAll(source: string, format: DocumentFormat): readonly SourceDocume
   // A byte-order mark only indicates the encoding.
   const text = withLineFeeds(source.replace(/^\ufeff/, ''));
   try {
+    return parsed(text, format);
+  } catch (error) {
+    if (!isOrionError(error, 'MALFORMED') || error.issues.length === 0) throw error;
+    const issues = pasteFaults(text, error.issues, (repaired) => issuesIn(repaired, format));
+    if (issues.length === 0) throw error;
+    throw new OrionError('MALFORMED', `The text is not valid ${format.toUpperCase()}.`, { issues });
+  }
+}
+
+function issuesIn(text: string, format: DocumentFormat): readonly Issue[] {
+  try {
+    parsed(text, format);
+    return [];
+  } catch (error) {
+    if (!isOrionError(error)) throw error;
+    return error.issues;
+  }
+}
+
+function parsed(text: string, format: DocumentFormat): readonly SourceDocument[] {
+  try {
     return format === 'json' ? [{ ...nothing, value: parseJson(text) }] : parseYaml(text);
   } catch (error) {
     if (isOrionError(error)) throw error;
@@ -129,12 +147,7 @@ function parseYaml(text: string): readonly SourceDocument[] {
   const lineAt = (offset: number): number => lines.linePos(offset).line;
 
   const faults = documents.flatMap(({ errors, warnings }) => [...errors, ...warnings]);
-  const odd = faults.length === 0 ? [] : oddMarks(text, lines);
-  if (odd.length > 0) throw notYaml(odd); // An invisible character explains the other errors.
-  const issues: Issue[] = faults.map(({ pos, message }) => {
-    const line = lineAt(pos[0]);
-    return tabAt(text, lines, line) ?? tabAt(text, lines, line + 1) ?? { path: '', line, message };
-  });
+  const issues: Issue[] = faults.map(({ pos, message }) => ({ path: '', line: lineAt(pos[0]), message }));
   for (const { value, range } of documents.flatMap(duplicateKeys)) {
     const remedy = value === '<<' ? ': write <<: [*one, *other]' : '';
     const line = lineAt(range?.[0] ?? 0);
@@ -154,36 +167,6 @@ function parseYaml(text: string): readonly SourceDocument[] {
       oddAt: (path) => read.oddAt(path),
     };
   });
-}
-
-/**
- * Finds the first character of each line that is invisible or resembles a space or quote, where YAML expects
- * syntax: at the start of a line, after `:` or `-`, or before `:`. Such characters are harmless in strings
- * and comments.
- */
-function oddMarks(text: string, lines: LineCounter): readonly Issue[] {
-  const issues: Issue[] = [];
-  let last = 0;
-  for (const { index, name, remedy } of oddCharactersIn(text)) {
-    const { line, col } = lines.linePos(index);
-    if (line === last || col > oddColumnMax) continue;
-    const before = text.slice(index - col + 1, index);
-    const isWithin = /(?:^|\s)#/.test(before) || before.split('"').length % 2 === 0;
-    const isMark = /(?:^|[:?,[{-])\s*$/.test(before) || /^[^\S\n]*:/.test(text.slice(index + 1, index + 9));
-    if (isWithin || !isMark) continue;
-    last = line;
-    issues.push({ path: '', line, message: `column ${col}: ${name} stands here: ${remedy}` });
-    if (issues.length === limits.issuesMax) break;
-  }
-  return issues;
-}
-
-/** An issue for a line indented with a tab, which YAML forbids and the parser reports in confusing ways. */
-function tabAt(text: string, { lineStarts }: LineCounter, line: number): Issue | undefined {
-  const start = lineStarts[line - 1];
-  const [indent] = start === undefined ? [] : (/^ *\t/.exec(text.slice(start, start + oddColumnMax)) ?? []);
-  if (indent === undefined) return undefined;
-  return { path: '', line, message: `column ${indent.length}: a tab stands here: indent by spaces` };
 }
 
 /** The tokens of `text`; throws MALFORMED where they nest too deeply (D1), or are too many (D2). */

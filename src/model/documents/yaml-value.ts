@@ -66,7 +66,7 @@ export class YamlValue {
   /** The first confusable or invisible character in the key or value at `path`. */
   oddAt(path: ValuePath): OddPlace | undefined {
     const { offset, node } = this.#find(path);
-    const end = isScalar(node) ? (node.range?.[1] ?? offset) : this.#text.indexOf(':', offset);
+    const end = isScalar(node) ? (node.range?.[1] ?? offset) : (offsetOf(node) ?? offset);
     const found = oddCharacterIn(this.#text.slice(offset, end));
     if (found === undefined) return undefined;
     const { line, col } = this.#lines.linePos(offset + found.index);

@@ -12,6 +12,7 @@ import { oddCharacterIn, withoutOddCharacters } from '../../lib/odd-characters.t
 import type { Manifest, ManifestJob, ManifestService } from '../command.ts';
 import { compactYaml } from '../documents/compact-yaml.ts';
 import { type DocumentFormat, parseDocuments, type SourceDocument } from '../documents/document.ts';
+import { withStrayCharacters } from '../documents/paste-faults.ts';
 import { modelLimits } from '../limits.ts';
 import { storedPorts, writtenPorts } from '../network/published-ports.ts';
 import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
@@ -115,7 +116,7 @@ export function readManifests(
   }
   if (issues.length > 0) {
     throw new OrionError('INVALID', 'The manifest is not valid: fix the listed errors and apply it again.', {
-      issues: issues.slice(0, limits.issuesMax),
+      issues: (format === 'yaml' ? withStrayCharacters(source, issues) : issues).slice(0, limits.issuesMax),
     });
   }
   assertFits(read.map(({ manifest }) => manifest));

@@ -43,6 +43,8 @@ function mistakesOf({ spec }: ManifestService): readonly Found[] {
     if (message !== undefined) found.push({ path: at, message });
   };
   add(['path'], unresolved(path) ?? oddText(path));
+  add(['image'], oddText(spec.image ?? ''));
+  add(['build'], oddText(spec.build ?? ''));
   add(
     ['entry'],
     entry === undefined ? undefined : (unresolved(entry) ?? oddText(entry) ?? entryMistake(entry)),
