@@ -143,7 +143,7 @@ export function summaryOf(draft: ManifestDraft): readonly string[] {
   );
 }
 
-const marked = (urgency: Urgency, text: string): string => (urgency === 'todo' ? `TODO: ${text}` : text);
+const marked = (urgency: Urgency, text: string): string => (urgency === 'todo' ? `EDIT: ${text}` : text);
 
 /** Maps imported names to unique, valid orion names. */
 export function namesFor(given: readonly string[]): ReadonlyMap<string, string> {
