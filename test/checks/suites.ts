@@ -134,6 +134,7 @@ export const suites: readonly Suite[] = [
     ['test/contract/', 'test/fuzz/', ...filesIn('e2e', 'refusals register-load')],
   ),
   tests('install', installer, filesIn('hosts', 'install'), 2), // four machines boot at once
+  tests('apps', ['agent/', 'src/cli/import/', 'src/proxy/', 'test/apps/'], ['test/apps/']),
   tests('security', ['src/server/security/', 'src/platform/pki/'], filesIn('e2e', 'lock')),
   tests(
     'network',

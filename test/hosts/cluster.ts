@@ -6,19 +6,28 @@ import { join } from 'node:path';
 import { makeAgent } from '../e2e/agent.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { configOf, makePeer } from '../e2e/peer.ts';
+import type { Box } from './box.ts';
 import type { Hosts } from './hosts.ts';
 
 const ports = [6060, 7060];
+
+interface Layout {
+  /** The boxes with a peer, and those with an agent. Default: all. */
+  readonly peers?: readonly Box[];
+  readonly nodes?: readonly Box[];
+  /** For the agent of a box, each as NAME=VALUE. */
+  readonly variablesOf?: (box: Box) => readonly string[];
+}
 
 /**
  * Resolves once every peer and every node is ready. `hosts.close` ends it. `peer.api` is the URL by which this process
  * reaches a peer, also one that is cut off; clients that look for further peers themselves must run in a box.
  */
-export async function startCluster(hosts: Hosts): Promise<Cluster> {
+export async function startCluster(hosts: Hosts, layout: Layout = {}): Promise<Cluster> {
   const directory = mkdtempSync(join(hosts.directory, 'cluster-'));
   const agentsFolder = join(directory, 'agents');
   for (const one of [directory, agentsFolder]) mkdirSync(join(one, 'logs'), { recursive: true });
-  const peers = hosts.boxes.map(({ name: id, address: host, prefix }) =>
+  const peers = (layout.peers ?? hosts.boxes).map(({ name: id, address: host, prefix }) =>
     makePeer({ directory, id, ports, join: [], host, prefix }),
   );
   const cluster = new Cluster(directory, peers);
@@ -26,16 +35,19 @@ export async function startCluster(hosts: Hosts): Promise<Cluster> {
   const urls = cluster.peerUrls();
   for (const peer of peers) {
     const box = hosts.box(peer.id);
+    box.install(peer);
+    Object.assign(peer, { api: await box.reach(peer.api) });
+  }
+  for (const box of layout.nodes ?? hosts.boxes) {
     const agent = makeAgent({
       directory: agentsFolder,
       id: box.name,
       peers: urls,
       insecure: true,
-      prefix: box.prefix,
+      prefix: [...box.prefix, ...(layout.variablesOf?.(box) ?? [])],
     });
     cluster.agents.push(agent);
-    box.install(peer, agent);
-    Object.assign(peer, { api: await box.reach(peer.api) });
+    box.install(agent);
   }
   await cluster.startAll();
   return cluster;

@@ -39,7 +39,7 @@ const commands = [
 ];
 const more = ['stty', 'tail', 'tar', 'touch', 'true'];
 
-const findProgram = (name: string): string | undefined =>
+export const findProgram = (name: string): string | undefined =>
   [...(process.env['PATH'] ?? '').split(delimiter), '/usr/sbin', '/sbin']
     .map((directory) => join(directory, name))
     .find((path) => existsSync(path));
@@ -52,6 +52,15 @@ export function noContainers(): string | undefined {
   return missing.length === 0 ? undefined : `not installed here: ${missing.join(', ')}`;
 }
 
+/** Removes what an engine keeps mounted in its own directories. */
+export function unmountBelow(directory: string): void {
+  const places = readFileSync('/proc/self/mountinfo', 'utf8')
+    .split('\n')
+    .map((line) => line.split(' ')[4] ?? '');
+  for (const place of places.filter((one) => one.startsWith(`${directory}/`)).toReversed())
+    execFileSync('umount', ['--lazy', place]);
+}
+
 export class TestEngine {
   readonly directory = mkdtempSync(join(tmpdir(), 'orion-engine-'));
   readonly socket = join(this.directory, 'podman.sock');
@@ -59,16 +68,24 @@ export class TestEngine {
   readonly files = join(this.directory, 'files.tar');
   #close = (): Promise<void> => Promise.resolve();
 
-  static async start(): Promise<TestEngine> {
+  #prefix: readonly string[] = [];
+
+  /** `prefix`: a command that runs Podman in a network namespace (test/hosts/box.ts). */
+  static async start(prefix: readonly string[] = []): Promise<TestEngine> {
     const engine = new TestEngine();
+    engine.#prefix = prefix;
     await engine.#prepare();
     return engine;
   }
 
   /** `podman ARGS`, with the storage of this engine. */
   podman(...args: readonly string[]): string {
-    return execFileSync('podman', [...this.#places, ...args], { env: this.#environment, encoding: 'utf8' });
+    const [program = '', ...rest] = [...this.#command, ...args];
+    return execFileSync(program, rest, { env: this.#environment, encoding: 'utf8', stdio: 'pipe' });
   }
+
+  /** The same, for tests that also run on Docker. */
+  readonly cli = (...args: readonly string[]): string => this.podman(...args);
 
   /** Builds `name` from the test image and further lines of a Dockerfile. */
   build(name: string, ...lines: readonly string[]): void {
@@ -79,9 +96,16 @@ export class TestEngine {
   }
 
   async serve(): Promise<void> {
-    const args = [...this.#places, 'system', 'service', '--time', '0', `unix://${this.socket}`];
+    const [program = '', ...args] = [
+      ...this.#command,
+      'system',
+      'service',
+      '--time',
+      '0',
+      `unix://${this.socket}`,
+    ];
     // Its monitors leave files where it was started.
-    const service = spawn('podman', args, { cwd: this.directory, env: this.#environment, stdio: 'ignore' });
+    const service = spawn(program, args, { cwd: this.directory, env: this.#environment, stdio: 'ignore' });
     const ended = once(service, 'exit');
     this.#close = async () => {
       service.kill('SIGKILL');
@@ -100,7 +124,7 @@ export class TestEngine {
     await this.stop();
     this.podman('rm', '--all', '--force', '--time', '0');
     this.#endMonitors();
-    for (const place of this.#mounted()) execFileSync('umount', ['--lazy', place]);
+    unmountBelow(this.directory);
     rmSync(this.directory, { recursive: true, force: true });
   }
 
@@ -117,17 +141,9 @@ export class TestEngine {
     }
   }
 
-  /** What podman keeps mounted, in its own folders. */
-  #mounted(): readonly string[] {
-    const places = readFileSync('/proc/self/mountinfo', 'utf8')
-      .split('\n')
-      .map((line) => line.split(' ')[4] ?? '');
-    return places.filter((place) => place.startsWith(`${this.directory}/`)).toReversed();
-  }
-
-  get #places(): readonly string[] {
+  get #command(): readonly string[] {
     const at = (name: string): string => join(this.directory, name);
-    return ['--root', at('root'), '--runroot', at('run'), '--tmpdir', at('tmp')];
+    return [...this.#prefix, 'podman', '--root', at('root'), '--runroot', at('run'), '--tmpdir', at('tmp')];
   }
 
   get #environment(): NodeJS.ProcessEnv {

@@ -1,0 +1,167 @@
+// A cluster whose nodes have container engines, each in a network namespace of its own, and one more machine on their LAN.
+//
+//   const lab = await AppLab.start();                 // or AppLab.start({ nodes: 2 })
+//   await lab.apply('shop', { together: true, services: [{ name: 'web', image, ports: [...] }] });
+//   await lab.cluster.untilRuns('web', 1);
+//   await lab.exec('web', 'wget -qO- db');
+//   await lab.fetch(lab.stranger, `http://${lab.node.box.address}:8080/`);
+//   await lab.close();
+//
+// The engine is Podman. With ORION_TEST_DOCKER it is Docker: the variable names the directory in which the Debian packages docker.io,
+// containerd and tini are unpacked, or `/`.
+
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { present } from '../../src/lib/assert.ts';
+import { findProgram, noContainers, TestEngine } from '../agent/containers/engine.ts';
+import type { Outcome } from '../cli/terminal.ts';
+import type { Cluster } from '../e2e/cluster.ts';
+import { mainFile, type Program } from '../e2e/program.ts';
+import type { Box } from '../hosts/box.ts';
+import { startCluster } from '../hosts/cluster.ts';
+import { Hosts } from '../hosts/hosts.ts';
+import { whyNoNamespaces } from '../hosts/namespace.ts';
+import { TestDocker } from './docker.ts';
+
+/** All of busybox. It serves /www/index.html ("hello") on port 80, and has /state/first.txt ("seed") of the user 1000. */
+export const image = 'localhost/busybox:1';
+
+const dockerRoot = process.env['ORION_TEST_DOCKER'];
+export const isDocker = dockerRoot !== undefined;
+
+const obstacle = noContainers() ?? whyNoNamespaces;
+/** Tests that need the lab are skipped where this is false. */
+export const canRunApps = obstacle === undefined;
+if (!canRunApps) process.stderr.write(`${obstacle}: skipping tests of apps\n`);
+
+export interface LabEngine {
+  readonly socket: string;
+  /** `podman ARGS` or `docker ARGS`. Throws if it fails. */
+  cli(...args: readonly string[]): string;
+  remove(): Promise<void>;
+}
+
+export interface LabNode {
+  readonly box: Box;
+  readonly engine: LabEngine;
+  readonly agent: Program;
+}
+
+export class AppLab {
+  readonly cluster: Cluster;
+  /** `pi-1`, `pi-2` and so on. */
+  readonly nodes: readonly LabNode[];
+  /** The machine of the only peer, which is not a node. The CLI runs there. */
+  readonly stranger: Box;
+  /** For the test's files; `close` removes it. */
+  readonly directory: string;
+  readonly #hosts: Hosts;
+
+  private constructor(hosts: Hosts, cluster: Cluster, nodes: readonly LabNode[]) {
+    this.#hosts = hosts;
+    this.cluster = cluster;
+    this.nodes = nodes;
+    this.stranger = hosts.box('laptop');
+    this.directory = fs.mkdtempSync(join(hosts.directory, 'files-'));
+  }
+
+  /** Resolves when every node is ready and has {@link image}. */
+  static async start({ nodes: count = 1 }: { readonly nodes?: number } = {}): Promise<AppLab> {
+    const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
+    const hosts = await Hosts.start([...names, 'laptop']);
+    const engines = new Map<Box, LabEngine>();
+    try {
+      const files = packImage(hosts.directory);
+      for (const box of names.map((name) => hosts.box(name))) {
+        const { prefix } = box;
+        const engine = await (isDocker ? TestDocker.start(prefix, dockerRoot) : TestEngine.start(prefix));
+        engines.set(box, engine);
+        engine.cli('import', '-c', 'ENV PATH=/bin', '-c', 'CMD ["httpd","-f","-h","/www"]', files, image);
+      }
+      const cluster = await startCluster(hosts, {
+        peers: [hosts.box('laptop')],
+        nodes: [...engines.keys()],
+        variablesOf: (box) => [`CONTAINER_HOST=unix://${engines.get(box)?.socket}`],
+      });
+      await cluster.atHighestLevel();
+      const nodes = [...engines].map(([box, engine], at) => ({
+        box,
+        engine,
+        agent: present(cluster.agents[at], 'each node has an agent'),
+      }));
+      return new AppLab(hosts, cluster, nodes);
+    } catch (error) {
+      await Promise.allSettled([...engines.values()].map((engine) => engine.remove()));
+      await hosts.close();
+      throw error;
+    }
+  }
+
+  /** The first one. */
+  get node(): LabNode {
+    return present(this.nodes[0], 'a lab has a node');
+  }
+
+  /** `orion ARGS` in {@link directory}. */
+  orion(...args: readonly string[]): Promise<Outcome> {
+    return this.orionIn(this.directory, ...args);
+  }
+
+  orionIn(directory: string, ...args: readonly string[]): Promise<Outcome> {
+    const peers = `ORION_PEERS=http://${this.stranger.address}:6060`;
+    return this.stranger.run('env', ['-C', directory, peers, process.execPath, mainFile, ...args]);
+  }
+
+  /** Applies a manifest with this `spec`, prunes, and does not wait for the replicas. Throws if it is refused. */
+  async apply(owner: string, spec: object): Promise<void> {
+    const { api } = await this.cluster.leader();
+    const response = await fetch(`${api}/api/apply?prune=true`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json' },
+      body: JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: owner }, spec }),
+    });
+    const body = await response.text();
+    if (!response.ok) throw new Error(`the manifest ${owner} is refused: ${body}`);
+  }
+
+  /** Runs a shell script in the container of a service. */
+  exec(service: string, script: string): Promise<Outcome> {
+    return this.orion('exec', service, '--', 'sh', '-c', script);
+  }
+
+  /** The body that a client on the machine `from` gets. Throws unless the status is 200. */
+  async fetch(from: Box, url: string): Promise<string> {
+    const { exitCode, stdout, stderr } = await from.run('timeout', ['5', 'busybox', 'wget', '-qO-', url]);
+    if (exitCode !== 0) throw new Error(`${url}: ${stderr || 'no response'}`);
+    return stdout;
+  }
+
+  async close(): Promise<void> {
+    try {
+      await Promise.all(this.nodes.map(({ agent }) => agent.kill()));
+      await Promise.all(this.nodes.map(({ engine }) => engine.remove()));
+    } finally {
+      await this.#hosts.close();
+    }
+  }
+}
+
+/** Returns the path of a tar file with the files of {@link image}. */
+function packImage(directory: string): string {
+  const root = join(directory, 'image');
+  const busybox = present(findProgram('busybox'), 'busybox is installed');
+  for (const name of ['bin', 'etc', 'tmp', 'www', 'state'])
+    fs.mkdirSync(join(root, name), { recursive: true });
+  fs.chmodSync(join(root, 'tmp'), 0o1777);
+  fs.copyFileSync(busybox, join(root, 'bin/busybox'));
+  for (const applet of execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n')) {
+    if (applet !== 'busybox') fs.symlinkSync('busybox', join(root, 'bin', applet));
+  }
+  fs.writeFileSync(join(root, 'etc/nsswitch.conf'), 'hosts: files dns\n');
+  fs.writeFileSync(join(root, 'www/index.html'), 'hello\n');
+  fs.writeFileSync(join(root, 'state/first.txt'), 'seed\n');
+  for (const path of ['state', 'state/first.txt']) fs.chownSync(join(root, path), 1_000, 1_000);
+  execFileSync('tar', ['-C', root, '-cf', `${root}.tar`, '.']);
+  return `${root}.tar`;
+}
