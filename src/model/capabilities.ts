@@ -36,6 +36,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `holding`: it prepares a `held` replica without starting it, and reports `preparation`.
  * `mountRules`: it verifies where the mounts of containers resolve.
  * `apps`: it gives the containers of an app a private network, and takes `devices` and the container options of level 3.
+ * `volumes`: it creates, mounts and deletes volumes.
  */
 const capabilities = [
   'tolerant',
@@ -59,6 +60,7 @@ const capabilities = [
   'holding',
   'mountRules',
   'apps',
+  'volumes',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];

@@ -35,6 +35,7 @@ import { runtimeNames } from './services/runtime-names.ts';
 import { scaleSchema } from './services/scaling.ts';
 import { sourceSchema } from './services/source-schema.ts';
 import { staticSchema } from './services/static-schema.ts';
+import { volumeMountSchema } from './services/volume-schema.ts';
 
 export const runtimeSchema = z.enum(runtimeNames);
 
@@ -119,6 +120,11 @@ const workloadShape = {
     .min(1)
     .optional()
     .describe('Directories of the node to mount into a container or a WebAssembly program.'),
+  volumes: z
+    .array(volumeMountSchema)
+    .min(1)
+    .optional()
+    .describe('Volumes that it mounts. A manifest lists them in `mounts`.'),
   static: staticSchema.optional().describe('How the files of a static site are served.'),
   devices: devicesSchema,
   app: nameSchema
@@ -591,7 +597,7 @@ const jobSchema = z.strictObject({
   kind: z.literal('Job').describe('The kind of the object.'),
   metadata: metadataSchema.describe('Its name, labels and versions.'),
   spec: serviceSpecSchema
-    .pick({ ...sharedWithJobs, secrets: true, app: true })
+    .pick({ ...sharedWithJobs, secrets: true, volumes: true, app: true })
     .extend(jobShape)
     .describe('The program, and when it runs.'),
   status: jobStatusSchema.describe('Its runs and ticks so far.'),

@@ -30,6 +30,7 @@ const fieldLevels = {
   static: 2,
   stopped: 2,
   app: 3,
+  volumes: 3,
   devices: 3,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
@@ -40,7 +41,7 @@ const runtimesLevel = 2;
 const listsLevel = 2;
 
 /** Fields that jobs had not from the start. */
-const jobLevels = { app: 3, devices: 3, dependsOn: 3 } as const satisfies Partial<
+const jobLevels = { app: 3, volumes: 3, devices: 3, dependsOn: 3 } as const satisfies Partial<
   Record<keyof JobSpec, number>
 >;
 

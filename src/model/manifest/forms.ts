@@ -128,6 +128,7 @@ class Forms {
       env: this.#pairs,
       envFile: (file, at) => (Array.isArray(file) ? file : this.#text(file, at)),
       labels: this.#pairs,
+      mounts: (mounts, at) => this.#each(mounts, at, { volume: this.#text, subPath: this.#text }),
       files: (files, at) =>
         this.#each(files, at, { setting: this.#text, secret: this.#text, path: this.#text }),
       resources: (resources, at) =>

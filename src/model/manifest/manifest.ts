@@ -18,7 +18,6 @@ import { storedPorts, writtenPorts } from '../network/published-ports.ts';
 import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
 import { storedPlacement } from '../scheduling/placement.ts';
 import { storedFields, writtenFields } from '../security/secret-references.ts';
-import type { Mount } from '../services/container-schema.ts';
 import { type Check, checkDefaults, type Health, startSecondsDefault } from '../services/health.ts';
 import { rolloutDefaults } from '../services/rollout-policy.ts';
 import { scaleDefaults } from '../services/scaling.ts';
@@ -29,14 +28,10 @@ import { longFormOf } from './forms.ts';
 import { storedHooks } from './hooks.ts';
 import { storedJobFields } from './jobs.ts';
 import { type LocalReader, resolveLocalFields } from './local-fields.ts';
+import { storedMounts, withWrittenMounts } from './mounts.ts';
 import { resolvePages, storedRoute, writtenRoute } from './routes.ts';
 import { issueAt, programsOf, ruleIssues } from './rules.ts';
-import {
-  manifestJobSchema,
-  type manifestMountSchema,
-  manifestSchema,
-  manifestServiceSchema,
-} from './schema.ts';
+import { manifestJobSchema, manifestSchema, manifestServiceSchema } from './schema.ts';
 import { sectionsIn } from './sections.ts';
 import { hasOwnFiles, pathWithin } from './workload-rules.ts';
 
@@ -97,7 +92,7 @@ export function readManifests(
     const isReported = ({ path }: Issue): boolean =>
       ofForms.some((reported) => isWithin(path, reported.path));
     issues.push(...ofForms, ...others.filter((issue) => !isReported(issue)));
-    if (!parsed.success) continue;
+    if (!parsed.success || issues.length > 0) continue;
     const { metadata, spec } = parsed.data;
     const { routes = [], jobs = [] } = spec;
     const sections = sectionsIn(spec);
@@ -216,7 +211,7 @@ export const togetherFor = (
 export function askedIn(spec: ServiceSpec): object {
   const { replicas, env, files, secrets, ports, publish, stopped: _stopped, app: _app, ...rest } = spec;
   const fields = {
-    ...rest,
+    ...withWrittenMounts(rest),
     stop: writtenStop(spec),
     ports: writtenPorts({ ports, publish }),
     ...writtenFields({ env, files, secrets }),
@@ -226,7 +221,7 @@ export function askedIn(spec: ServiceSpec): object {
 
 /** The same for a job. */
 export function askedInJob({ env, files, secrets, app: _app, ...rest }: ManifestJob['spec']): object {
-  return { ...rest, stop: writtenStop(rest), ...writtenFields({ env, files, secrets }) };
+  return { ...withWrittenMounts(rest), stop: writtenStop(rest), ...writtenFields({ env, files, secrets }) };
 }
 
 function resolvePaths(value: unknown, resolvePath: (path: string | undefined) => string): void {
@@ -295,7 +290,7 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
       ...ownPart('hooks', storedHooks(hooks)),
       ...ownPart('container', container && storedContainer(container)),
       ...(devices.length > 0 && { devices: devices.map(storedDevice) }),
-      ...(mounts.length > 0 && { mounts: mounts.map(storedMount) }),
+      ...storedMounts(mounts),
     },
   };
 }
@@ -304,17 +299,10 @@ function normalised(service: z.infer<typeof manifestServiceSchema>): ManifestSer
 function normalisedJob(job: z.infer<typeof manifestJobSchema>): ManifestJob {
   const { name, labels, spec } = normalised({ ...job, replicas: 1, ports: [], restart: 'never' });
   const shared = Object.entries(spec).filter(
-    ([key]) => key === 'secrets' || Object.hasOwn(sharedWithJobs, key),
+    ([key]) => key === 'secrets' || key === 'volumes' || Object.hasOwn(sharedWithJobs, key),
   );
   return { name, labels, spec: { ...(Object.fromEntries(shared) as JobSpec), ...storedJobFields(job) } };
 }
-
-const storedMount = ({ source, target, readOnly, shared }: z.infer<typeof manifestMountSchema>): Mount => ({
-  source,
-  target,
-  ...(readOnly === true && { readOnly }),
-  ...(shared === true && { shared }),
-});
 
 /** `fields` without those that are absent, or say what applies anyway; undefined when nothing is left. */
 function withoutDefaults<T extends object>(fields: T, defaults: Partial<T>): T | undefined {
@@ -395,6 +383,7 @@ function oddOr(document: SourceDocument, path: readonly PropertyKey[], message: 
 /** What other programs call a key that orion has, too. */
 const otherNames: Readonly<Record<string, string>> = {
   environment: 'env',
+  volumes: 'mounts',
   port: 'ports',
   cmd: 'command',
   cron: 'schedule',

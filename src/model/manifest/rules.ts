@@ -15,6 +15,7 @@ import { scaleIssues } from '../services/scaling.ts';
 import { containerIssues, type Surroundings } from './containers.ts';
 import { hookIssues } from './hooks.ts';
 import { jobIssues } from './jobs.ts';
+import { mountIssues } from './mounts.ts';
 import { routeIssues } from './route-rules.ts';
 import { everyNodeIssues, healthIssues, rolloutIssues } from './service-rules.ts';
 import { containerVariablePattern, notWritable, variableHint } from './values.ts';
@@ -128,6 +129,7 @@ function programIssues({ path, fields: service }: Program, document: SourceDocum
   }
   for (const { path: field, message } of [
     ...workloadIssues(service),
+    ...mountIssues(service),
     ...containerIssues(service, around),
     ...(path[1] === 'jobs' ? jobIssues(service) : []),
     ...healthIssues(service),

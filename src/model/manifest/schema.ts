@@ -11,11 +11,12 @@ import { publishedPortSchema } from '../network/published-port-schema.ts';
 import { serviceSpecSchema, sharedWithJobs } from '../objects.ts';
 import { manifestPlacementShape } from '../scheduling/placement-schema.ts';
 import { shellVariablePattern } from '../services/container-options.ts';
-import { containerSchema, mountSchema } from '../services/container-schema.ts';
+import { containerSchema } from '../services/container-schema.ts';
 import { checkSchema, healthSchema } from '../services/health.ts';
 import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
 import { resourceLimitsSchema } from '../services/resource-limits.ts';
 import { sourceSchema } from '../services/source-schema.ts';
+import { manifestMountSchema } from './mounts.ts';
 import { manifestRouteSchema } from './route-schema.ts';
 import { sectionShape } from './sections.ts';
 import { splitShellWords } from './shell-words.ts';
@@ -108,22 +109,6 @@ export const manifestPortSchema = z.strictObject({
   address: publishedPortSchema.shape.address,
 });
 
-/** Podman takes mounts as texts with commas between their parts. */
-const mountPathSchema = textSchema.refine((path) => /^(?!.*\/\.\.(\/|$))\/[^,]*$/.test(path), {
-  message: 'an absolute path, without .. and without commas',
-});
-
-export const manifestMountSchema = z.strictObject({
-  ...mountSchema.shape,
-  source: describedAs(mountSchema.shape.source, mountPathSchema),
-  target: describedAs(
-    mountSchema.shape.target,
-    mountPathSchema.refine((path) => !/^\/+$/.test(path), { message: 'must be a directory below /' }),
-  ),
-  readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
-  shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
-});
-
 export const manifestServiceSchema = z.strictObject({
   name: nameSchema.describe('Name of the service in the cluster: no other manifest may use it.'),
   path: textSchema
@@ -158,7 +143,10 @@ export const manifestServiceSchema = z.strictObject({
       .optional(),
   ),
   devices: stored.devices,
-  mounts: describedAs(stored.mounts, z.array(manifestMountSchema).optional()),
+  mounts: z
+    .array(manifestMountSchema)
+    .optional()
+    .describe('Volumes, and for containers and WebAssembly programs also directories of the node.'),
   static: stored.static,
   entry: describedAs(stored.entry, textSchema.min(1).optional()),
   command: commandSchema

@@ -9,7 +9,6 @@ const takers: Readonly<Record<string, readonly RuntimeName[]>> = {
   runtimeVersion: ['node', 'bun', 'deno'],
   image: ['container'],
   container: ['container'],
-  mounts: ['container', 'wasm'],
   static: ['static'],
 };
 

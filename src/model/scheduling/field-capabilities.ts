@@ -33,6 +33,7 @@ const essentialCapabilities = {
   image: 'runtimes',
   container: 'runtimes',
   mounts: 'runtimes',
+  volumes: 'volumes',
   static: 'runtimes',
   run: 'jobs',
   app: 'apps',

@@ -1,0 +1,140 @@
+// `mounts` of a service or job. A manifest lists directories of the node and volumes together. They are stored apart, because
+// released clients expect a `source` in each of `mounts`.
+
+import { z } from 'zod';
+import { present } from '../../lib/assert.ts';
+import { isRaw, type Raw } from '../documents/raw.ts';
+import { nameSchema } from '../name-schema.ts';
+import type { ServiceSpec } from '../objects.ts';
+import { normalPath } from '../services/binding.ts';
+import { type Mount, mountSchema } from '../services/container-schema.ts';
+import { type VolumeMount, volumeMountSchema } from '../services/volume-schema.ts';
+import { volumeVariableOf } from '../services/volumes.ts';
+import type { RuleIssue } from './service-rules.ts';
+import { describedAs, textSchema } from './values.ts';
+
+const volumeMountsMax = 64;
+
+/** Podman takes mounts as texts with commas between their parts. */
+const mountPathSchema = textSchema.refine((path) => /^(?!.*\/\.\.(\/|$))\/[^,]*$/.test(path), {
+  message: 'an absolute path, without .. and without commas',
+});
+
+const subPathSchema = textSchema
+  .max(1_024)
+  .refine(
+    (path) => /^[^/,][^,]*$/.test(path) && !path.split('/').includes('..') && normalPath(path) !== '/',
+    {
+      message: 'a relative path within the volume, without .. and without commas',
+    },
+  )
+  .transform((path) => normalPath(path).slice(1));
+
+export const manifestMountSchema = z.strictObject({
+  source: describedAs(mountSchema.shape.source, mountPathSchema.optional()),
+  volume: describedAs(volumeMountSchema.shape.volume, nameSchema.optional()),
+  target: describedAs(
+    volumeMountSchema.shape.target,
+    mountPathSchema
+      .refine((path) => !/^\/+$/.test(path), { message: 'must be a directory below /' })
+      .optional(),
+  ),
+  readOnly: describedAs(mountSchema.shape.readOnly, z.boolean().optional()),
+  shared: describedAs(mountSchema.shape.shared, z.boolean().optional()),
+  subPath: describedAs(volumeMountSchema.shape.subPath, subPathSchema.optional()),
+});
+
+type Stored = Pick<ServiceSpec, 'mounts' | 'volumes'>;
+
+/** `written` has passed {@link mountIssues}. */
+export function storedMounts(written: readonly z.infer<typeof manifestMountSchema>[]): Stored {
+  const mounts: Mount[] = [];
+  const volumes: VolumeMount[] = [];
+  for (const { source, volume, target, readOnly, shared, subPath } of written) {
+    const access = readOnly === true && { readOnly };
+    if (volume === undefined) {
+      mounts.push({
+        source: present(source, 'a mount has a source or a volume'),
+        target: present(target, 'a mount of a directory has a target'),
+        ...access,
+        ...(shared === true && { shared }),
+      });
+    } else {
+      volumes.push({
+        volume,
+        ...(target !== undefined && { target }),
+        ...access,
+        ...(subPath !== undefined && { subPath }),
+      });
+    }
+  }
+  return { ...(mounts.length > 0 && { mounts }), ...(volumes.length > 0 && { volumes }) };
+}
+
+/** The reverse: `spec` with one list. */
+export function withWrittenMounts({ volumes, ...spec }: Stored): object {
+  return volumes === undefined ? spec : { ...spec, mounts: [...volumes, ...(spec.mounts ?? [])] };
+}
+
+/** Whether the runtime shows mounts at a `target`. The others run on the file system of the node. */
+const hasTargets = (runtime: unknown): boolean => runtime === 'container' || runtime === 'wasm';
+
+export function mountIssues(service: Raw): readonly RuleIssue[] {
+  const mounts = (Array.isArray(service['mounts']) ? service['mounts'] : []).map((one) =>
+    isRaw(one) ? one : undefined,
+  );
+  const isVolume = (mount: Raw | undefined): boolean => mount?.['volume'] !== undefined;
+  if (mounts.filter(isVolume).length > volumeMountsMax) {
+    return [{ path: ['mounts'], message: `at most ${volumeMountsMax} mounts may be volumes` }];
+  }
+  const field = hasTargets(service['runtime']) ? 'target' : 'volume';
+  const places = new Map<string, Raw>();
+  return mounts.flatMap((mount, at) => {
+    if (mount === undefined) return [];
+    const issues = isVolume(mount) ? volumeIssues(mount, service) : directoryIssues(mount, service);
+    const place = mount[field];
+    if (typeof place === 'string') {
+      const earlier = places.get(normalPath(place));
+      if (earlier !== undefined && (isVolume(mount) || isVolume(earlier)))
+        issues.push({ path: [field], message: `another mount has this ${field}` });
+      places.set(normalPath(place), mount);
+    }
+    return issues.map(({ path, message }) => ({ path: ['mounts', at, ...path], message }));
+  });
+}
+
+function directoryIssues({ source, target, subPath }: Raw, { runtime }: Raw): RuleIssue[] {
+  if (source === undefined) return [{ path: [], message: 'exactly one of source and volume is needed' }];
+  if (typeof runtime === 'string' && !hasTargets(runtime)) {
+    const message =
+      'only services with runtime container or wasm mount directories of the node: use the path itself, or a volume';
+    return [{ path: ['source'], message }];
+  }
+  if (target === undefined) return [{ path: ['target'], message: 'it is required' }];
+  return subPath === undefined
+    ? []
+    : [{ path: ['subPath'], message: 'only a volume has it: append it to source' }];
+}
+
+function volumeIssues(
+  { source, volume, target, readOnly, shared }: Raw,
+  { runtime, everyNode, env }: Raw,
+): RuleIssue[] {
+  const issues: RuleIssue[] = [];
+  const add = (field: string, message: string): number => issues.push({ path: [field], message });
+  if (source !== undefined) add('source', 'exactly one of source and volume is needed');
+  if (shared === true) add('shared', 'a volume is on one node: for shared storage, mount its path as source');
+  if (everyNode === true)
+    add('volume', 'a volume is on one node: with everyNode, mount a directory as source');
+  if (runtime === 'static') add('volume', 'a static site serves the files of its path or source');
+  else if (hasTargets(runtime)) {
+    if (target === undefined) add('target', 'it is required');
+  } else if (typeof runtime === 'string' && typeof volume === 'string') {
+    const variable = volumeVariableOf(volume);
+    if (target !== undefined) add('target', `a process finds its volume in ${variable}: remove target`);
+    if (readOnly === true) add('readOnly', 'only containers and WebAssembly programs have read-only mounts');
+    if (isRaw(env) && Object.hasOwn(env, variable))
+      add('volume', `orion sets ${variable}: remove it from env`);
+  }
+  return issues;
+}
