@@ -15,6 +15,8 @@ import { nestingMax, notYaml, type OddPlace, tooDeep, type ValuePath, YamlValue 
 
 export type DocumentFormat = 'yaml' | 'json';
 
+type Tags = readonly string[];
+
 export interface SourceDocument {
   readonly value: unknown;
   /** Its path in the text: empty for the only document, otherwise its number, from 0. */
@@ -28,6 +30,8 @@ export interface SourceDocument {
   readonly writtenAt: (path: ValuePath) => string | undefined;
   /** The first confusable or invisible character at `path`, with its position. Undefined for JSON. */
   readonly oddAt: (path: ValuePath) => OddPlace | undefined;
+  /** The explicit YAML tag of the value at `path`. */
+  readonly tagAt: (path: ValuePath) => string | undefined;
 }
 
 /** Token limit for one text. The largest valid manifest has fewer. */
@@ -44,6 +48,7 @@ const nothing: SourceDocument = {
   lineOf: () => undefined,
   writtenAt: () => undefined,
   oddAt: () => undefined,
+  tagAt: () => undefined,
 };
 
 /**
@@ -51,7 +56,7 @@ const nothing: SourceDocument = {
  * several documents.
  */
 export function parseDocument(text: string, format: DocumentFormat): SourceDocument {
-  const [first, second] = parseAll(text, format);
+  const [first, second] = parseAll(text, format, []);
   if (second !== undefined) {
     const line = second.lineOf([]);
     throw new OrionError('INVALID', 'The text holds several documents: apply each by itself.', {
@@ -65,10 +70,15 @@ export function parseDocument(text: string, format: DocumentFormat): SourceDocum
 
 /**
  * Parses every document of a text, at least one: those of a YAML stream, and the items of a document that is
- * a list. Empty documents are skipped if there are others. Throws MALFORMED like {@link parseDocument}.
+ * a list. Empty documents are skipped if there are others. Throws MALFORMED like {@link parseDocument}. `tags`: the
+ * local YAML tags that the text may use, such as `!reset`.
  */
-export function parseDocuments(text: string, format: DocumentFormat): readonly SourceDocument[] {
-  const all = parseAll(text, format);
+export function parseDocuments(
+  text: string,
+  format: DocumentFormat,
+  tags: Tags = [],
+): readonly SourceDocument[] {
+  const all = parseAll(text, format, tags);
   const filled = all.filter(({ value }) => value !== null);
   const documents = (filled.length === 0 ? [nothing] : filled).flatMap(itemsOf);
   if (documents.length === 1) return documents;
@@ -76,7 +86,7 @@ export function parseDocuments(text: string, format: DocumentFormat): readonly S
 }
 
 function itemsOf(document: SourceDocument): readonly SourceDocument[] {
-  const { value, lineOf, writtenAt, oddAt } = document;
+  const { value, lineOf, writtenAt, oddAt, tagAt } = document;
   if (!Array.isArray(value) || value.length === 0) return [document];
   return value.map((item: unknown, index) => ({
     value: item,
@@ -84,25 +94,26 @@ function itemsOf(document: SourceDocument): readonly SourceDocument[] {
     lineOf: (path) => lineOf([index, ...path]),
     writtenAt: (path) => writtenAt([index, ...path]),
     oddAt: (path) => oddAt([index, ...path]),
+    tagAt: (path) => tagAt([index, ...path]),
   }));
 }
 
-function parseAll(source: string, format: DocumentFormat): readonly SourceDocument[] {
+function parseAll(source: string, format: DocumentFormat, tags: Tags): readonly SourceDocument[] {
   // A byte-order mark only indicates the encoding.
   const text = withLineFeeds(source.replace(/^\ufeff/, ''));
   try {
-    return parsed(text, format);
+    return parsed(text, format, tags);
   } catch (error) {
     if (!isOrionError(error, 'MALFORMED') || error.issues.length === 0) throw error;
-    const issues = pasteFaults(text, error.issues, (repaired) => issuesIn(repaired, format));
+    const issues = pasteFaults(text, error.issues, (repaired) => issuesIn(repaired, format, tags));
     if (issues.length === 0) throw error;
     throw new OrionError('MALFORMED', `The text is not valid ${format.toUpperCase()}.`, { issues });
   }
 }
 
-function issuesIn(text: string, format: DocumentFormat): readonly Issue[] {
+function issuesIn(text: string, format: DocumentFormat, tags: Tags): readonly Issue[] {
   try {
-    parsed(text, format);
+    parsed(text, format, tags);
     return [];
   } catch (error) {
     if (!isOrionError(error)) throw error;
@@ -110,9 +121,9 @@ function issuesIn(text: string, format: DocumentFormat): readonly Issue[] {
   }
 }
 
-function parsed(text: string, format: DocumentFormat): readonly SourceDocument[] {
+function parsed(text: string, format: DocumentFormat, tags: Tags): readonly SourceDocument[] {
   try {
-    return format === 'json' ? [{ ...nothing, value: parseJson(text) }] : parseYaml(text);
+    return format === 'json' ? [{ ...nothing, value: parseJson(text) }] : parseYaml(text, tags);
   } catch (error) {
     if (isOrionError(error)) throw error;
     const fault = format === 'json' ? jsonFault(text) : undefined;
@@ -133,7 +144,7 @@ function notJson({ line, column, message }: JsonFault): OrionError {
   return new OrionError('MALFORMED', 'The text is not valid JSON.', { issues });
 }
 
-function parseYaml(text: string): readonly SourceDocument[] {
+function parseYaml(text: string, tags: Tags): readonly SourceDocument[] {
   const lines = new LineCounter();
   const parser = new Parser(lines.addNewLine);
   const composer = new Composer({
@@ -146,7 +157,9 @@ function parseYaml(text: string): readonly SourceDocument[] {
   const documents = [...composer.compose(boundedTokens(parser, text))];
   const lineAt = (offset: number): number => lines.linePos(offset).line;
 
-  const faults = documents.flatMap(({ errors, warnings }) => [...errors, ...warnings]);
+  const faults = documents
+    .flatMap(({ errors, warnings }) => [...errors, ...warnings])
+    .filter(({ code, pos }) => code !== 'TAG_RESOLVE_FAILED' || !tags.includes(text.slice(pos[0], pos[1])));
   const issues: Issue[] = faults.map(({ pos, message }) => ({ path: '', line: lineAt(pos[0]), message }));
   for (const { value, range } of documents.flatMap(duplicateKeys)) {
     const remedy = value === '<<' ? ': write <<: [*one, *other]' : '';
@@ -165,6 +178,7 @@ function parseYaml(text: string): readonly SourceDocument[] {
       lineOf: (path) => read.lineOf(path),
       writtenAt: (path) => read.writtenAt(path),
       oddAt: (path) => read.oddAt(path),
+      tagAt: (path) => read.tagAt(path),
     };
   });
 }

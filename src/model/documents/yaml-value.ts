@@ -10,6 +10,7 @@ import {
   type Document,
   isAlias,
   isMap,
+  isNode,
   isPair,
   isScalar,
   isSeq,
@@ -61,6 +62,11 @@ export class YamlValue {
   writtenAt(path: ValuePath): string | undefined {
     const { node, isWhole } = this.#find(path);
     return isWhole && isScalar(node) && node.type === 'PLAIN' ? node.source : undefined;
+  }
+
+  tagAt(path: ValuePath): string | undefined {
+    const { node, isWhole } = this.#find(path);
+    return isWhole && isNode(node) ? node.tag : undefined;
   }
 
   /** The first confusable or invisible character in the key or value at `path`. */
