@@ -53,7 +53,7 @@ const pure = [
   { from: /^(raft|src\/(client|views|server\/(state|control|peer))|tui\/model)\//, packages: [] },
 ];
 
-/** These files of a feature follow the rules of another directory. */
+/** These files of a feature follow the rules of another directory. `apply-*.ts` are parts of `apply.ts`. */
 const featureFiles: Readonly<Record<string, string>> = {
   'schema.ts': 'src/model/',
   'limits.ts': 'src/model/',
@@ -64,7 +64,8 @@ const featureFiles: Readonly<Record<string, string>> = {
 
 /** The path by which rules apply to `file`. */
 export function ruledAs(file: string): string {
-  const home = featureFiles[/^src\/features\/[^/]+\/([^/]+)$/.exec(file)?.[1] ?? ''];
+  const name = /^src\/features\/[^/]+\/([^/]+)$/.exec(file)?.[1] ?? '';
+  const home = featureFiles[name.replace(/^apply-.*/, 'apply.ts')];
   return home === undefined ? file : file.replace('src/', home);
 }
 
@@ -90,7 +91,8 @@ export function importProblem(path: string, specifier: string): string | undefin
   }
   const target = ruledAs(join(dirname(path), specifier));
   const isApply = /\/state\/features\//.test(target);
-  if (isApply && file !== 'src/server/state/features.ts') return 'Only the registry imports apply.ts';
+  if (isApply && file !== 'src/server/state/features.ts' && dirname(file) !== dirname(target))
+    return 'Only the registry imports apply.ts';
   if (exceptions.some(({ from, to }) => from.test(file) && to.test(target))) return undefined;
   const restriction = restrictions.find(({ from, files }) => from.test(file) && !files.test(target));
   if (restriction !== undefined) return `Pass the value as an argument: ${restriction.why}`;

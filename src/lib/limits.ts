@@ -15,6 +15,8 @@ export const limits = {
   settingBytesMax: 256 * KiB,
   /** One secret. */
   secretBytesMax: 64 * KiB,
+  /** In `spec.secrets` of one request. */
+  generatedSecretsMax: 200,
   /** Characters of a chain, and of a private key. */
   certificateTextMax: 64 * KiB,
   /** Life of the cookie and the ticket of a dashboard session, unless the page renews them, in milliseconds. */

@@ -122,6 +122,8 @@ export type CommandBody =
       readonly kind: 'manifest.apply';
       readonly manifests: readonly Manifest[];
       readonly prune: boolean;
+      /** From level 3 on: a random value for each of `spec.secrets`, used if that secret does not exist. */
+      readonly candidates?: readonly SealedSecret[];
       /** With one service alone, and without `prune`. */
     } & Preconditions)
   /** Records a completed leadership transfer in the audit. */

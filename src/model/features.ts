@@ -1,6 +1,8 @@
 // The feature registry: the commands, kinds and schemas of each feature (feature.ts).
 
 export { certificateModel } from '../features/certificates/schema.ts';
+export { generatedSecretModel } from '../features/generated-secrets/schema.ts';
 export { pluginModel } from '../features/plugins/schema.ts';
 export { queueModel } from '../features/queues/schema.ts';
+export { volumeModel } from '../features/volumes/schema.ts';
 export { webhookModel } from '../features/webhooks/schema.ts';

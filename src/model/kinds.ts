@@ -26,6 +26,7 @@ export const kinds = {
   Job: { table: 'job', plural: 'jobs', short: [] },
   Run: { table: 'run', plural: 'runs', short: [] },
   Plugin: { table: 'plugin', plural: 'plugins', short: [] },
+  Volume: { table: 'volume', plural: 'volumes', short: ['vol'] },
 } as const satisfies Readonly<Record<keyof ObjectOf, KindFacts>>;
 
 export type ObjectKind = keyof ObjectOf;
@@ -45,6 +46,9 @@ export const objectKinds = Object.keys(kinds) as readonly ObjectKind[];
 
 /** The kinds of a watch without `kind`: clients of the first release fail on any other, and its peers have no others. */
 export const firstKinds: readonly ObjectKind[] = ['Service', 'Node', 'Assignment', 'Setting', 'Event'];
+
+/** Peers of the second release know all kinds but these. */
+export const thirdLevelKinds: readonly ObjectKind[] = ['Volume'];
 
 export const tableNames: readonly TableName[] = objectKinds.map((kind) => kinds[kind].table);
 

@@ -18,6 +18,7 @@ import { publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';
+import { randomRecipeSchema } from './security/random-schema.ts';
 import { roles } from './security/roles.ts';
 import {
   containerSchema,
@@ -35,7 +36,12 @@ import { runtimeNames } from './services/runtime-names.ts';
 import { scaleSchema } from './services/scaling.ts';
 import { sourceSchema } from './services/source-schema.ts';
 import { staticSchema } from './services/static-schema.ts';
-import { volumeMountSchema } from './services/volume-schema.ts';
+import {
+  deletedVolumesSchema,
+  placedVolumesSchema,
+  volumeClaimsSchema,
+  volumeMountSchema,
+} from './services/volume-schema.ts';
 
 export const runtimeSchema = z.enum(runtimeNames);
 
@@ -263,6 +269,7 @@ const serviceSchema = z.strictObject({
         .optional()
         .describe('With `everyNode`: the nodes that its placement permits.'),
       bindings: bindingsSchema,
+      volumes: placedVolumesSchema,
       running: z.int().min(0).describe('Replicas last reported running.'),
       ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),
       rollout: z
@@ -364,6 +371,7 @@ const nodeSchema = z.strictObject({
         .optional()
         .describe('Its machine shuts down: its replicas move, and it takes none until its agent returns.'),
       leftData: leftDataSchema,
+      deletedVolumes: deletedVolumesSchema,
       proxy: nodeProxySchema
         .optional()
         .describe('The proxy of its machine. Absent: none runs, since no service has ports.'),
@@ -465,6 +473,7 @@ const assignmentSchema = z.strictObject({
       mountRules: mountRulesSchema
         .optional()
         .describe('Rules that its agent enforces for its mounts, if any.'),
+      volumes: volumeClaimsSchema,
       knownData: replicaDataSchema
         .optional()
         .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),
@@ -559,6 +568,9 @@ const secretSchema = z.strictObject({
     .strictObject({
       version: z.string().describe('Changes each time the secret is set.'),
       bytes: z.int().min(0).describe('Its length.'),
+      generated: randomRecipeSchema
+        .optional()
+        .describe('How `spec.secrets` generated it. Absent: a user set it.'),
     })
     .describe('Its version and size. The value cannot be read back.'),
   status: z.strictObject({}).describe('Always empty.'),
@@ -627,6 +639,7 @@ export type Plugin = ObjectOf['Plugin'];
 export type Secret = z.infer<typeof secretSchema>;
 export type Route = z.infer<typeof routeSchema>;
 export type Certificate = ObjectOf['Certificate'];
+export type Volume = ObjectOf['Volume'];
 export type Job = z.infer<typeof jobSchema>;
 export type JobSpec = Job['spec'];
 export type Run = z.infer<typeof runSchema>;

@@ -10,6 +10,7 @@ export const iconPaths = {
   plug: 'M6 2v3M10 2v3M4 5h8v2a4 4 0 0 1-8 0zM8 11v3',
   bars: 'M3 14V9M8 14V2M13 14V6',
   server: 'M2 2h12v5H2zM2 9h12v5H2zM5 4.5h.1M5 11.5h.1',
+  disk: 'M3 4c0-2.7 10-2.7 10 0v8c0 2.7-10 2.7-10 0zM3 4c0 2.7 10 2.7 10 0M3 8c0 2.7 10 2.7 10 0',
   route: 'M2 8h4l3-4h5M6 8l3 4h5M12 2l2 2-2 2M12 10l2 2-2 2',
   shield: 'M8 1.5 13.5 4c0 5-1.5 8.5-5.5 10.5C4 12.5 2.5 9 2.5 4zM6 8l1.5 1.5L10 6',
   peers: 'M6 2h4v4H6zM1 10h4v4H1zM11 10h4v4h-4zM6 6l-3 4M10 6l3 4M5 12h6',

@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { jobLimits } from '../../lib/limits.ts';
 import { nameSchema } from '../name-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
+import { placedVolumesSchema } from '../services/volume-schema.ts';
 import { triggerSchema } from './trigger-schema.ts';
 
 const timestamp = z.iso.datetime();
@@ -89,6 +90,7 @@ export const jobStatusSchema = z.strictObject({
     .optional()
     .describe('The newest run.'),
   bindings: bindingsSchema,
+  volumes: placedVolumesSchema,
   nextTick: timestamp.optional().describe('When the schedule is due next.'),
   missed: z.array(missedTickSchema).describe('The latest ticks that created no run, oldest report first.'),
   missedCount: z.int().min(0).describe('Entries that `missed` has had so far.'),

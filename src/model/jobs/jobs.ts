@@ -79,7 +79,7 @@ export const programsIn = ({
 ];
 
 /** A job as the scheduler sees it. */
-export const asService = ({ metadata, spec, status: { bindings } }: Job): Service => ({
+export const asService = ({ metadata, spec, status: { bindings, volumes } }: Job): Service => ({
   kind: 'Service',
   metadata: { ...metadata, name: serviceNameOf(metadata.name) },
   spec: serviceSpecOf(spec),
@@ -91,6 +91,7 @@ export const asService = ({ metadata, spec, status: { bindings } }: Job): Servic
     ready: 0,
     conditions: [],
     ...(bindings !== undefined && { bindings }),
+    ...(volumes !== undefined && { volumes }),
   },
 });
 

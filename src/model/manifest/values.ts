@@ -39,3 +39,20 @@ export const sizeSchema = z
 /** `schema` with the description of a stored field: for fields of the same meaning that a manifest checks more strictly. */
 export const describedAs = <T extends z.ZodType>(field: z.ZodType, schema: T): T =>
   schema.describe(field.description ?? '');
+
+/** A list of at most `max` items, no two of which have the same name. */
+export const namedList = <Item extends z.ZodType<{ readonly name: string }>>(
+  item: Item,
+  max: number,
+): z.ZodArray<Item> =>
+  z
+    .array(item, { error: 'must be a list: write each as - name: NAME' })
+    .max(max)
+    .superRefine((items, context) => {
+      const seen = new Set<string>();
+      for (const [at, { name }] of items.entries()) {
+        if (seen.has(name))
+          context.addIssue({ code: 'custom', path: [at, 'name'], message: 'duplicate name' });
+        seen.add(name);
+      }
+    });

@@ -117,7 +117,9 @@ export function mountRulesOf(
   { metadata, spec }: Service | Job,
   directories: readonly string[],
 ): MountRules | undefined {
-  if (!containerMounts(spec).some(({ source }) => isWithin(source, directories))) return undefined;
+  const hasVolume = spec.runtime === 'container' && spec.volumes !== undefined;
+  if (!hasVolume && !containerMounts(spec).some(({ source }) => isWithin(source, directories)))
+    return undefined;
   const inheritance = inheritanceOf(metadata);
   const inherited = inheritance && {
     at: inheritance.at,

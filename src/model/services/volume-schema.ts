@@ -1,6 +1,7 @@
 // Schemas of the volumes that services, jobs and replicas mount. src/features/volumes has the kind Volume.
 
 import { z } from 'zod';
+import { nameSchema } from '../name-schema.ts';
 
 export const volumeMountSchema = z.strictObject({
   volume: z.string().describe('Name of the volume. Apply creates it if it does not exist.'),
@@ -17,4 +18,45 @@ export const volumeMountSchema = z.strictObject({
     .describe('Mounts only this directory of the volume, and creates it if needed. Absent: all of it.'),
 });
 
+export const placedVolumesSchema = z
+  .array(
+    z.strictObject({
+      name: z.string().describe('Name of the volume.'),
+      node: z.string().describe('The node that has it.'),
+    }),
+  )
+  .optional()
+  .describe('Those of its volumes that have a node. It runs only there. Absent: none.');
+
+/** Agents build paths from both fields. */
+export const volumeIdSchema = z.strictObject({
+  name: nameSchema.describe('Name of the volume.'),
+  uid: z
+    .string()
+    .regex(/^[\w-]{1,64}$/)
+    .describe('Its uid.'),
+});
+
+export const volumeEpochSchema = volumeIdSchema.extend({ epoch: z.int().min(1).describe('Its epoch.') });
+
+export const volumeClaimsSchema = z
+  .array(
+    volumeEpochSchema.extend({
+      isNew: z
+        .literal(true)
+        .optional()
+        .describe('Its agent creates it, and starts nothing on it until the cluster has recorded that.'),
+    }),
+  )
+  .optional()
+  .describe('The volumes that its agent must find on the node. Absent: none.');
+
+export const deletedVolumesSchema = z
+  .array(volumeIdSchema)
+  .optional()
+  .describe('Deleted volumes whose data its agent has not removed yet. Absent: none.');
+
 export type VolumeMount = z.infer<typeof volumeMountSchema>;
+export type VolumeId = z.infer<typeof volumeIdSchema>;
+export type VolumeEpoch = z.infer<typeof volumeEpochSchema>;
+export type VolumeClaim = NonNullable<z.infer<typeof volumeClaimsSchema>>[number];

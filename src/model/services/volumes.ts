@@ -1,5 +1,23 @@
 // Facts about the volumes that a service, job or replica mounts. Loads without zod.
 
+import type { ServiceSpec } from '../objects.ts';
+
+type Mounting = Pick<ServiceSpec, 'volumes'>;
+
 /** The variable in which a process finds the path of `volume`. */
 export const volumeVariableOf = (volume: string): string =>
   `ORION_VOLUME_${volume.toUpperCase().replaceAll('-', '_')}`;
+
+/** Each once. */
+export const volumeNamesOf = ({ volumes = [] }: Mounting): readonly string[] => [
+  ...new Set(volumes.map(({ volume }) => volume)),
+];
+
+export const mountsVolume = ({ volumes }: Mounting, name: string): boolean =>
+  volumes?.some(({ volume }) => volume === name) === true;
+
+export const writesVolume = ({ volumes }: Mounting, name: string): boolean =>
+  volumes?.some(({ volume, readOnly }) => volume === name && readOnly !== true) === true;
+
+export const sharesVolume = (a: Mounting, { volumes }: Mounting): boolean =>
+  volumes?.some(({ volume }) => mountsVolume(a, volume)) === true;

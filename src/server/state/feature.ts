@@ -11,8 +11,8 @@ export type Appliers<Body extends CommandBody> = {
 };
 
 /**
- * Applies one section of all manifests in the command, and prunes if the command says so. Runs after services, routes and jobs,
- * and also if no manifest has the section. A refusal discards the whole command.
+ * Applies one section of all manifests in the command, and prunes if the command says so. Runs before services, routes and jobs,
+ * which may use what it creates, and also if no manifest has the section. A refusal discards the whole command.
  */
 export type SectionApplier = (
   overlay: Overlay,
@@ -23,6 +23,8 @@ export interface FeatureState<Body extends CommandBody> {
   readonly appliers: Appliers<Body>;
   /** By the names of its manifest sections. */
   readonly sections?: Readonly<Record<string, SectionApplier>>;
+  /** Runs after every command that was not refused, to update rows that derive from others. It must return early if none changed. */
+  readonly afterCommand?: (overlay: Overlay) => void;
   /**
    * Why the role `developer` may not run `command`, or undefined. For rules that depend on the state; the route has the fixed role.
    * The reason is stored in the audit.

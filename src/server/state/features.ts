@@ -1,6 +1,8 @@
 // The feature registry: how each feature changes the state (apply/registry.ts).
 
 export { certificateState } from '../../features/certificates/apply.ts';
+export { generatedSecretState } from '../../features/generated-secrets/apply.ts';
 export { pluginState } from '../../features/plugins/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';
+export { volumeState } from '../../features/volumes/apply.ts';
 export { webhookState } from '../../features/webhooks/apply.ts';

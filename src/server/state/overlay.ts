@@ -22,6 +22,7 @@ import type {
   Service,
   Setting,
   Token,
+  Volume,
 } from '../../model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../model/records.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
@@ -128,6 +129,15 @@ export class Overlay {
     return this.#writes[table]?.has(name) === true;
   }
 
+  /** The rows that this entry has put or deleted, both as they were and as they are. */
+  written<Name extends TableName>(table: Name): readonly RowOf[Name][] {
+    const writes: ReadonlyMap<string, RowOf[Name] | undefined> | undefined = this.#writes[table];
+    if (writes === undefined) return [];
+    return [...writes]
+      .flatMap(([name, row]) => [this.#tables[table].get(name) as RowOf[Name] | undefined, row])
+      .filter((row) => row !== undefined);
+  }
+
   /** The table's size before this entry's writes. */
   sizeBefore(table: TableName): number {
     return this.#tables[table].size;
@@ -155,6 +165,10 @@ export class Overlay {
 
   tokens(): readonly Token[] {
     return merged(this.#tables.token.values(), this.#writes.token, () => true);
+  }
+
+  volumes(): readonly Volume[] {
+    return merged(this.#tables.volume.values(), this.#writes.volume, () => true);
   }
 
   /** The audit record of an earlier entry, while it is kept. */

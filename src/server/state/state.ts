@@ -25,6 +25,7 @@ import { firstLevel } from '../../model/level.ts';
 import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
 import type { LevelRow, OperationRow, RevisionRow } from '../../model/records.ts';
 import { replyWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
+import { afterCommand } from './apply/registry.ts';
 import { runCommand } from './apply/run.ts';
 import { revokeTokensOfRemoved } from './apply/token.ts';
 import { refused } from './apply/validate.ts';
@@ -284,6 +285,7 @@ export class State implements View {
       const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor });
       const result = runCommand(overlay, command, entry.term);
       if (result.kind === 'refused') return { result, sealed: nothing }; // S4
+      afterCommand(overlay);
       const sealed = overlay.seal();
       const refusal = role === 'developer' ? refusalForDeveloper(this, command, sealed.changes) : undefined;
       if (refusal !== undefined) return { result: refusal, sealed: nothing };

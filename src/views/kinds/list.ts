@@ -2,6 +2,7 @@
 
 import { certificateView } from '../../features/certificates/view.ts';
 import { pluginView } from '../../features/plugins/view.ts';
+import { volumeView } from '../../features/volumes/view.ts';
 import type { ObjectOf } from '../../model/objects.ts';
 import type { PeerView } from '../../protocol/api/api.ts';
 import { assignmentView } from './assignment.ts';
@@ -30,6 +31,7 @@ const kindViews: { readonly [Kind in KindName]: KindView<ItemOf[Kind]> } = {
   Peer: peerView,
   Route: routeView,
   Certificate: certificateView,
+  Volume: volumeView,
   Setting: settingView,
   Secret: secretView,
   Token: tokenView,

@@ -7,7 +7,7 @@
 import type { OrionClient } from '../../client/client.ts';
 import { unreachable } from '../../lib/assert.ts';
 import { isOrionError } from '../../lib/errors.ts';
-import type { ObjectKind } from '../../model/kinds.ts';
+import { type ObjectKind, thirdLevelKinds } from '../../model/kinds.ts';
 import type { LogLine } from '../../protocol/agent/logs.ts';
 import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
@@ -75,7 +75,9 @@ export class Feed {
         await this.#follow(AbortSignal.any([this.#stop.signal, this.#watch.signal]));
       } catch (error) {
         if (this.#kinds !== undefined && isOrionError(error, 'MALFORMED', 'NOT_FOUND')) {
-          this.#kinds = undefined; // a peer of the first release
+          // The peer is of an earlier release: try the kinds of the second, then those of the first.
+          const older = this.#kinds.filter((kind) => !thirdLevelKinds.includes(kind));
+          this.#kinds = older.length < this.#kinds.length ? older : undefined;
           continue;
         }
         this.#onInput({ kind: 'failed', what: 'watch', error: failureText(error) }); // F3

@@ -17,6 +17,7 @@ import { type ApiContext, accepted, sendJson } from '../context.ts';
 import { type BodyText, bodyTextOf, flag, leftMs, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
+import { candidatesFor } from './secrets.ts';
 
 type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
 
@@ -29,7 +30,13 @@ export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
     const body = bodyTextOf(request);
     const parsed = await context.bodies.manifests(body);
     const manifests = context.controlPlane.view.level < 3 ? parsed.map(withoutStopMarks) : parsed;
-    const command: ApplyCommand = { kind: 'manifest.apply', manifests, prune, ...preconditions };
+    const command: ApplyCommand = {
+      kind: 'manifest.apply',
+      manifests,
+      prune,
+      ...candidatesFor(context, manifests),
+      ...preconditions,
+    };
     if (dryRun)
       return sendJson(reply, 200, await tried(context, command, body, restrictedRoleOf(request.raw)));
     await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);

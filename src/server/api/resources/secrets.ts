@@ -3,6 +3,8 @@
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { randomSecret } from '../../../lib/random-secret.ts';
+import type { Manifest } from '../../../model/command.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
@@ -30,6 +32,30 @@ export function secretRoutes(app: FastifyInstance, context: ApiContext): void {
       await submit(context, request, { kind: 'secret.put', sealed, bytes, ...preconditions }),
     );
   });
+}
+
+/**
+ * A sealed random value for each secret in `spec.secrets`, also for those that exist: only apply can decide that. Throws CONFLICT in
+ * an insecure cluster.
+ */
+export function candidatesFor(
+  { controlPlane, registrar }: Pick<ApiContext, 'controlPlane' | 'registrar'>,
+  manifests: readonly Manifest[],
+): { readonly candidates?: readonly SealedSecret[] } {
+  const listed = manifests.flatMap(({ sections }) => sections?.secrets ?? []);
+  if (listed.length === 0) return {};
+  if (listed.length > limits.generatedSecretsMax) {
+    throw new OrionError(
+      'TOO_LARGE',
+      `One request generates at most ${limits.generatedSecretsMax} secrets: split it.`,
+    );
+  }
+  if (controlPlane.view.security.cluster === undefined) {
+    const message =
+      'The manifest has spec.secrets, and only a secure cluster stores secrets: run `orion cluster lock`, or use a setting and ${settings.NAME} instead.';
+    throw new OrionError('CONFLICT', message);
+  }
+  return { candidates: listed.map((one) => registrar.sealSecret(one.name, Buffer.from(randomSecret(one)))) };
 }
 
 /** Throws INVALID or TOO_LARGE. */

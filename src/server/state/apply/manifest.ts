@@ -45,6 +45,12 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   }
   const unmet = unmetForOne(overlay, command);
   if (unmet !== undefined) return unmet;
+  const changes: ObjectChange[] = [];
+  for (const applySection of sectionAppliers) {
+    const result = applySection(overlay, command);
+    if (result.kind === 'refused') return result;
+    changes.push(...result.changes);
+  }
   const unusable = findUnusable(overlay, manifests);
   if (unusable.length > 0) {
     // This message is stored with the operation, so changing it needs a new level. The issues also cover
@@ -58,7 +64,6 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   }
   const refusal = unreachableIn(overlay, command) ?? refusedJobs(overlay, command);
   if (refusal !== undefined) return refusal;
-  const changes: ObjectChange[] = [];
   for (const { owner, services } of manifests) {
     for (const wanted of services) {
       changes.push({ kind: 'Service', name: wanted.name, action: applyService(overlay, owner, wanted) });
@@ -73,11 +78,6 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   for (const { kind, name, action } of changes) {
     if (action === 'created' && kind !== 'Route')
       takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);
-  }
-  for (const applySection of sectionAppliers) {
-    const result = applySection(overlay, command);
-    if (result.kind === 'refused') return result;
-    changes.push(...result.changes);
   }
   return { kind: 'applied', changes };
 }

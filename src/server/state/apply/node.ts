@@ -61,6 +61,9 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
+      ...(existing?.status.deletedVolumes !== undefined && {
+        deletedVolumes: existing.status.deletedVolumes,
+      }),
       conditions,
     },
   };

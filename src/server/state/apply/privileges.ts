@@ -18,7 +18,11 @@ import type { Overlay } from '../overlay.ts';
 
 /** The mount rules for a new replica of `owner`. */
 export function mountRulesFor(overlay: Overlay, owner: Service | Job): { readonly mountRules?: MountRules } {
-  if (overlay.level < 3 || owner.spec.mounts === undefined || overlay.security.cluster?.mode !== 'locked')
+  if (
+    overlay.level < 3 ||
+    (owner.spec.mounts ?? owner.spec.volumes) === undefined ||
+    overlay.security.cluster?.mode !== 'locked'
+  )
     return {};
   const mountRules = mountRulesOf(owner, directoriesIn(overlay));
   return mountRules === undefined ? {} : { mountRules };

@@ -12,18 +12,22 @@ import type { View } from '../view.ts';
 /** Does not compile if a command in src/model/features.ts has no apply function. */
 const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
 
-// oxlint-disable-next-line typescript/no-generated-empty-object-type -- empty while no feature has a section
 const sections: Readonly<Record<SectionName, SectionApplier>> = mergeParts(features, 'sections');
 
 export const sectionAppliers: readonly SectionApplier[] = Object.values(sections);
 
-const states: readonly (Pick<FeatureState<FeatureCommand>, 'needsAdmin'> & { readonly appliers: object })[] =
-  Object.values(features);
+const states: readonly (Pick<FeatureState<FeatureCommand>, 'needsAdmin' | 'afterCommand'> & {
+  readonly appliers: object;
+})[] = Object.values(features);
 
 export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): CommandResult {
   if (!Object.hasOwn(appliers, command.kind)) return unreachable(command as never);
   const apply = appliers[command.kind] as (overlay: Overlay, command: FeatureCommand) => CommandResult;
   return apply(overlay, command);
+}
+
+export function afterCommand(overlay: Overlay): void {
+  for (const state of states) state.afterCommand?.(overlay);
 }
 
 /** Why the feature that owns `command` reserves it for admins; undefined if none does. */

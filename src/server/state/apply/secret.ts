@@ -56,7 +56,7 @@ const jobsUsing = (overlay: Overlay, secret: string): readonly Job[] =>
 export function unopenable(
   { security }: Overlay,
   { generation }: Pick<SealedSecret, 'generation'>,
-): CommandResult | undefined {
+): Extract<CommandResult, { kind: 'refused' }> | undefined {
   if (security.cluster?.mode !== 'locked') {
     return refused('CONFLICT', keepsNoSecrets(security.cluster?.mode ?? 'open'));
   }

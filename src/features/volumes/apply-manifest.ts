@@ -1,0 +1,140 @@
+// Creates the volumes that manifests list or mount.
+//
+// M1. A volume belongs to the manifest that created it. Another one may read it, but writes to it only if it lists it as `external`:
+//     two apps that both call a volume `data` must not share it by accident.
+// M2. A new service does not write to the volume of one that its owner no longer lists, unless `prune` stops that one. After a rename,
+//     both would run on the same data.
+
+import type { Issue } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
+import type { Manifest, ObjectChange } from '../../model/command.ts';
+import type { ServiceSpec } from '../../model/objects.ts';
+import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { rootOf } from '../../server/state/apply/outcome.ts';
+import { refused } from '../../server/state/apply/validate.ts';
+import type { SectionApplier } from '../../server/state/feature.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { volumeLimits } from './limits.ts';
+
+/** A place at which a manifest names a volume. */
+interface Mention {
+  readonly manifest: Manifest;
+  readonly name: string;
+  readonly path: string;
+  readonly isExternal: boolean;
+  /** It lists the volume as its own, or begins to write to it. */
+  readonly isClaim: boolean;
+  /** It belongs to a service that does not exist yet. */
+  readonly isOfNewService: boolean;
+}
+
+export const createVolumes: SectionApplier = (overlay, { manifests, prune }) => {
+  const mentions = manifests.flatMap((one, number) => mentionsIn(overlay, one, rootOf(manifests, number)));
+  const changes = new Map<string, ObjectChange>();
+  let count = overlay.sizeBefore('volume');
+  // Claims first, so that a volume belongs to the manifest that writes to it.
+  for (const {
+    manifest: { owner },
+    name,
+    isExternal,
+  } of mentions.toSorted((a, b) => Number(b.isClaim) - Number(a.isClaim))) {
+    if (changes.has(name) || isExternal) continue;
+    const existing = overlay.get('volume', name);
+    if (existing === undefined) {
+      count += 1;
+      const metadata = overlay.metadata({ name, labels: {}, owner });
+      overlay.put('volume', {
+        kind: 'Volume',
+        metadata,
+        spec: {},
+        status: { phase: 'pending', epoch: 0, usedBy: [] },
+      });
+      changes.set(name, { kind: 'Volume', name, action: 'created' });
+    } else if (existing.metadata.owner === owner)
+      changes.set(name, { kind: 'Volume', name, action: 'unchanged' });
+  }
+  if (count > volumeLimits.volumesMax) {
+    return refused(
+      'CONFLICT',
+      `A cluster has at most ${volumeLimits.volumesMax} volumes: delete those that nothing mounts.`,
+    );
+  }
+  const listed = new Set(
+    mentions.length === 0 ? [] : manifests.flatMap(({ services }) => services.map(({ name }) => name)),
+  );
+  const issues = mentions.flatMap((mention): Issue[] => {
+    const message =
+      accessProblem(overlay, mention) ?? (prune ? undefined : renameProblem(overlay, mention, listed));
+    return message === undefined ? [] : [{ path: mention.path, message }];
+  });
+  if (issues.length === 0) return { kind: 'applied', changes: [...changes.values()] };
+  return refused(
+    'CONFLICT',
+    'A volume cannot be used: fix the listed errors.',
+    issues.slice(0, limits.issuesMax),
+  );
+};
+
+function mentionsIn(overlay: Overlay, manifest: Manifest, root: string): readonly Mention[] {
+  const { services, jobs = [], sections: { volumes: listed = [] } = {} } = manifest;
+  const externals = new Set(listed.filter(({ external }) => external === true).map(({ name }) => name));
+  const mounted =
+    (table: 'service' | 'job') =>
+    (
+      { name: user, spec }: { readonly name: string; readonly spec: Pick<ServiceSpec, 'volumes'> },
+      at: number,
+    ): Mention[] =>
+      volumeNamesOf(spec).map((name) => {
+        const before = overlay.get(table, user)?.spec;
+        return {
+          manifest,
+          name,
+          path: `${root}spec.${table}s[${at}].mounts`,
+          isExternal: externals.has(name),
+          isClaim: writesVolume(spec, name) && !writesVolume(before ?? {}, name),
+          isOfNewService: table === 'service' && before === undefined,
+        };
+      });
+  return [
+    ...listed.map(({ name }, at) => ({
+      manifest,
+      name,
+      path: `${root}spec.volumes[${at}].name`,
+      isExternal: externals.has(name),
+      isClaim: true,
+      isOfNewService: false,
+    })),
+    ...services.flatMap(mounted('service')),
+    ...jobs.flatMap(mounted('job')),
+  ];
+}
+
+/** M1. */
+function accessProblem(
+  overlay: Overlay,
+  { manifest, name, isExternal, isClaim }: Mention,
+): string | undefined {
+  const volume = overlay.get('volume', name);
+  if (volume === undefined)
+    return `there is no volume "${name}": apply its manifest first, or remove external to create it`;
+  const { owner } = volume.metadata;
+  if (isExternal || !isClaim || owner === manifest.owner) return undefined;
+  return `the volume "${name}" belongs to "${owner}": choose another name, or share its data with spec.volumes: [{ name: ${name}, external: true }]`;
+}
+
+/** M2. `listed`: the services of the request. */
+function renameProblem(
+  overlay: Overlay,
+  { manifest, name, isClaim, isOfNewService }: Mention,
+  listed: ReadonlySet<string>,
+): string | undefined {
+  if (!isClaim || !isOfNewService) return undefined;
+  const old = overlay.get('volume', name)?.status.usedBy.find((user) => {
+    const service = listed.has(user) ? undefined : overlay.get('service', user);
+    return service?.metadata.owner === manifest.owner && writesVolume(service.spec, name);
+  });
+  return (
+    old &&
+    `"${old}" writes to the volume "${name}", and is not listed any more: pass --prune to replace it, or list it to run both`
+  );
+}

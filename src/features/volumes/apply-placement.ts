@@ -1,0 +1,125 @@
+// Derives where volumes are, after each command that concerns one (V1 to V4 of schema.ts).
+//
+// P1. Volumes that are mounted together get the same node: that of a `ready` one, else that to which a user is bound, else that of a
+//     user's replica. Without any of these, a volume is `pending`.
+// P2. Each service and job lists the nodes of its volumes, so that `boundNode` needs no other row.
+// P3. Each replica lists the uid and epoch of those of its volumes that are on its node.
+
+import { asService } from '../../model/jobs/jobs.ts';
+import type { Assignment, Job, Service, Volume } from '../../model/objects.ts';
+import { bindingOf } from '../../model/services/binding.ts';
+import { isLive } from '../../model/services/replica.ts';
+import type { VolumeClaim } from '../../model/services/volume-schema.ts';
+import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { same } from '../../server/state/same.ts';
+
+/** By the name of a volume: the services and jobs that mount it. */
+type Users = ReadonlyMap<string, readonly Service[]>;
+
+const hasVolumes = ({ spec, status }: Service | Job): boolean =>
+  (spec.volumes ?? status.volumes) !== undefined;
+
+const serviceOf = (row: Service | Job): Service => (row.kind === 'Job' ? asService(row) : row);
+
+export function placeVolumes(overlay: Overlay): void {
+  if (!concernsVolumes(overlay)) return;
+  const owners = [...overlay.services(), ...overlay.jobs()].filter(hasVolumes);
+  const users = new Map<string, Service[]>();
+  for (const service of owners.map(serviceOf)) {
+    for (const name of volumeNamesOf(service.spec)) users.set(name, [...(users.get(name) ?? []), service]);
+  }
+  const nodes = new Map<string, string | undefined>();
+  for (const volume of overlay.volumes()) {
+    const { metadata, status } = volume;
+    if (status.phase !== 'ready' && !nodes.has(metadata.name)) {
+      const group = groupOf(overlay, metadata.name, users);
+      const node = nodeOf(overlay, group, users);
+      for (const name of group) nodes.set(name, node);
+    }
+    const usedBy = (users.get(metadata.name) ?? []).map((one) => one.metadata.name);
+    const next = { ...(status.phase === 'ready' ? status : moved(status, nodes.get(metadata.name))), usedBy };
+    if (!same(status, next)) overlay.put('volume', { ...volume, status: next });
+  }
+  for (const owner of owners) {
+    updateOwner(overlay, owner);
+    for (const replica of overlay.assignmentsOfService(serviceOf(owner).metadata.name))
+      updateReplica(overlay, replica);
+  }
+}
+
+function concernsVolumes(overlay: Overlay): boolean {
+  if (overlay.written('volume').length > 0) return true;
+  if (overlay.sizeBefore('volume') === 0) return false;
+  return (
+    [...overlay.written('service'), ...overlay.written('job')].some(hasVolumes) ||
+    overlay.written('assignment').some(({ spec }) => spec.workload.volumes !== undefined)
+  );
+}
+
+/** P1. `first` and the volumes that are mounted with it, directly or through others that are not ready. */
+function groupOf(overlay: Overlay, first: string, users: Users): readonly string[] {
+  const group = new Set([first]);
+  for (const name of group) {
+    if (overlay.get('volume', name)?.status.phase === 'ready') continue;
+    for (const { spec } of users.get(name) ?? []) for (const other of volumeNamesOf(spec)) group.add(other);
+  }
+  return [...group];
+}
+
+/** P1. */
+function nodeOf(overlay: Overlay, group: readonly string[], users: Users): string | undefined {
+  const volumes = group.flatMap((name) => overlay.get('volume', name) ?? []);
+  const ready = volumes.find(({ status }) => status.phase === 'ready');
+  if (ready !== undefined) return ready.status.node;
+  const services = [...new Set(group.flatMap((name) => users.get(name) ?? []))];
+  const bound = services
+    .flatMap(
+      (service) => service.status.bindings?.filter((one) => one === bindingOf(service, one.index)) ?? [],
+    )
+    .find(({ released }) => released !== true);
+  if (bound !== undefined) return bound.node;
+  const nodes = services
+    .flatMap(({ metadata }) => overlay.assignmentsOfService(metadata.name))
+    .filter((replica) => isLive(replica) && group.some((name) => mountsVolume(replica.spec.workload, name)))
+    .map(({ spec }) => spec.node);
+  return nodes.find((node) => volumes.some(({ status }) => status.node === node)) ?? nodes[0];
+}
+
+/** V4. */
+function moved(status: Volume['status'], node: string | undefined): Omit<Volume['status'], 'usedBy'> {
+  if (node === status.node) return status;
+  const { epoch } = status;
+  return node === undefined ? { phase: 'pending', epoch } : { phase: 'creating', node, epoch: epoch + 1 };
+}
+
+/** P2. */
+function updateOwner(overlay: Overlay, owner: Service | Job): void {
+  const volumes = volumeNamesOf(owner.spec).flatMap((name) => {
+    const node = overlay.get('volume', name)?.status.node;
+    return node === undefined ? [] : [{ name, node }];
+  });
+  if (same(owner.status.volumes ?? [], volumes)) return;
+  if (owner.kind === 'Job') overlay.put('job', { ...owner, status: withVolumes(owner.status, volumes) });
+  else overlay.put('service', { ...owner, status: withVolumes(owner.status, volumes) });
+}
+
+/** P3. */
+function updateReplica(overlay: Overlay, replica: Assignment): void {
+  const { spec } = replica;
+  if (spec.desired === 'stopped') return;
+  const claims = volumeNamesOf(spec.workload).flatMap((name): VolumeClaim[] => {
+    const volume = overlay.get('volume', name);
+    if (volume?.status.node !== spec.node) return [];
+    const { phase, epoch } = volume.status;
+    return [{ name, uid: volume.metadata.uid, epoch, ...(phase === 'creating' && { isNew: true }) }];
+  });
+  if (!same(spec.volumes ?? [], claims))
+    overlay.put('assignment', { ...replica, spec: withVolumes(spec, claims) });
+}
+
+function withVolumes<Part extends object>(part: Part, volumes: readonly object[]): Part {
+  const next = { ...part, volumes };
+  if (volumes.length === 0) Reflect.deleteProperty(next, 'volumes');
+  return next;
+}

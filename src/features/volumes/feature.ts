@@ -1,0 +1,18 @@
+// Volumes: directories that orion owns. The dispatcher talks to their agents (src/server/dispatcher/volumes.ts).
+
+import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { deletion } from '../../server/api/spec/object-writes.ts';
+import type { Feature } from '../../server/feature.ts';
+
+export const volumeFeature = {
+  routes: {
+    spec: [
+      deletion('Volume', {
+        summary: 'Delete a volume and its data',
+        description:
+          'Refused while a service or job mounts it. Its agent removes the data as soon as it is connected.',
+      }),
+    ],
+    serve: (app, context) => deleteRoute(app, context, 'Volume', 'volume.delete'),
+  },
+} satisfies Feature;

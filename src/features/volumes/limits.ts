@@ -1,0 +1,7 @@
+// The bounds of volumes.
+
+export const volumeLimits = {
+  volumesMax: 1_000,
+  /** Deletions that wait for the agent of one node. The data of older ones stays on its disk. */
+  deletionsMax: 1_000,
+} as const;
