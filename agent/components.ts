@@ -53,6 +53,7 @@ import { UsageMeter } from './usage/meter.ts';
 import { openMemoryDirectory } from './users/memory-directory.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
+import { Volumes } from './volumes/volumes.ts';
 
 export type Components = Awaited<ReturnType<typeof createComponents>>;
 
@@ -148,12 +149,20 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     assigned: () => supervisor.assigned,
     log,
   });
+  const volumes: Volumes = new Volumes({
+    directory: directory.path,
+    runtimes,
+    user,
+    assigned: () => supervisor.assigned,
+    send: (message) => void (session.capabilities.has('volumes') && session.send(message)),
+    log,
+  });
   const ports = new PortBook();
   const healthFiles = new HealthFiles(directory.path, log);
   const shared = { runtimes, lease, ports, logs, records, healthFiles };
   const supervisor = new Supervisor({
     ...shared,
-    steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources }),
+    steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources, volumes }),
     timing,
     prng,
     nextSequence,
@@ -237,6 +246,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       for (const status of supervisor.statuses) onStatus(status);
       departure.onWelcome();
       hooks.onWelcome();
+      volumes.report();
       network.onWelcome();
       return undefined;
     },
@@ -256,6 +266,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.close': (message) => streams.onMessage(message),
       'logs.keep': (message) => logs.pruneRuns(message),
       'logs.remove': (message) => logs.pruneRuns(message),
+      'volumes.remove': (message) => volumes.onDeleted(message.volumes),
       shutdown: () => departure.onAcknowledged(),
     },
     onAcknowledged: (sentSeconds) => lease.renew(sentSeconds),

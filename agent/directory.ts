@@ -7,6 +7,7 @@
 //   hooks.json     the hook runs that this agent has started, and their results
 //   replicas/      each assignment's record, and the run file that its shim writes
 //   sources/       service files that the cluster distributes (sources/versions.ts)
+//   volumes/       the data of volumes (volumes/directories.ts)
 //   logs/          a log and its timestamps for each assignment; previous/ has those of removed replicas
 //
 // L1. The lock file appears atomically with its content (link), and identifies a process by pid, start time and boot id.

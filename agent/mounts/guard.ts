@@ -5,6 +5,8 @@
 // G2. The engine gets a bind mount of that file in a directory of root, a pin. It would resolve the original path again, at the start
 //     and for each `orion cp`, and a running service could swap in a link meanwhile.
 // G3. Pins are removed with umount and rmdir, never recursively: they show the data of services.
+// G4. The mount of a volume must resolve within that volume. A service could redirect it if it has a `subPath`, in any cluster, or
+//     if the volumes are in a directory that developers may mount.
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -13,6 +15,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { isWithin, mountsSetting } from '../../src/model/security/privileges.ts';
 import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { realDataOf } from '../volumes/paths.ts';
 
 /** Linux's O_PATH, which Node lacks: opens any kind of file without side effects. */
 const pathOnly = 0o1000_0000;
@@ -31,22 +34,21 @@ export class MountGuard {
    * The mounts to give to the engine. Throws if one leaves the permitted directories. `engineSocket`: only an engine that runs as root
    * needs pins, and can reach them.
    */
-  mountsOf({ assignmentId, workload, mountRules }: Assigned, engineSocket: string): readonly Mount[] {
-    const { mounts = [] } = workload;
-    if (mountRules === undefined) return mounts;
-    const needsPins = canPin() && fs.statSync(engineSocket).uid === 0;
+  mountsOf(assigned: Assigned, engineSocket: string): readonly Mount[] {
     const verified = (mount: Mount): Mount => {
-      if (!isWithin(mount.source, mountRules.directories)) return mount; // An administrator chose it.
+      const verify = verifierOf(mount, assigned);
+      if (verify === undefined) return mount;
       const file = fs.openSync(mount.source, pathOnly); // G1
       try {
         const resolved = fs.readlinkSync(`/proc/self/fd/${file}`);
-        assertPermitted(mount.source, resolved, mountRules);
-        return { ...mount, source: needsPins ? this.#pin(assignmentId, file) : resolved };
+        verify(resolved);
+        const needsPin = canPin() && fs.statSync(engineSocket).uid === 0;
+        return { ...mount, source: needsPin ? this.#pin(assigned.assignmentId, file) : resolved };
       } finally {
         fs.closeSync(file);
       }
     };
-    return mounts.map(verified);
+    return (assigned.workload.mounts ?? []).map(verified);
   }
 
   /** G3. Removes the pins of a replica that has no container any more. */
@@ -79,17 +81,32 @@ export class MountGuard {
 }
 
 /** Why {@link MountGuard.mountsOf} would refuse the replica now. Lets a rollout fail before the old replica stops. */
-export function mountProblem({ workload, mountRules }: Assigned): string | undefined {
-  if (mountRules === undefined) return undefined;
+export function mountProblem(assigned: Assigned): string | undefined {
   try {
-    for (const { source } of workload.mounts ?? []) {
-      if (isWithin(source, mountRules.directories))
-        assertPermitted(source, fs.realpathSync(source), mountRules);
-    }
+    for (const mount of assigned.workload.mounts ?? [])
+      verifierOf(mount, assigned)?.(fs.realpathSync(mount.source));
     return undefined;
   } catch (error) {
     return messageOf(error);
   }
+}
+
+/** A function that throws unless `mount` may resolve to its argument. Undefined if only an administrator decides where it leads. */
+function verifierOf(
+  { source, target }: Mount,
+  { workload, mountRules }: Assigned,
+): ((resolved: string) => void) | undefined {
+  const mount = workload.volumes?.find((one) => one.target === target);
+  if (mount !== undefined) {
+    const data = realDataOf(source, mount);
+    if (mount.subPath === undefined && !isWithin(data, mountRules?.directories ?? [])) return undefined;
+    return (resolved) => {
+      if (!isWithin(resolved, [data]))
+        throw new Error(`${source} leads through a symbolic link out of the volume ${mount.volume}`); // G4
+    };
+  }
+  if (mountRules === undefined || !isWithin(source, mountRules.directories)) return undefined;
+  return (resolved) => assertPermitted(source, resolved, mountRules);
 }
 
 function assertPermitted(source: string, resolved: string, { directories, inherited }: MountRules): void {

@@ -4,9 +4,10 @@
 // L2. A replica waits for the leftovers of its service on this node: replicas that have left the set, and have not ended yet. The leader
 //     drops the replicas of a node that it gave up, so only the agent can keep `apart` and `recreate` when that node returns.
 // L3. A replica that is not wanted any more does not wait for leftovers: its launch fails, and that ends it.
-// L4. A replica also waits for one of any service that is being stopped and has the same writable mount, as after a rename.
+// L4. A replica also waits for one of any service that is being stopped and has the same writable mount or volume, as after a rename.
 
 import { dataMountsOf, sharesMount } from '../../src/model/services/binding.ts';
+import { sharesVolume } from '../../src/model/services/volumes.ts';
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 
 interface Gated {
@@ -66,12 +67,13 @@ export class LaunchGate<Unit extends Gated> {
   /** L4. */
   #stoppingWriter({ replica: { assigned } }: Unit): Unit | undefined {
     const mounts = dataMountsOf(assigned.workload);
-    if (mounts.length === 0) return undefined;
+    if (mounts.length === 0 && assigned.workload.volumes === undefined) return undefined;
     return [...this.#options.units.values()].find(
       ({ replica }) =>
         replica.wanted === 'stopped' &&
         replica.phase.kind !== 'ended' &&
-        sharesMount(replica.assigned.workload, { mounts }),
+        (sharesMount(replica.assigned.workload, { mounts }) ||
+          sharesVolume(replica.assigned.workload, assigned.workload)),
     );
   }
 }

@@ -13,6 +13,7 @@ import { filesStep, imageStep, runtimeStep } from '../runtimes/runtime-step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import { sourceStep } from '../sources/source-step.ts';
 import type { Sources } from '../sources/sources.ts';
+import type { Volumes } from '../volumes/volumes.ts';
 import { deadlineStep } from './deadline-step.ts';
 import { holdStep } from './hold-step.ts';
 import { leaseStep } from './lease-step.ts';
@@ -28,6 +29,7 @@ export interface StepDependencies {
   readonly directory: string;
   readonly runtimes: Runtimes;
   readonly sources: Sources;
+  readonly volumes: Volumes;
   readonly ports: PortBook;
   readonly hooks: Hooks;
   readonly logs: Logs;
@@ -44,6 +46,7 @@ export function replicaSteps(dependencies: StepDependencies): readonly ReplicaSt
     // Slow preparation, while the old replica may still run.
     sourceStep(sources),
     imageStep(runtimes),
+    dependencies.volumes.step,
     earlyMountStep(mounts),
     holdStep,
     // The old replica has stopped, if it had to.

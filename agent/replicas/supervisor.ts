@@ -188,6 +188,7 @@ export class Supervisor {
       this.#changeHealth(unit, assigned);
       this.#changeIsolation(unit, assigned);
       changeNextStart(unit, assigned);
+      changeVolumes(unit, assigned);
       release(unit, assigned);
       unit.desired = assigned.desired;
       this.#want(unit, this.#isServing(unit));
@@ -723,6 +724,13 @@ function release(unit: Unit, { held, gpus }: Assigned): void {
   if (wasHeld === undefined || held !== undefined) return;
   unit.replica = { ...unit.replica, assigned: { ...assigned, ...(gpus !== undefined && { gpus }) } };
   unit.endHold?.();
+}
+
+/** Like `changeNextStart`. A volume that is not listed any more must not be used. */
+function changeVolumes(unit: Unit, { volumes }: Assigned): void {
+  const { volumes: before, ...assigned } = unit.replica.assigned;
+  if (isDeepStrictEqual(before, volumes)) return;
+  unit.replica = { ...unit.replica, assigned: { ...assigned, ...(volumes !== undefined && { volumes }) } };
 }
 
 /**

@@ -3,13 +3,14 @@
 // A1. A set is accepted only if its (epoch, term, version) is not below the highest accepted. It appears in `set` once it is durable.
 // A2. A set is accepted only from this agent's cluster. A new agent joins the first cluster that sends one.
 // A3. Changes apply only to the exact set they were computed for. Otherwise the agent needs a complete set.
-// A4. The set is stored as received. Callers get it with this node's paths of service files filled in.
+// A4. The set is stored as received. Callers get it with this node's paths of service files and volumes filled in.
 
 import { join } from 'node:path';
 import { desiredSchema, type Desired } from '../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, Assigned, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { placed } from '../sources/versions.ts';
+import { withVolumePaths } from '../volumes/paths.ts';
 
 type Assignments = Extract<AgentDown, { type: 'assignments' }>;
 
@@ -33,12 +34,12 @@ export class DesiredSet {
 
   /** Undefined until a leader has sent a set. */
   get set(): readonly Assigned[] | undefined {
-    return this.#desired?.set.map((assigned) => placed(this.#directory, assigned)); // A4
+    return this.#desired?.set.map((assigned) => this.#withPaths(assigned));
   }
 
   /** Accepted but not saved yet. It replaces `set` once it is saved. */
   get unsaved(): readonly Assigned[] | undefined {
-    return this.#unsaved?.set.map((assigned) => placed(this.#directory, assigned)); // A4
+    return this.#unsaved?.set.map((assigned) => this.#withPaths(assigned));
   }
 
   /** This agent's cluster. Undefined until it has joined one. */
@@ -82,6 +83,11 @@ export class DesiredSet {
     writeWhole(this.#path, this.#unsaved); // A1
     this.#desired = this.#unsaved;
     this.#unsaved = undefined;
+  }
+
+  /** A4. */
+  #withPaths(assigned: Assigned): Assigned {
+    return withVolumePaths(this.#directory, placed(this.#directory, assigned));
   }
 }
 

@@ -4,6 +4,7 @@
 //   ./                root 0755; its files are 0600
 //   replicas/, logs/  root 0710; the user can open the files that it owns there, but cannot replace them
 //   sources/          root 0750; each version's directory belongs to the user
+//   volumes/          root 0710; each volume's directory and marker are root's, and its data keeps its owners
 //   home/             the user's, if it cannot write its own home directory
 
 import { spawnSync } from 'node:child_process';
@@ -15,6 +16,7 @@ import { OrionError } from '../../src/lib/errors.ts';
 import { makeDirectory } from '../files.ts';
 import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';
+import { dataName } from '../volumes/paths.ts';
 import { type Access, giveDirectory, takeDirectory, takeTree } from './ownership.ts';
 import { commandAs, type SystemUser } from './users.ts';
 
@@ -23,7 +25,8 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
   makeDirectory(dataDirectory);
   const path = fs.realpathSync(dataDirectory);
   const names = fs.readdirSync(path);
-  if (names.length > 0 && !names.some((name) => /^(replicas|credentials\.json|lost\+found)$/.test(name))) {
+  const isUnused = names.every((name) => name === 'volumes'); // `orion uninstall --data` keeps them.
+  if (!isUnused && !names.some((name) => /^(replicas|credentials\.json|lost\+found)$/.test(name))) {
     throw invalid(`${path} contains other files, and --run-as changes their owner; use an empty directory`);
   }
   const code = [process.execPath, fileURLToPath(import.meta.url)].map((file) => fs.realpathSync(file));
@@ -49,6 +52,15 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
   for (const entry of take(join(path, 'sources'), { mode: 0o750, gid: user.gid })) {
     if (!isDirectory(entry)) takeTree(entry, 0o600);
     else if (fs.lstatSync(entry).uid === 0) giveVersion(entry, user);
+  }
+  for (const entry of take(join(path, 'volumes'), { mode: 0o710, gid: user.gid })) {
+    if (!isDirectory(entry)) takeTree(entry, 0o600);
+    else {
+      takeDirectory(entry, { mode: fs.lstatSync(entry).mode & 0o711 }); // The mode says whether processes use it.
+      for (const name of fs.readdirSync(entry)) {
+        if (name !== dataName && !isDirectory(join(entry, name))) takeTree(join(entry, name), 0o600);
+      }
+    }
   }
   const shared = ['replicas', 'logs'].flatMap((name) =>
     take(join(path, name), { mode: 0o710, gid: user.gid }),

@@ -28,9 +28,9 @@ export class JobWorld {
     onError: (error) => this.#errors.push(error),
   });
 
-  static async with(jobs: Jobs, nodes = ['n1', 'n2']): Promise<JobWorld> {
+  static async with(jobs: Jobs, nodes = ['n1', 'n2'], level = 2): Promise<JobWorld> {
     const world = new JobWorld();
-    world.lab.raiseLevel(2);
+    world.lab.raiseLevel(level);
     world.#control.start(world.lab.term);
     for (const node of nodes) await world.connect(node);
     expect((await world.submit(applyingJobs(jobs))).kind).toBe('applied');

@@ -189,6 +189,9 @@ export class World {
     const fault = this.nodeFault(row);
     if (fault !== undefined) {
       this.run(this.lab.reporting(id, 'failed', fault));
+    } else if (row.spec.volumes?.some(({ isNew }) => isNew) === true) {
+      const created = row.spec.volumes.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
+      this.run({ kind: 'volume.report', fence: this.lab.fence, node: row.spec.node, created, removed: [] });
     } else if (row.spec.held === true) {
       if (row.status.preparation === 'done' || !this.isPrepared(row)) return false;
       this.run(this.lab.reporting(id, 'starting', { preparation: 'done' }));

@@ -1,8 +1,10 @@
 // Secrets in a locked cluster of real processes: replicas get them, and nothing else ever has them.
 
+import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import {
   closeSync,
+  existsSync,
   openSync,
   readdirSync,
   readFileSync,
@@ -267,4 +269,49 @@ test('a secret that a crashing service or job prints reaches neither peers nor t
   await cluster.until('an admin reads the log', async () =>
     (await run(['logs', 'loud'])).stdout.includes(secret),
   );
+});
+
+test('a manifest generates its secret once, even in a race, and export keeps it with the volume', async () => {
+  const source = `require('fs').appendFileSync(process.env.ORION_VOLUME_KEYS + '/seen', process.env.KEY + '\\n'); setInterval(() => {}, 1000)`;
+  const service = {
+    name: 'keeper',
+    path: '/',
+    command: [process.execPath, '-e', source],
+    env: { KEY: '${secrets.key}' },
+    mounts: [{ volume: 'keys' }],
+  };
+  const spec = { services: [service], secrets: [{ name: 'key', random: 40 }] };
+  const manifest = JSON.stringify({
+    apiVersion: 'orion/v1',
+    kind: 'Config',
+    metadata: { name: 'keeper' },
+    spec,
+  });
+  expect((await run(['diff', '-f', '-'], manifest)).stdout).toMatch(
+    /secret\/key created\nvolume\/keys created\n/,
+  );
+  const responses = await Promise.all([1, 2, 3].map(() => client.apply(manifest, { format: 'json' })));
+  const actions = responses.map(({ changes }) => changes.find(({ kind }) => kind === 'Secret')?.action);
+  expect(actions.toSorted()).toEqual(['created', 'unchanged', 'unchanged']);
+
+  const seen = async (count: number): Promise<string[]> =>
+    cluster.until(`it has started ${count} times`, () => {
+      const file = cluster.agents
+        .map(({ dataDir }) => join(dataDir, 'volumes/keys/data/seen'))
+        .find((one) => existsSync(one));
+      const keys = file === undefined ? [] : readFileSync(file, 'utf8').split('\n').slice(0, -1);
+      return keys.length >= count ? keys : undefined;
+    });
+  const [key = ''] = await seen(1);
+  expect(key).toMatch(/^[A-Za-z0-9]{40}$/);
+  const { stdout: exported } = await run(['export', 'keeper']);
+  expect(exported).toMatch(/volume: keys[^]*random: 40/);
+  expect(await run(['diff', '-f', '-'], exported)).toMatchObject({ exitCode: 0, stdout: '' });
+  await run(['restart', 'keeper']);
+  expect(await seen(2)).toEqual([key, key]);
+  for (const { dataDir } of cluster.peers) expect(spawnSync('grep', ['-rqF', key, dataDir]).status).toBe(1);
+  expect(cluster.logs()).not.toContain(key);
+
+  expect((await run(['secret', 'set', 'key', '--random'])).exitCode).toBe(0);
+  expect((await seen(3))[2]).toMatch(/^[A-Za-z0-9]{32}$/);
 });

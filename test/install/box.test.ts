@@ -46,6 +46,18 @@ test('a box is found again once it is finished, with a configuration that loads'
   expect(readMachine(directory)).toBeUndefined();
 });
 
+test('volumes outlive the rest of an installation, and do not block the next one', async () => {
+  const directory = await tempDirectory();
+  beginMachine(directory);
+  mkdirSync(join(directory, 'agent/volumes/db/data'), { recursive: true });
+  writeFileSync(join(directory, 'agent/identity.json'), '');
+  clearMachine(directory);
+  const kept = ['agent', 'agent/volumes', 'agent/volumes/db', 'agent/volumes/db/data'];
+  expect(readdirSync(directory, { recursive: true }).toSorted()).toEqual(kept);
+  beginMachine(directory);
+  expect(isUnfinished(directory)).toBe(true);
+});
+
 test('the data of a peer that was set up by hand is never touched', async () => {
   const directory = await tempDirectory();
   mkdirSync(join(directory, 'peer'));

@@ -48,6 +48,7 @@ import { EngineChoice } from './engine-choice.ts';
 import { killerOf } from './engine-kill.ts';
 import { Engine } from './engine.ts';
 import { attachInContainer, runInContainer } from './exec.ts';
+import type { ImageCopy } from './image-files.ts';
 import { ImageVolumes } from './image-volumes.ts';
 import { Images } from './images.ts';
 import { InnerFiles } from './inner-files.ts';
@@ -133,6 +134,16 @@ export class ContainerRuntime implements Runtime {
     const { uid, gid } = fs.statSync(this.#engine.socket);
     // A rootless engine maps its own user to root, and the other ids of an image to ids that the agent does not know.
     createDirectory(path, uid === 0 ? await this.#containers.ownerOf(assigned) : { uid, gid });
+  }
+
+  async copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<void> {
+    const { uid, gid } = fs.statSync(this.#engine.socket);
+    if (uid !== 0 && process.getuid?.() === 0) fs.chownSync(copy.directory, uid, gid); // A rootless engine writes there.
+    await this.#containers.copyFromImage(assigned, copy);
+  }
+
+  mountsAsRoot(): boolean {
+    return fs.statSync(this.#engine.socket).uid === 0;
   }
 
   imageOf({ assignmentId }: Assigned): ReplicaImage | undefined {

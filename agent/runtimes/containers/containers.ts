@@ -25,6 +25,7 @@ import { type Listed, listContainers } from './container-list.ts';
 import { type ContainerRun, type ImageUse, readImageUse, writeImageUse } from './container-run.ts';
 import { type Engine, EngineError, EngineGone, isStatus } from './engine.ts';
 import { imageCheckOf, stopSignalOf } from './image-defaults.ts';
+import { copyImagePath, type ImageCopy } from './image-files.ts';
 import { idOf } from './image-pins.ts';
 import { resolveUser } from './image-user.ts';
 import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
@@ -129,18 +130,28 @@ export class Containers {
     const { Id, Config } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
     const user = assigned.workload.container?.user ?? Config?.User ?? '';
     if (user === '') return undefined;
-    const Labels = {
-      [labelNames.agent]: this.#options.agentId,
-      [labelNames.command]: this.#id,
-      [labelNames.volumes]: 'removable',
-    };
-    const body = { Image: Id, Entrypoint: ['true'], Labels };
+    const body = { Image: Id, Entrypoint: ['true'], Labels: this.#scratchLabels };
     const made = await this.#engine.ask<Made>({ method: 'POST', path: '/containers/create', body });
     try {
       return await resolveUser(this.#engine, made.Id, user);
     } finally {
       await this.remove(made.Id);
     }
+  }
+
+  async copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<void> {
+    const { Id } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
+    const scratch = { Image: Id, Labels: this.#scratchLabels, remove: (id: string) => this.remove(id) };
+    await copyImagePath(this.#engine, scratch, copy);
+  }
+
+  /** Of a container that never runs. The next agent removes it, if this one could not. */
+  get #scratchLabels(): Readonly<Record<string, string>> {
+    return {
+      [labelNames.agent]: this.#options.agentId,
+      [labelNames.command]: this.#id,
+      [labelNames.volumes]: 'removable',
+    };
   }
 
   async #baseOf(assigned: Assigned): Promise<Base> {

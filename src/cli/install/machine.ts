@@ -96,7 +96,7 @@ export const isUnfinished = (directory: string): boolean => existsSync(beginning
 /** Throws CONFLICT if the directory holds data of another peer or agent, and USAGE if it is unusable. */
 export function beginMachine(directory: string): void {
   for (const used of [peerDirectory(directory), agentDirectory(directory)]) {
-    if (!existsSync(used) || readdirSync(used).length === 0) continue;
+    if (!existsSync(used) || entriesBesideVolumes(used).length === 0) continue;
     const message = `${used} has the data of a peer or agent already: choose another directory with --data-dir, or empty this one`;
     throw new OrionError('CONFLICT', message);
   }
@@ -133,11 +133,31 @@ export function writeMachine(machine: InstalledMachine, place: Place | undefined
 
 export const finishMachine = (directory: string): void => rmSync(beginningFile(directory), { force: true });
 
-/** Removes the files that describe the machine, and its data. */
+/** Only `orion uninstall --volumes` removes it (agent/volumes/directories.ts). */
+export const volumesDirectory = (directory: string): string => join(agentDirectory(directory), 'volumes');
+
+export const volumesIn = (directory: string): readonly string[] =>
+  existsSync(volumesDirectory(directory))
+    ? readdirSync(volumesDirectory(directory)).filter((name) => !name.startsWith('.'))
+    : [];
+
+const entriesBesideVolumes = (path: string): readonly string[] =>
+  readdirSync(path)
+    .filter((name) => name !== 'volumes')
+    .map((name) => join(path, name));
+
+/** The agent's directory, or if it has volumes, everything else in it. */
+export const agentFiles = (directory: string): readonly string[] =>
+  volumesIn(directory).length === 0
+    ? [agentDirectory(directory)]
+    : entriesBesideVolumes(agentDirectory(directory));
+
+/** Removes the files that describe the machine, and its data except volumes. */
 export function clearMachine(directory: string): void {
-  const own = [clusterFile, variablesFile, peerDirectory, agentDirectory, homeDirectory, logDirectory];
+  const own = [clusterFile, variablesFile, peerDirectory, homeDirectory, logDirectory];
   // A process that was just killed may have made one more file.
   const patience = { maxRetries: 10, retryDelay: 100 };
-  for (const pathIn of own) rmSync(pathIn(directory), { recursive: true, force: true, ...patience });
+  for (const path of [...own.map((pathIn) => pathIn(directory)), ...agentFiles(directory)])
+    rmSync(path, { recursive: true, force: true, ...patience });
   finishMachine(directory);
 }

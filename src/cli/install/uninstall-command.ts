@@ -8,11 +8,14 @@ import { removeAccounts } from './accounts.ts';
 import { MachineCommand } from './machine-command.ts';
 import {
   agentDirectory,
+  agentFiles,
   clearMachine,
   homeDirectory,
   isUnfinished,
   readMachine,
   variablesFile,
+  volumesDirectory,
+  volumesIn,
 } from './machine.ts';
 import { isPeerHere } from './neighbours.ts';
 import { directoryLeftBehind, Services } from './services.ts';
@@ -23,12 +26,15 @@ export class UninstallCommand extends MachineCommand {
     category: 'This machine',
     description: 'Remove peer, agent and services from this machine.',
     details:
-      'Without --data, the data is kept, and `orion cluster init` starts this machine again with it. The program that you run is kept too.',
-    examples: [['Also remove all data', '$0 uninstall --data']] as [string, string][],
+      'Without --data, the data is kept, and `orion cluster init` starts this machine again with it. Volumes are kept unless you also pass --volumes. The program that you run is kept too.',
+    examples: [['Also remove all data', '$0 uninstall --data --volumes']] as [string, string][],
   };
 
   data = Option.Boolean('--data', false, {
     description: 'Also remove the data: state of the peer, keys, logs and home directory of services',
+  });
+  volumes = Option.Boolean('--volumes', false, {
+    description: 'With --data: also remove the volumes on this machine',
   });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
@@ -40,14 +46,21 @@ export class UninstallCommand extends MachineCommand {
   }
 
   protected override async run(): Promise<void> {
+    if (this.volumes && !this.data) throw new OrionError('USAGE', '--volumes needs --data');
     if (this.hasRunAsRoot()) return;
     const { directory } = this;
     const { programs } = this.context;
     const machine = readMachine(directory);
-    const hasData = this.data && (machine !== undefined || isUnfinished(directory));
+    const volumes = this.data ? volumesIn(directory) : [];
+    const hasVolumes = this.volumes && volumes.length > 0;
+    const hasData = hasVolumes || (this.data && (machine !== undefined || isUnfinished(directory)));
     const services = new Services({ directory, mainFile: programs.mainFile, system: this.system });
     const installed = this.isAboutServices ? services.installed() : [];
-    const found = [...installed, ...(hasData ? [`the data in ${directory}`] : [])];
+    const found = [
+      ...installed,
+      ...(hasData ? [`the data in ${directory}`] : []),
+      ...(hasVolumes ? [`the volumes ${volumes.join(', ')}`] : []),
+    ];
     if (found.length === 0) {
       const hint = machine === undefined ? '' : `; --data removes ${directory}`;
       throw new OrionError('USAGE', `no services of orion are installed here${hint}`);
@@ -62,11 +75,23 @@ export class UninstallCommand extends MachineCommand {
     if (installed.length > 0) await services.remove();
     if (!hasData) return;
     // Unlike rmSync, rm follows no link that a surviving process puts in the place of a directory.
-    this.system.run('rm', '-rf', '--', homeDirectory(directory), agentDirectory(directory));
+    this.system.run(
+      'rm',
+      '-rf',
+      '--',
+      homeDirectory(directory),
+      ...(hasVolumes ? [agentDirectory(directory)] : agentFiles(directory)),
+    );
     clearMachine(directory);
     if (readdirSync(directory).length === 0) rmdirSync(directory);
+    const keepsVolumes = volumes.length > 0 && !hasVolumes;
+    if (keepsVolumes)
+      this.say(
+        `the volumes ${volumes.join(', ')} are kept in ${volumesDirectory(directory)}; \`orion uninstall --data --volumes --data-dir ${directory}\` removes them`,
+      );
     try {
-      if (this.system.isRoot) removeAccounts(directory, this.system);
+      // The files in volumes belong to these users.
+      if (this.system.isRoot && !keepsVolumes) removeAccounts(directory, this.system);
     } catch (error) {
       this.say(`warning: ${messageOf(error)}`);
     }

@@ -82,6 +82,8 @@ export class Draft {
       'metadata.name',
       `it stays "${this.#owner}": the owner is not edited here`,
     );
+    for (const section of Object.keys(manifest?.sections ?? {}))
+      must(false, `spec.${section}`, 'only the service is edited here: use `orion apply` for this');
     must(manifest?.services.length === 1, 'spec.services', 'one service at a time');
     must(
       manifest?.services[0]?.name === this.#name,

@@ -3,7 +3,7 @@
 import type { CommandResult } from '../../model/command.ts';
 import type { Node } from '../../model/objects.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
-import { mountsVolume } from '../../model/services/volumes.ts';
+import { mountsVolume, volumeInUse } from '../../model/services/volumes.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
@@ -31,16 +31,7 @@ function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete'>): Co
     .assignmentsOfNode(nodeName)
     .filter(({ spec }) => spec.desired === 'running' && mountsVolume(spec.workload, name));
   const users = [...new Set([...usedBy, ...running.map(({ spec }) => spec.service)])];
-  if (users.length > 0) {
-    const hint =
-      usedBy.length > 0
-        ? 'delete them, or remove their mounts'
-        : 'wait until the old replicas have been replaced';
-    return refused(
-      'CONFLICT',
-      `The volume "${name}" is mounted by ${users.slice(0, 10).join(', ')}: ${hint}.`,
-    );
-  }
+  if (users.length > 0) return refused('CONFLICT', volumeInUse(name, users));
   overlay.delete(volume);
   const node = overlay.get('node', nodeName);
   if (node !== undefined) {

@@ -5,14 +5,16 @@
 //     may have bindings on several nodes, of which one applies to each revision.
 // B3. A released binding is only a preference, until the next replica binds again.
 // B4. A replica that may use the same data as its successor ends before the successor starts.
+// B5. A volume binds every replica of each service and job that mounts it, and `orion unbind` does not release it.
 
 import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
 import { tmpfsOf } from './container-options.ts';
 import type { Mount } from './container-schema.ts';
 import type { Binding, ReplicaData } from './data-schema.ts';
 import { isHeld, isReady } from './replica.ts';
+import { sharesVolume } from './volumes.ts';
 
-type Storage = Pick<ServiceSpec, 'mounts' | 'image' | 'container'>;
+type Storage = Pick<ServiceSpec, 'mounts' | 'volumes' | 'image' | 'container'>;
 type Bindable = Pick<Service, 'spec' | 'status'>;
 
 /** Only the agent can see what a path is. Until it has reported, these paths count as sockets or devices. */
@@ -34,11 +36,11 @@ export const dataMountsOf = ({ mounts = [] }: Storage): string[] =>
 
 /** The image volumes in `data` that replicas of `spec` still use. */
 export function keptVolumesOf(
-  { container, image, mounts = [] }: Storage,
+  { container, image, mounts = [], volumes = [] }: Storage,
   { imageVolumes }: ReplicaData,
 ): string[] {
   if (image === undefined) return [];
-  const targets = new Set(mounts.map(({ target }) => normalPath(target)));
+  const targets = new Set([...mounts, ...volumes].map(({ target = '' }) => normalPath(target)));
   for (const path of Object.keys(tmpfsOf({ container }))) targets.add(normalPath(path));
   return imageVolumes.filter((path) => !targets.has(normalPath(path)));
 }
@@ -61,26 +63,44 @@ export function bindingOf({ spec, status }: Bindable, index: number): Binding | 
   );
 }
 
-/** The only node on which replica `index` may start. With `everyNode`, each index has its node anyway. */
-export function boundNode(service: Bindable, index: number): string | undefined {
+/** The node of that binding, unless it is released. With `everyNode`, each index has its node anyway. */
+function bindingNode(service: Bindable, index: number): string | undefined {
   const binding = bindingOf(service, index);
   return binding?.released === true || service.spec.everyNode === true ? undefined : binding?.node;
 }
 
+/** The only node on which replica `index` may start, because of a volume (B5) or a binding. */
+export const boundNode = (service: Bindable, index: number): string | undefined =>
+  service.status.volumes?.[0]?.node ?? bindingNode(service, index);
+
+/** True for every node if its data is on several. */
 export const isBoundElsewhere = (
   service: Bindable,
   { index, node }: Pick<Binding, 'index' | 'node'>,
-): boolean => (boundNode(service, index) ?? node) !== node;
+): boolean =>
+  (bindingNode(service, index) ?? node) !== node ||
+  service.status.volumes?.some((one) => one.node !== node) === true;
+
+/** Why replica `index` can start on no node, with a hint, if its data is on several. */
+export function splitData(service: Bindable & Pick<Service, 'metadata'>, index: number): string | undefined {
+  const { volumes: [first, ...others] = [] } = service.status;
+  if (first === undefined || !isBoundElsewhere(service, { index, node: first.node })) return undefined;
+  const start = `its volume ${first.name} is on ${first.node}, but`;
+  const other = others.find(({ node }) => node !== first.node);
+  return other === undefined
+    ? `${start} its other data is on ${bindingNode(service, index)}: copy that, and run \`orion unbind ${service.metadata.name} --to ${first.node}\``
+    : `${start} its volume ${other.name} is on ${other.node}: volumes do not move, so mount only those of one node`;
+}
 
 /** The bindings that restrict placement now. */
 export const activeBindings = (service: Bindable): readonly Binding[] =>
-  (service.status.bindings ?? []).filter(({ index, node }) => boundNode(service, index) === node);
+  (service.status.bindings ?? []).filter(({ index, node }) => bindingNode(service, index) === node);
 
 /** B4: whether `replica` must end before another replica of `service` with its index starts. */
 export function sharesData(service: Bindable, replica: Assignment): boolean {
   const { spec, status } = replica;
   if (isHeld(replica)) return false;
-  if (bindingOf(service, spec.index) !== undefined) return true;
+  if (bindingOf(service, spec.index) !== undefined || sharesVolume(service.spec, spec.workload)) return true;
   if (status.data !== undefined) return usesData(service.spec, status.data);
   if (usesData(service.spec, { mounts: dataMountsOf(spec.workload), imageVolumes: [] })) return true;
   // Its agent has not yet reported whether the image has volumes. It is not serving, so stopping it first
@@ -100,16 +120,24 @@ export function returnHint(node: Node | undefined): string {
   return spec.schedulable === false ? `\`orion node uncordon ${metadata.name}\` lets it run there; ` : '';
 }
 
-export const unbindHint = ({ metadata: { name } }: Pick<Service, 'metadata'>): string =>
-  `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`;
+export function unbindHint({ metadata: { name }, status }: Pick<Service, 'metadata' | 'status'>): string {
+  const volume = status.volumes?.[0]?.name;
+  return volume === undefined
+    ? `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`
+    : `the volume ${volume} does not move; to start without its data, mount a volume with another name`;
+}
 
-/** One line for each bound replica, for `why` and `describe`. */
+/** One line for each volume and each bound replica, for `why` and `describe`. */
 export function bindingLines(service: Service): readonly string[] {
-  return activeBindings(service).map((binding) => {
+  const volumes = (service.status.volumes ?? []).map(
+    ({ name, node }) => `it is bound to ${node} by the volume ${name}`,
+  );
+  const bindings = activeBindings(service).map((binding) => {
     const causes = [
       ...dataMountsOf(service.spec).map((source) => `the writable mount ${source}`),
       ...keptVolumesOf(service.spec, binding).map((path) => `the image's VOLUME ${path}`),
     ];
     return `replica ${binding.index} is bound to ${binding.node} by ${causes.join(' and ')}`;
   });
+  return [...volumes, ...bindings];
 }

@@ -157,6 +157,8 @@ const replicaReasons = {
   SOURCE_FAILED: { cause: 'node' },
   /** The image of its container could not be pulled. The message gives the reason. */
   IMAGE_FAILED: { cause: 'node' },
+  /** A volume that it mounts is not on the node as the cluster recorded it. No other node has it either. */
+  VOLUME_MISSING: { cause: 'program' },
   /** `hooks.beforeStart` failed. The message has its last lines. */
   HOOK_FAILED: { cause: 'program' },
   /** The agent cannot save its set of assignments, and so starts nothing new: its disk is full, for example. */

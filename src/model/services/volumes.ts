@@ -21,3 +21,7 @@ export const writesVolume = ({ volumes }: Mounting, name: string): boolean =>
 
 export const sharesVolume = (a: Mounting, { volumes }: Mounting): boolean =>
   volumes?.some(({ volume }) => mountsVolume(a, volume)) === true;
+
+/** Why a volume cannot be deleted. */
+export const volumeInUse = (name: string, users: readonly string[]): string =>
+  `The volume "${name}" is mounted by ${users.slice(0, 10).join(', ')}: delete them, or remove their mounts and wait for the rollout.`;

@@ -134,6 +134,18 @@ export const keptVolumesSchema = z.strictObject({
   volumes: z.record(z.string(), z.string()),
 });
 
+/** Identifies the directory of a volume (agent/volumes/directories.ts). */
+export const volumeMarkerSchema = z.strictObject({
+  format: z.literal(1),
+  uid: z.string(),
+  epoch: z.int().min(1),
+  /** No program has started on it, so it has no data. */
+  isNew: z.literal(true).optional(),
+  /** While it is empty: the services whose images had nothing to put into it (agent/volumes/seeding.ts). */
+  emptyFor: z.array(z.string()).optional(),
+});
+
+export type VolumeMarker = z.infer<typeof volumeMarkerSchema>;
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 export type AgentIdentity = z.infer<typeof agentIdentitySchema>;
 export type Desired = z.infer<typeof desiredSchema>;

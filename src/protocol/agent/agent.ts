@@ -16,6 +16,7 @@ import { replicaDataSchema } from '../../model/services/data-schema.ts';
 import { healthSchema } from '../../model/services/health.ts';
 import { hookEndSchema, hookRunSchema, hooksSchema } from '../../model/services/hooks.ts';
 import { replicaPinSchema } from '../../model/services/image-pin.ts';
+import { volumeClaimsSchema, volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { newMachineSchema, nonceSchema } from '../api/machines.ts';
 import { logSelectionSchema } from './log-selection.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
@@ -119,6 +120,12 @@ export const agentUpSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
   /** Only to peers with `network`: the on-demand services that this proxy uses. Said on each connection, and after a change. */
   z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
+  /** Only to peers with `volumes`: the directories that it has created and removed. Sent on each connection, until the cluster has recorded them. */
+  z.strictObject({
+    type: z.literal('volumes'),
+    created: z.array(volumeEpochSchema),
+    removed: z.array(volumeIdSchema),
+  }),
   /** Response to `credentials.ask`: its public keys, and the proof that it has them. */
   z.strictObject({ type: z.literal('credentials.offer'), machine: newMachineSchema }),
   /** The agent stops; its services live on. */
@@ -156,6 +163,8 @@ export const assignedSchema = z.strictObject({
   urls: z.record(z.string(), z.string()).optional(),
   /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
   knownData: replicaDataSchema.optional(),
+  /** Only to agents with `volumes`. It may change until the replica starts. */
+  volumes: volumeClaimsSchema,
   /** Only to agents with `mountRules`. */
   mountRules: mountRulesSchema.optional(),
   /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */
@@ -259,6 +268,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('logs.keep'), assignmentIds: z.array(z.string()) }),
   /** To the same: attempts whose runs are gone. */
   z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
+  /** To agents with `volumes`: all deleted volumes whose data the node may still have. */
+  z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),
   z.strictObject({ type: z.literal('logs.close'), streamId: z.int() }),
   /** To agents with `usage`. `service`: of its replicas; absent: of the node. */

@@ -36,7 +36,8 @@ function changeOf(before: Assignment | undefined, after: Assignment | undefined)
   if (now !== undefined) {
     const isSame = old !== undefined && desiredOf(old) === desiredOf(now) && old.spec.held === now.spec.held;
     const isChecked = old?.spec.health === now.spec.health && old?.spec.onIsolation === now.spec.onIsolation;
-    if (isSame && isChecked && old.spec.pin === now.spec.pin) return undefined;
+    const startsAlike = old?.spec.pin === now.spec.pin && old?.spec.volumes === now.spec.volumes;
+    if (isSame && isChecked && startsAlike) return undefined;
     return { type: 'put', assignment: assigned(now) };
   }
   return old === undefined ? undefined : { type: 'delete', assignmentId: old.metadata.name };
@@ -52,7 +53,7 @@ function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
   const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, held, knownData } =
     spec;
-  const { pin, pullsImage, mountRules } = spec;
+  const { pin, pullsImage, mountRules, volumes } = spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -70,5 +71,6 @@ function assigned(assignment: Assignment): Assigned {
     ...(held !== undefined && { held }),
     ...(knownData !== undefined && { knownData }),
     ...(mountRules !== undefined && { mountRules }),
+    ...(volumes !== undefined && { volumes }),
   };
 }

@@ -51,6 +51,7 @@ import { nodeOf } from './speaking-for.ts';
 import { FleetTraffic } from './traffic.ts';
 import { Tunnels } from './tunnels.ts';
 import { FleetUsage } from './usage.ts';
+import { nodesWithDeletions } from './volumes.ts';
 
 export interface DispatcherOptions {
   readonly controlPlane: ControlPlane;
@@ -347,6 +348,9 @@ export class Dispatcher implements LogSource, SessionHost {
     for (const { after } of changes) {
       if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
       this.#liveSession(after.metadata.name)?.end('its node was given up'); // G4, before it is sent what it lost
+    }
+    for (const { metadata, status } of nodesWithDeletions(changes)) {
+      this.#liveSession(metadata.name)?.sendDeletedVolumes(status.deletedVolumes ?? []);
     }
     for (const [node, assigned] of changesByNode(changes)) {
       this.#byNode.get(node)?.session.sendChanges(index, assigned);

@@ -23,6 +23,7 @@ import type { Pacer } from '../../lib/pacer.ts';
 import { type Capability, parseTolerant } from '../../model/capabilities.ts';
 import type { Event, Resources } from '../../model/objects.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
+import type { VolumeId } from '../../model/services/volume-schema.ts';
 import {
   agentProtocolVersion,
   agentUpSchema,
@@ -45,6 +46,7 @@ import { ReportQueue } from './reports.ts';
 import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
 import type { FleetTraffic } from './traffic.ts';
+import { VolumeReports } from './volumes.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
 
@@ -115,6 +117,7 @@ export class Session {
   readonly #socket: WebSocket;
   readonly #openedMs: number;
   readonly #proxy: ProxyReports;
+  readonly #volumes: VolumeReports;
   /** The active level when its agent registered. */
   #level = 0;
   #lastMessageMs: number;
@@ -139,6 +142,7 @@ export class Session {
     this.#host = host;
     this.history = new HistoryRequests(host.clock, (message) => this.send(message));
     this.#proxy = new ProxyReports(this, host);
+    this.#volumes = new VolumeReports(this, host);
     this.#socket = socket;
     this.#openedMs = host.clock.monotonicMs();
     this.#lastMessageMs = this.#openedMs;
@@ -217,6 +221,11 @@ export class Session {
     if (state.kind !== 'live' || state.cancelCatchUp !== undefined || !this.capabilities.has('hooks')) return;
     if (this.#host.controlPlane.controlTerm() === this.term) this.send(message);
     else this.#catchUpLater(state); // S1
+  }
+
+  /** A committed deletion is final, so it may be sent whatever the term. */
+  sendDeletedVolumes(volumes: readonly VolumeId[]): void {
+    if (this.capabilities.has('volumes')) this.send({ type: 'volumes.remove', volumes: [...volumes] });
   }
 
   #catchUpLater(state: Live): void {
@@ -358,6 +367,9 @@ export class Session {
       case 'demand':
         if (state.kind === 'live') this.#host.demand.onReport(state.agent.nodeId, message.demand);
         return;
+      case 'volumes':
+        if (state.kind === 'live') this.#volumes.onReport(state.agent.nodeId, message);
+        return;
       case 'credentials.offer':
         if (state.kind === 'live') this.#host.onOffer(this, state.agent.nodeId, message.machine);
         return;
@@ -471,6 +483,9 @@ export class Session {
       heartbeatMs: limits.agentHeartbeatMs,
       peers,
     });
+    // Before the set, which may have a new volume of the same name.
+    const deleted = view.nodes.get(agent.nodeId)?.status.deletedVolumes;
+    if (deleted !== undefined) this.sendDeletedVolumes(deleted);
     this.#sendSet(state); // S2
     this.#host.onLive(this, agent.nodeId);
     reports.start();

@@ -47,7 +47,10 @@ export function refusalForDeveloper(
 /** Why a developer may neither change `owner` nor run commands in it. Undefined if they may. */
 export function protectionOf(view: View, owner: Owner | undefined): string | undefined {
   if (owner === undefined || !isEnforced(view)) return undefined;
-  const privilege = ownPrivilegeOf(view, owner) ?? joinedPrivilegeOf(view, programsOf(view, owner));
+  const privilege =
+    ownPrivilegeOf(view, owner) ??
+    joinedPrivilegeOf(view, programsOf(view, owner)) ??
+    volumePrivilegeOf(view, programsOf(view, owner));
   return privilege && needsAdmin(owner, privilege);
 }
 
@@ -71,6 +74,25 @@ function joinedPrivilegeOf(view: View, programs: readonly Program[]): string | u
   return undefined;
 }
 
+/** A privileged container may run what it finds in its volumes. */
+function volumePrivilegeOf(view: View, programs: readonly Program[]): string | undefined {
+  const written = programs.flatMap(({ volumes = [] }) => volumes).filter(({ readOnly }) => readOnly !== true);
+  for (const name of new Set(written.map(({ volume }) => volume))) {
+    for (const user of view.table('volume').get(name)?.status.usedBy ?? []) {
+      const owner = ownerNamed(view, user);
+      const privilege = owner && ownPrivilegeOf(view, owner);
+      if (privilege !== undefined) return `writes to the volume "${name}" of "${user}" that ${privilege}`;
+    }
+  }
+  return undefined;
+}
+
+/** `name`: a service name or `job/NAME`. */
+function ownerNamed(view: View, name: string): Owner | undefined {
+  const job = jobNameOf(name);
+  return job === undefined ? view.services.get(name) : view.table('job').get(job);
+}
+
 function programsOf(view: View, { kind, metadata, spec }: Owner): readonly Program[] {
   // Hooks and `exec` reach replicas of older revisions, and a failed rollout reverts to the last complete
   // one.
@@ -89,13 +111,7 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
     return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
   }
   if (!('name' in command)) return undefined;
-  if (command.kind.startsWith('service.')) {
-    const job = jobNameOf(command.name);
-    return protectionOf(
-      view,
-      job === undefined ? view.services.get(command.name) : view.table('job').get(job),
-    );
-  }
+  if (command.kind.startsWith('service.')) return protectionOf(view, ownerNamed(view, command.name));
   const isReserved =
     command.kind.startsWith('setting.') && isAdminSetting(command.name, view.settings.get(command.name));
   return isReserved
@@ -130,7 +146,8 @@ function reasonForSpec(view: View, next: Owner, old: Owner | undefined): string 
   );
   const privilege =
     privilegeOf(next.spec, { directories: directoriesIn(view), inherited }) ??
-    joinedPrivilegeOf(view, [next.spec]);
+    joinedPrivilegeOf(view, [next.spec]) ??
+    volumePrivilegeOf(view, [next.spec]);
   return privilege && needsAdmin(next, privilege);
 }
 

@@ -16,7 +16,7 @@ import {
   freeWithout,
 } from '../../model/scheduling/fit.ts';
 import { proxyType } from '../../model/scheduling/node.ts';
-import { bindingLines, boundNode, returnHint, unbindHint } from '../../model/services/binding.ts';
+import { bindingLines, boundNode, returnHint, splitData, unbindHint } from '../../model/services/binding.ts';
 import {
   holdsSlot,
   isReady,
@@ -214,15 +214,23 @@ export function withBinding(
     nodes,
   }: { readonly service: Service; readonly index: number | undefined; readonly nodes: readonly Node[] },
 ): NodeVerdict[] {
-  const bound = index === undefined ? undefined : boundNode(service, index);
+  if (index === undefined) return verdicts;
+  const bound = boundNode(service, index);
   if (bound === undefined) return verdicts;
   const own = nodes.find(({ metadata }) => metadata.name === bound);
-  const remedy = `replica ${index} starts only on ${bound}: ${returnHint(own)}${unbindHint(service)}`;
+  const split = splitData(service, index);
+  const remedy =
+    split ?? `replica ${index} starts only on ${bound}: ${returnHint(own)}${unbindHint(service)}`;
   return verdicts.map(({ node, fits, filters }) => {
-    const passed = node === bound;
+    const passed = node === bound && split === undefined;
     const verdict = passed
       ? { filter: 'data', passed, detail: 'has its data' }
-      : { filter: 'data', passed, detail: `is on ${bound}`, remedy };
+      : {
+          filter: 'data',
+          passed,
+          detail: split === undefined ? `is on ${bound}` : 'is on several nodes',
+          remedy,
+        };
     return { node, fits: fits && passed, filters: [...filters, verdict] };
   });
 }

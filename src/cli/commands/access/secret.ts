@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { buffer } from 'node:stream/consumers';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { randomLengths, randomSecret } from '../../../lib/random-secret.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { unreadable } from '../../project/input-text.ts';
@@ -22,13 +23,16 @@ export class SecretSetCommand extends OutputCommand {
     examples: [
       ['From a file', '$0 secret set tls-key -f tls.key'],
       ['From standard input', 'pass show db | $0 secret set db-password -f -'],
+      ['32 random letters and digits', '$0 secret set session-key --random'],
     ] as [string, string][],
   };
 
   name = Option.String({ name: 'NAME' });
   file = Option.String('-f,--file', {
-    required: true,
     description: 'Read the secret from a file; - is standard input',
+  });
+  random = Option.Boolean('--random', false, {
+    description: `Generate ${randomLengths.default} random letters and digits`,
   });
 
   protected override async run(): Promise<void> {
@@ -46,6 +50,9 @@ export class SecretSetCommand extends OutputCommand {
   }
 
   async #given(): Promise<Buffer> {
+    if (this.random === (this.file !== undefined))
+      throw new OrionError('USAGE', 'pass either -f FILE or --random');
+    if (this.file === undefined) return Buffer.from(randomSecret({ random: randomLengths.default }));
     if (this.file === '-') return buffer(this.context.stdin);
     try {
       return readFileSync(this.file);

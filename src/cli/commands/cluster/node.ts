@@ -94,7 +94,8 @@ export class NodeDrainCommand extends NodeCommand {
 
   #listBound(services: readonly Service[]): void {
     for (const service of services) {
-      if (!activeBindings(service).some(({ node }) => node === this.name)) continue;
+      const data = [...activeBindings(service), ...(service.status.volumes ?? [])];
+      if (!data.some(({ node }) => node === this.name)) continue;
       const name = objectName('service', service.metadata.name);
       this.say(`${name} does not move, because its data is on this node: ${unbindHint(service)}`);
     }

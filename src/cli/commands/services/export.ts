@@ -1,12 +1,14 @@
 // `orion export NAME…`: services and jobs as a manifest that can be applied again.
 
 import { Option } from 'clipanion';
-import { OrionError } from '../../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { collectionOf } from '../../../model/kinds.ts';
 import { briefService, inOrder } from '../../../model/manifest/brief-service.ts';
 import { askedIn, askedInJob, documentOf, togetherFor } from '../../../model/manifest/manifest.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
-import type { Job, Service } from '../../../model/objects.ts';
+import type { Job, Secret, Service, Volume } from '../../../model/objects.ts';
+import { secretsOf } from '../../../model/security/secret-references.ts';
+import { mountsVolume } from '../../../model/services/volumes.ts';
 import { nameOfKind, parseName } from '../../kinds.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { manifestText, type Remark } from '../../project/import/manifest-text.ts';
@@ -18,7 +20,7 @@ export class ExportCommand extends ClientCommand {
     category: 'Services',
     description: 'Print services and jobs as a manifest that can be applied again.',
     details:
-      'The manifest includes the routes to the services and omits default values. Files stored in the cluster are referenced by digest.',
+      'The manifest includes the routes to the services, their volumes and generated secrets without the contents, and omits default values. Files stored in the cluster are referenced by digest.',
     examples: [
       ['Export a service', '$0 export hello > orion.yaml'],
       ['Export several services and jobs to one file', '$0 export web db job/backup > orion.yaml'],
@@ -30,8 +32,25 @@ export class ExportCommand extends ClientCommand {
   protected override async run(): Promise<void> {
     const objects = await objectsNow(this.client(), ['Service', 'Route', 'Job']);
     const chosen = [...new Set(this.names.map((text) => workloadNamed(text, objects)))];
-    const texts = [...new Set(chosen.map(ownerOf))].map((owner) => exported(owner, chosen, objects));
+    const hasVolumes = chosen.some(({ spec }) => spec.volumes !== undefined);
+    const volumes = hasVolumes ? (await this.client().listAll('volumes')).items : [];
+    const secrets = await this.#secretsOf(chosen);
+    const texts = [...new Set(chosen.map(ownerOf))].map((owner) =>
+      exported(owner, chosen, { objects, volumes, secrets }),
+    );
     this.print(texts.join('---\n'));
+  }
+
+  /** None for a role that may not list them. */
+  async #secretsOf(chosen: readonly Workload[]): Promise<readonly Secret[]> {
+    if (chosen.every(({ spec }) => secretsOf(spec).size === 0)) return [];
+    try {
+      return (await this.client().listAll('secrets')).items;
+    } catch (error) {
+      if (!isOrionError(error, 'FORBIDDEN')) throw error;
+      this.say('warning: spec.secrets is left out, because only the role developer may list secrets');
+      return [];
+    }
   }
 }
 
@@ -48,7 +67,27 @@ function workloadNamed(text: string, objects: Objects): Workload {
 
 const ownerOf = ({ metadata }: Workload): string => metadata.owner ?? metadata.name;
 
-function exported(owner: string, chosen: readonly Workload[], objects: Objects): string {
+interface Known {
+  readonly objects: Objects;
+  readonly volumes: readonly Volume[];
+  readonly secrets: readonly Secret[];
+}
+
+/** The volumes and the generated secrets that the `workloads` of `owner` use. */
+function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
+  const volumes = known.volumes
+    .filter(({ metadata }) => workloads.some(({ spec }) => mountsVolume(spec, metadata.name)))
+    .map(({ metadata }) => ({ name: metadata.name, ...(metadata.owner !== owner && { external: true }) }));
+  const secrets = known.secrets.flatMap(({ metadata: { name }, spec: { generated } }) =>
+    generated !== undefined && workloads.some(({ spec }) => secretsOf(spec).has(name))
+      ? { name, ...generated }
+      : [],
+  );
+  return { ...(volumes.length > 0 && { volumes }), ...(secrets.length > 0 && { secrets }) };
+}
+
+function exported(owner: string, chosen: readonly Workload[], known: Known): string {
+  const { objects } = known;
   const isOwn = (one: Workload): boolean => ownerOf(one) === owner;
   const services = chosen.filter((one) => one.kind === 'Service').filter(isOwn);
   const jobs = chosen.filter((one) => one.kind === 'Job').filter(isOwn);
@@ -67,6 +106,7 @@ function exported(owner: string, chosen: readonly Workload[], objects: Objects):
     ...(services.length > 0 && { services: services.map(written) }),
     ...(routes.length > 0 && { routes: manifest.spec.routes }),
     ...(jobs.length > 0 && { jobs: jobs.map(written) }),
+    ...sectionsOf(owner, [...services, ...jobs], known),
   };
   const more = (['Service', 'Job'] as const)
     .filter((kind) => objects.of(kind).some((one) => isOwn(one) && !chosen.includes(one)))

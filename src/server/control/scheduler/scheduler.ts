@@ -23,7 +23,7 @@
 // D10. A plugin's scores rank the nodes that fit, after `spreadBy` and before the strategy. They never make a
 //      node fit.
 // D11. A bound replica goes only to the node that has its data; a released one goes there if it fits
-//      (src/model/services/binding.ts).
+//      (src/model/services/binding.ts). A new volume counts as being on the node of its first replica in this pass.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../../../model/scheduling/avoidance.ts';
@@ -38,8 +38,9 @@ import {
   freeWith,
   freeWithout,
 } from '../../../model/scheduling/fit.ts';
-import { bindingOf, boundNode, returnHint, unbindHint } from '../../../model/services/binding.ts';
+import { bindingOf, boundNode, returnHint, splitData, unbindHint } from '../../../model/services/binding.ts';
 import { isLive, priorityOf } from '../../../model/services/replica.ts';
+import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import type { View } from '../../state/view.ts';
 import { isLeaving } from '../services/slots.ts';
 import { type Candidate, Candidates } from './candidates.ts';
@@ -119,6 +120,8 @@ export class SchedulingPass {
   /** The most recent search, and the service whose replicas it counts. */
   #last: { readonly service: Service; readonly search: Search } | undefined;
   readonly #troubled = new Map<Service, ReadonlySet<string>>();
+  /** D11. By the name of a volume. */
+  readonly #volumeNodes = new Map<string, string>();
   #leaving: ReadonlyMap<string, readonly Assignment[]> | undefined;
 
   constructor(options: SchedulingOptions) {
@@ -131,7 +134,8 @@ export class SchedulingPass {
   }
 
   /** Chooses a node for replica `index` of `service`, which replaces `replaced`. It then counts as placed. */
-  place(service: Service, index: number, replaced: readonly Assignment[] = []): Placement {
+  place(stored: Service, index: number, replaced: readonly Assignment[] = []): Placement {
+    const service = this.#withNewVolumes(stored);
     const search = this.#searchFor(service);
     const wanted = { index, replaced };
     const chosen = this.#choose(search, service, wanted);
@@ -142,7 +146,21 @@ export class SchedulingPass {
     this.#all().add(chosen.candidate, service);
     search.count(chosen);
     this.#maybeBar(search, service, chosen);
+    for (const name of volumeNamesOf(service.spec)) this.#volumeNodes.set(name, nameOf(chosen));
     return { kind: 'placed', node: nameOf(chosen) };
+  }
+
+  /** D11. */
+  #withNewVolumes(service: Service): Service {
+    const { spec, status } = service;
+    if (spec.volumes === undefined || status.volumes !== undefined) return service;
+    const volumes = volumeNamesOf(spec).flatMap((name) => {
+      const node = this.#volumeNodes.get(name);
+      return node === undefined ? [] : [{ name, node }];
+    });
+    return volumes.length === 0
+      ? service
+      : { ...service, status: { ...status, volumes: volumes.slice(0, 1) } };
   }
 
   /** Like `place`, as if the assignments `freed` were gone, and without placing anything. */
@@ -213,7 +231,8 @@ export class SchedulingPass {
   #choose(search: Search, service: Service, wanted: Wanted): Place | undefined {
     const { placement, everyNode } = service.spec;
     const isScored = this.#options.scores?.of(service) !== undefined;
-    const hasNode = everyNode === true || bindingOf(service, wanted.index) !== undefined;
+    const hasNode =
+      everyNode === true || (service.status.volumes ?? bindingOf(service, wanted.index)) !== undefined;
     return placement.strategy !== 'spread' || hasNode || isScored
       ? this.#best(search, search.usable(), service, wanted)
       : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
@@ -239,6 +258,9 @@ export class SchedulingPass {
   }
 
   #unplaced(search: Search, service: Service, index: number): Unplaced {
+    const split = splitData(service, index);
+    if (split !== undefined)
+      return { kind: 'unplaced', explanation: split, lacksCapacity: false, isProvisional: false };
     const bound = boundNode(service, index);
     const node = bound ?? nodeOfIndex(service, index);
     const place = node === undefined ? undefined : search.placeOn(node);
@@ -407,6 +429,7 @@ function stateOfBoundNode(
  * (src/model/scheduling/every-node.ts).
  */
 function permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
+  if (splitData(service, index) !== undefined) return [];
   const required = nodeOfIndex(service, index) ?? boundNode(service, index);
   const node = required ?? bindingOf(service, index)?.node;
   if (node === undefined) return places;

@@ -180,6 +180,11 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   if (node !== undefined && owner.spec.everyNode === true) {
     return refused('CONFLICT', `"${name}" runs on every node, so its replicas cannot move.`);
   }
+  const volume = owner.status.volumes?.find((one) => one.node !== node);
+  if (volume !== undefined) {
+    const message = `"${name}" mounts the volume "${volume.name}", which stays on ${volume.node}. To start without its data, mount a volume with another name.`;
+    return refused('CONFLICT', message);
+  }
   const chosen = index === undefined ? strandedIndexes(overlay, owner) : [index]; // D5
   const bindings = unboundBindings(owner, node).filter(
     (one) => chosen.length === 0 || chosen.includes(one.index),

@@ -1,0 +1,117 @@
+// The directories of volumes, in `volumes/` of the agent's directory. Only the agent can change the first two levels.
+//
+//   NAME/volume.json   the marker, with the uid and the epoch
+//   NAME/data/         the files of the services
+//   .new.NAME.*/       a volume that is being created
+//   .deleted.UID/      one that is being removed
+//
+// D1. A volume appears with one rename, complete and durable. It disappears with one, too.
+// D2. A directory is removed only if its marker has the uid of a deleted volume, or says that no program has started on it.
+// D3. Directories are 0700, until a program that is not root needs the path.
+
+import { execFile } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { VolumeId } from '../../src/model/services/volume-schema.ts';
+import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
+import { readWhole, writeWhole } from '../files.ts';
+import { dataName, volumesDirectoryOf } from './paths.ts';
+
+export const markerName = 'volume.json';
+
+const run = promisify(execFile);
+
+export class VolumeDirectories {
+  readonly #root: string;
+
+  constructor(agentDirectory: string) {
+    this.#root = volumesDirectoryOf(agentDirectory);
+  }
+
+  /** Without links: an operator may have moved `volumes/` to another disk. */
+  pathOf(name: string): string {
+    return join(fs.existsSync(this.#root) ? fs.realpathSync(this.#root) : this.#root, name);
+  }
+
+  dataOf(name: string): string {
+    return join(this.pathOf(name), dataName);
+  }
+
+  hasData(name: string): boolean {
+    return isDirectory(this.dataOf(name));
+  }
+
+  /** Throws CONFIG_INVALID if it is damaged. */
+  markerOf(name: string): VolumeMarker | undefined {
+    return readWhole(join(this.pathOf(name), markerName), volumeMarkerSchema);
+  }
+
+  mark(name: string, marker: VolumeMarker): void {
+    writeWhole(join(this.pathOf(name), markerName), marker);
+  }
+
+  /** D3. */
+  openPath(name: string): void {
+    fs.chmodSync(this.pathOf(name), 0o711);
+  }
+
+  /** D1. `fill` creates `data` in the directory that it is given, and returns the marker. */
+  async create(name: string, fill: (directory: string) => Promise<VolumeMarker>): Promise<void> {
+    await this.stage(name, async (staged) => {
+      writeWhole(join(staged, markerName), await fill(staged));
+      fs.renameSync(staged, this.pathOf(name));
+      syncDirectory(this.#root);
+    });
+  }
+
+  /** Runs `work` with an empty directory on the file system of the volumes, and removes what is left of it. */
+  async stage(name: string, work: (directory: string) => Promise<void>): Promise<void> {
+    if (fs.mkdirSync(this.#root, { recursive: true, mode: 0o700 }) !== undefined)
+      syncDirectory(join(this.#root, '..'));
+    await this.#removeStaged(name);
+    try {
+      await work(fs.mkdtempSync(this.pathOf(`.new.${name}.`)));
+    } finally {
+      await this.#removeStaged(name);
+    }
+  }
+
+  /** D1, D2. Frees the name; {@link purge} removes the files. */
+  retire({ name, uid }: VolumeId): void {
+    if (this.markerOf(name)?.uid !== uid) return;
+    fs.renameSync(this.pathOf(name), this.pathOf(`.deleted.${uid}`));
+    syncDirectory(this.#root);
+  }
+
+  purge({ uid }: VolumeId): Promise<void> {
+    return removeAll(this.pathOf(`.deleted.${uid}`));
+  }
+
+  async #removeStaged(name: string): Promise<void> {
+    for (const entry of fs.readdirSync(this.#root)) {
+      if (entry.startsWith(`.new.${name}.`)) await removeAll(this.pathOf(entry));
+    }
+  }
+}
+
+/** False for a link. */
+export const isDirectory = (path: string): boolean =>
+  fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+
+/** Unlike fs.rm, rm(1) follows no link that a service puts in the place of a directory meanwhile. */
+export async function removeAll(path: string): Promise<void> {
+  if (!fs.existsSync(path)) return;
+  // Only root can empty a read-only directory. If this fails, rm reports why.
+  if (process.getuid?.() !== 0) await run('chmod', ['-R', 'u+rwX', path]).catch(() => {});
+  await run('rm', ['-rf', '--', path]);
+}
+
+export function syncDirectory(path: string): void {
+  const directory = fs.openSync(path, 'r');
+  try {
+    fs.fsyncSync(directory);
+  } finally {
+    fs.closeSync(directory);
+  }
+}

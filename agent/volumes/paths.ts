@@ -1,0 +1,39 @@
+// Where volumes are on a node, and how replicas get to see them.
+
+import { realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
+import { volumeVariableOf } from '../../src/model/services/volumes.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+
+export const volumesDirectoryOf = (agentDirectory: string): string => join(agentDirectory, 'volumes');
+
+/** The part of a volume's directory that services see. */
+export const dataName = 'data';
+
+const sourceOf = (agentDirectory: string, { volume, subPath = '' }: VolumeMount): string =>
+  join(volumesDirectoryOf(agentDirectory), volume, dataName, subPath);
+
+/** The data of the volume that `source` is in. Follows only the links above the volume's own directory. */
+export function realDataOf(source: string, mount: VolumeMount): string {
+  const within = join(mount.volume, dataName, mount.subPath ?? '');
+  return join(realpathSync(source.slice(0, -within.length)), mount.volume, dataName);
+}
+
+/**
+ * `assigned` with a mount or a variable for each of its volumes, so that runtimes need not know them. The mounts are `shared`: such
+ * a source is never created, and is not reported as data.
+ */
+export function withVolumePaths(agentDirectory: string, assigned: Assigned): Assigned {
+  const { workload } = assigned;
+  if (workload.volumes === undefined) return assigned;
+  const env = { ...workload.env };
+  const mounts = [...(workload.mounts ?? [])];
+  for (const mount of workload.volumes) {
+    const { volume, target, readOnly } = mount;
+    const source = sourceOf(agentDirectory, mount);
+    if (target === undefined) env[volumeVariableOf(volume)] = source;
+    else mounts.push({ source, target, shared: true, ...(readOnly === true && { readOnly }) });
+  }
+  return { ...assigned, workload: { ...workload, env, ...(mounts.length > 0 && { mounts }) } };
+}

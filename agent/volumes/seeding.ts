@@ -1,0 +1,116 @@
+// The first content of a volume.
+//
+// S1. A container's volume starts with the files, modes and owner that its image has at the target. The engine copies them into a
+//     directory that no service can reach, so the agent never unpacks an image itself.
+// S2. Device files are dropped: they would give processes the disks of the node.
+// S3. Services that share a volume start in any order. So while it is empty, the image of each gets one chance to fill it, as with
+//     Docker. The copy is complete and durable before its first file moves in, and the next start finishes an interrupted move.
+
+import { execFile } from 'node:child_process';
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
+import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Runtime } from '../runtimes/runtime.ts';
+import type { SystemUser } from '../users/users.ts';
+import { isDirectory, removeAll, syncDirectory, type VolumeDirectories } from './directories.ts';
+import { dataName } from './paths.ts';
+
+const run = promisify(execFile);
+
+const isRoot = (): boolean => process.getuid?.() === 0;
+
+/** A replica and its mount of the volume. */
+export interface Seeder {
+  readonly assigned: Assigned;
+  readonly mount: VolumeMount;
+  readonly runtime: Runtime;
+  /** The user of processes, if it is not the agent's. */
+  readonly user: SystemUser | undefined;
+}
+
+/** Creates `data` in the empty `directory`. Returns what the marker must record. */
+export async function seed(directory: string, seeder: Seeder): Promise<Pick<VolumeMarker, 'emptyFor'>> {
+  const { assigned, mount, runtime, user } = seeder;
+  const data = join(directory, dataName);
+  if (runtime.copyFromImage === undefined) {
+    fs.mkdirSync(data, 0o755);
+    if (user !== undefined) fs.chownSync(data, user.uid, user.gid);
+    return {};
+  }
+  const hasCopied = mount.subPath === undefined && (await copyImage(seeder, directory));
+  if (!hasCopied) await runtime.createMountSource(assigned, data);
+  return isRoot() && isEmpty(data) ? { emptyFor: [assigned.service] } : {};
+}
+
+/** S1, S2. Creates `data` in the empty directory `staged`. False if the image has nothing at the target. */
+async function copyImage(
+  { assigned, mount: { target = '' }, runtime }: Seeder,
+  staged: string,
+): Promise<boolean> {
+  const data = join(staged, dataName);
+  // Root gives this directory to a rootless engine. Any other agent could not move the copy out of it.
+  const directory = isRoot() ? fs.mkdtempSync(join(staged, 'copy-')) : staged;
+  if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);
+  await runtime.copyFromImage?.(assigned, { path: target, directory });
+  const [copy] = fs.readdirSync(directory);
+  if (copy !== undefined) fs.renameSync(join(directory, copy), data);
+  if (directory !== staged) fs.rmdirSync(directory);
+  if (copy === undefined) return false;
+  if (!isDirectory(data))
+    throw new Error(`${target} is not a directory in the image ${assigned.workload.image}`);
+  if (isRoot()) await run('find', [data, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete']);
+  await run('sync', ['-f', staged]);
+  return true;
+}
+
+/** S3. Returns the marker as it must be afterwards. */
+export async function seedLate(
+  directories: VolumeDirectories,
+  marker: VolumeMarker,
+  seeder: Seeder,
+): Promise<VolumeMarker> {
+  const { emptyFor, ...filled } = marker;
+  if (emptyFor === undefined) return marker;
+  const { assigned, mount, runtime } = seeder;
+  const data = directories.dataOf(mount.volume);
+  const incoming = join(dirname(data), 'incoming');
+  if (!isDirectory(incoming)) {
+    if (!isEmpty(data)) return filled;
+    const mayFill =
+      runtime.copyFromImage !== undefined && mount.subPath === undefined && mount.readOnly !== true;
+    if (!mayFill || emptyFor.includes(assigned.service)) return marker;
+    await directories.stage(mount.volume, async (staged) => {
+      if (!(await copyImage(seeder, staged))) return;
+      fs.renameSync(join(staged, dataName), incoming);
+      syncDirectory(dirname(incoming));
+    });
+  }
+  if (isDirectory(incoming)) await moveInto(data, incoming);
+  return isEmpty(data) ? { ...marker, emptyFor: [...emptyFor, assigned.service] } : filled;
+}
+
+/** `data` must stay the same directory, because other containers may have mounted it. A rename follows no link. */
+async function moveInto(data: string, incoming: string): Promise<void> {
+  const { uid, gid, mode } = fs.lstatSync(incoming);
+  fs.chownSync(data, uid, gid);
+  fs.chmodSync(data, mode);
+  for (const name of fs.readdirSync(incoming, 'buffer')) {
+    const within = (directory: string): Buffer => Buffer.concat([Buffer.from(`${directory}/`), name]);
+    if (fs.lstatSync(within(data), { throwIfNoEntry: false }) === undefined)
+      fs.renameSync(within(incoming), within(data));
+  }
+  syncDirectory(data);
+  await removeAll(incoming);
+}
+
+function isEmpty(path: string): boolean {
+  const directory = fs.opendirSync(path);
+  try {
+    return directory.readSync() === null;
+  } finally {
+    directory.closeSync();
+  }
+}

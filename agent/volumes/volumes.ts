@@ -1,0 +1,215 @@
+// The volumes of this node: the replica step that creates and verifies them, and their removal (src/features/volumes/schema.ts).
+//
+// V1. A directory is created only while the leader calls the volume new. The replica then waits until the log has the report, so
+//     the cluster never takes a volume with data for a new one.
+// V2. Every start needs the marker with the volume's uid and epoch.
+// V3. Data is removed only when the leader sends its uid, and after the last replica with that uid has left. A directory that the
+//     cluster does not know, as after a restore, stays, and blocks a new volume of its name.
+// V4. The operations on one name run one at a time.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { isDeepStrictEqual } from 'node:util';
+import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
+import type {
+  VolumeClaim,
+  VolumeEpoch,
+  VolumeId,
+  VolumeMount,
+} from '../../src/model/services/volume-schema.ts';
+import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
+import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
+import type { Runtimes } from '../runtimes/runtimes.ts';
+import type { SystemUser } from '../users/users.ts';
+import { markerName, VolumeDirectories } from './directories.ts';
+import { seed, type Seeder, seedLate } from './seeding.ts';
+
+/** How often a waiting replica looks at its assignment. */
+const pollMs = 50;
+
+export interface VolumesOptions {
+  /** The agent's directory. */
+  readonly directory: string;
+  readonly runtimes: Runtimes;
+  /** The user of processes, if it is not the agent's. */
+  readonly user: SystemUser | undefined;
+  /** All replicas on this node, running or not. */
+  readonly assigned: () => readonly Assigned[];
+  readonly send: (message: Extract<AgentUp, { type: 'volumes' }>) => void;
+  readonly log: Log;
+}
+
+export class Volumes {
+  readonly #options: VolumesOptions;
+  readonly #directories: VolumeDirectories;
+  /** V1: one for each replica that waits. */
+  readonly #created = new Set<VolumeEpoch>();
+  /** V3, by uid: the deletions that the leader sent last. */
+  #deleted = new Map<string, { readonly volume: VolumeId; state: 'waiting' | 'removing' | 'removed' }>();
+  /** V4, by name: the last operation. */
+  readonly #turns = new Map<string, Promise<unknown>>();
+
+  readonly step: ReplicaStep = {
+    name: 'volumes',
+    run: (launch) =>
+      launch.replica.assigned.workload.volumes === undefined ? undefined : this.#provideAll(launch),
+    teardown: (_assigned, cause) => {
+      if (cause === 'removed') this.#removeUnused();
+    },
+  };
+
+  constructor(options: VolumesOptions) {
+    this.#options = options;
+    this.#directories = new VolumeDirectories(options.directory);
+  }
+
+  /** Sends what the cluster has not recorded yet, if anything. */
+  report(): void {
+    const created = [...this.#created];
+    const removed = [...this.#deleted.values()]
+      .filter(({ state }) => state === 'removed')
+      .map(({ volume }) => volume);
+    if (created.length + removed.length > 0) this.#options.send({ type: 'volumes', created, removed });
+  }
+
+  onDeleted(volumes: readonly VolumeId[]): void {
+    this.#deleted = new Map(
+      volumes.map((volume) => [volume.uid, this.#deleted.get(volume.uid) ?? { volume, state: 'waiting' }]),
+    );
+    this.#removeUnused();
+  }
+
+  async #provideAll(launch: Launch): Promise<Failure | undefined> {
+    const { volumes = [] } = launch.replica.assigned.workload;
+    // Whole volumes first: only their mounts get the files of the image.
+    for (const mount of volumes.toSorted((a, b) => Number('subPath' in a) - Number('subPath' in b))) {
+      const problem = await launch
+        .waitFor(`its volume ${mount.volume}`, this.#provide(launch, mount))
+        .catch((error: unknown) => {
+          if (isOrionError(error, 'CONFIG_INVALID'))
+            return `the marker of the volume ${mount.volume} is damaged or from a later version: restore ${this.#markerPath(mount.volume)}`;
+          throw error;
+        });
+      if (problem !== undefined || !launch.isWanted()) return failureIf('VOLUME_MISSING', problem);
+    }
+    return undefined;
+  }
+
+  /** Returns why the replica cannot use the volume. */
+  async #provide(launch: Launch, mount: VolumeMount): Promise<string | undefined> {
+    const { volume: name } = mount;
+    const { assigned } = launch.replica;
+    const { runtimes, user } = this.#options;
+    const seeder: Seeder = { assigned, mount, runtime: runtimes[assigned.workload.runtime], user };
+    const claimNow = (): VolumeClaim | undefined => launch.latest().volumes?.find((one) => one.name === name);
+    const waitWhile = async (holds: () => boolean): Promise<void> => {
+      while (launch.isWanted() && holds()) await sleep(pollMs);
+    };
+    while (launch.isWanted()) {
+      const claim = claimNow();
+      if (claim === undefined)
+        return `the volume ${name} was deleted, or is on another node: apply the manifest again to create a deleted one`;
+      const { isNew, ...volume } = claim;
+      if (isNew === undefined) return this.#inTurn(name, () => this.#open(volume, seeder));
+      await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
+      const problem = await this.#inTurn(name, () => this.#create(volume, seeder));
+      if (problem !== undefined) return problem;
+      this.#created.add(volume);
+      this.report();
+      await waitWhile(() => isDeepStrictEqual(claimNow(), claim)); // V1
+      this.#created.delete(volume);
+    }
+    return undefined;
+  }
+
+  async #create({ name, uid, epoch }: VolumeEpoch, seeder: Seeder): Promise<string | undefined> {
+    const directories = this.#directories;
+    const marker = directories.markerOf(name);
+    if (marker?.uid === uid || (marker === undefined && directories.hasData(name))) {
+      // An earlier attempt created it, or an operator put data there.
+      if (marker?.epoch !== epoch) directories.mark(name, { ...marker, format: 1, uid, epoch });
+      return undefined;
+    }
+    if (marker?.isNew === true) {
+      directories.retire({ name, uid: marker.uid });
+      await directories.purge({ name, uid: marker.uid });
+    } else if (marker !== undefined) {
+      return `${directories.pathOf(name)} has the data of an earlier volume of this name: delete its ${markerName} to use that data, or move the directory away to start empty`; // V3
+    }
+    await directories.create(name, async (staged) => ({
+      format: 1,
+      uid,
+      epoch,
+      isNew: true,
+      ...(await seed(staged, seeder)),
+    }));
+    this.#options.log({ volume: name, uid }, 'volume created');
+    return undefined;
+  }
+
+  /** V2. */
+  async #open({ name, uid, epoch }: VolumeEpoch, seeder: Seeder): Promise<string | undefined> {
+    const directories = this.#directories;
+    const { assigned, mount, runtime } = seeder;
+    const marker = directories.markerOf(name);
+    if (marker?.uid !== uid || marker.epoch !== epoch || !directories.hasData(name)) {
+      const state =
+        marker === undefined || !directories.hasData(name)
+          ? 'is missing'
+          : `has another uid or epoch than ${uid}, ${epoch}`;
+      return `the volume ${name} ${state} in ${directories.pathOf(name)}: mount its disk or restore that directory; to start without its data, mount a volume with another name`;
+    }
+    const { isNew: _isNew, ...used } = await seedLate(directories, marker, seeder);
+    if (!isDeepStrictEqual(used, marker)) directories.mark(name, used);
+    if (runtime.mountsAsRoot?.() !== true) directories.openPath(name);
+    const path = join(directories.dataOf(name), mount.subPath ?? '');
+    if (!fs.existsSync(path)) await runtime.createMountSource(assigned, path);
+    return undefined;
+  }
+
+  /** V3. */
+  #removeUnused(): void {
+    for (const deletion of this.#deleted.values()) {
+      const { volume } = deletion;
+      const isUsed = this.#options
+        .assigned()
+        .some(({ volumes }) => volumes?.some(({ uid }) => uid === volume.uid));
+      if (deletion.state !== 'waiting' || isUsed) continue;
+      deletion.state = 'removing';
+      void this.#remove(volume).then((isRemoved) => {
+        deletion.state = isRemoved ? 'removed' : 'waiting'; // The next session tries again.
+        this.report();
+      });
+    }
+  }
+
+  async #remove(volume: VolumeId): Promise<boolean> {
+    const fields = { volume: volume.name, uid: volume.uid };
+    try {
+      await this.#inTurn(volume.name, () => this.#directories.retire(volume));
+      await this.#directories.purge(volume);
+      this.#options.log(fields, 'volume removed');
+      return true;
+    } catch (error) {
+      this.#options.log({ ...fields, error: messageOf(error) }, 'failed to remove a deleted volume');
+      return false;
+    }
+  }
+
+  /** V4. */
+  async #inTurn<Result>(name: string, work: () => Result | Promise<Result>): Promise<Result> {
+    const turn = (this.#turns.get(name) ?? Promise.resolve()).then(work, work);
+    this.#turns.set(name, turn);
+    try {
+      return await turn;
+    } finally {
+      if (this.#turns.get(name) === turn) this.#turns.delete(name);
+    }
+  }
+
+  #markerPath(name: string): string {
+    return join(this.#directories.pathOf(name), markerName);
+  }
+}

@@ -1,0 +1,79 @@
+// An agent whose leader, played by the test, creates volumes.
+
+import { join } from 'node:path';
+import type { Workload } from '../../src/model/objects.ts';
+import type { VolumeClaim } from '../../src/model/services/volume-schema.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { until } from '../e2e/until.ts';
+import type { FakeGateway } from './fake-gateway.ts';
+import { agentFor, assigned, gateway, temporaryDirectory } from './rig.ts';
+
+export const claim = { name: 'db', uid: 'uid-1', epoch: 1 };
+
+export class VolumeRig {
+  readonly leader: FakeGateway;
+  readonly dataDir: string;
+  /** The directory of the volume `db`, and its data. */
+  readonly path: string;
+  readonly data: string;
+  #agent: { stop(): Promise<void> } | undefined;
+
+  private constructor(leader: FakeGateway, dataDir: string) {
+    this.leader = leader;
+    this.dataDir = dataDir;
+    this.path = join(dataDir, 'volumes', claim.name);
+    this.data = join(this.path, 'data');
+  }
+
+  static async start(): Promise<VolumeRig> {
+    const dataDir = temporaryDirectory();
+    const rig = new VolumeRig(await gateway(), dataDir);
+    rig.leader.capabilities = 'tolerant,health,volumes';
+    await rig.restart();
+    return rig;
+  }
+
+  /** Resolves when the new agent has said hello. */
+  async restart(meanwhile = (): void => {}): Promise<void> {
+    await this.#agent?.stop();
+    meanwhile();
+    const hellos = this.leader.hellos.length;
+    this.#agent = await agentFor(this.leader, { dataDir: this.dataDir });
+    await until('the agent has connected', () => this.leader.hellos.length > hellos);
+  }
+
+  replica(id: string, workload: Workload, volume: VolumeClaim = claim): Assigned {
+    return { ...assigned(id, workload), service: id, volumes: [volume] };
+  }
+
+  /** Resolves with the next report of this kind that names `uid`. */
+  reported(kind: 'created' | 'removed', uid = claim.uid): Promise<unknown> {
+    const from = this.leader.messages.length;
+    return until(`the volume is reported as ${kind}`, () => {
+      const failed = this.leader.messages
+        .slice(from)
+        .find((one) => one.type === 'status' && one.state === 'failed');
+      return (
+        failed ??
+        this.leader.messages
+          .slice(from)
+          .find((one) => one.type === 'volumes' && one[kind].some((volume) => volume.uid === uid))
+      );
+    }).then((message) => {
+      if (message.type !== 'volumes') throw new Error(JSON.stringify(message));
+    });
+  }
+
+  /** Runs a replica on a new volume, and resolves with its report once it has ended. */
+  async create(id: string, workload: Workload, volume = claim): ReturnType<FakeGateway['status']> {
+    const reported = this.reported('created', volume.uid);
+    this.leader.desire(this.replica(id, workload, { ...volume, isNew: true }));
+    await reported;
+    return this.run(id, workload, volume);
+  }
+
+  run(id: string, workload: Workload, volume: VolumeClaim = claim): ReturnType<FakeGateway['status']> {
+    this.leader.desire(this.replica(id, workload, volume));
+    return this.leader.status(id, ({ state }) => state === 'exited' || state === 'failed');
+  }
+}

@@ -1,0 +1,152 @@
+// Volumes of containers, from the manifest to the engine.
+
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import type { Assignment, Volume } from '../../src/model/objects.ts';
+import { AppLab, canRunApps, image } from './app-lab.ts';
+
+/** Declares /state as a VOLUME, with files of many kinds. /link leads there. */
+const richImage = 'localhost/rich:1';
+
+describe.skipIf(!canRunApps)('volumes of containers', () => {
+  let lab: AppLab;
+
+  beforeAll(async () => {
+    lab = await AppLab.start();
+    const root = join(lab.directory, 'rich');
+    const script = `mkdir -p bin state/private && cp "$(command -v busybox)" bin/ && ln -s busybox bin/sh
+      echo seed > state/private/file && ln -s /etc state/out && ln -s state link && mknod -m 666 state/null c 1 3
+      chown -hR 999:998 state && chmod 750 state && chmod 700 state/private && chmod 640 state/private/file
+      tar -cf ../rich.tar .`;
+    fs.mkdirSync(root);
+    execFileSync('sh', ['-ec', script], { cwd: root });
+    lab.node.engine.cli('import', '-c', 'VOLUME /state', '-c', 'ENV PATH=/bin', `${root}.tar`, richImage);
+  });
+  afterAll(() => lab?.close());
+
+  const idle = { command: ['busybox', 'sleep', '3600'], stop: { graceSeconds: 0 } };
+  const dataOf = (volume: string): string => join(lab.node.agent.dataDir, 'volumes', volume, 'data');
+  const listing = (volume: string): string[] =>
+    execFileSync('find', ['.', '-printf', '%p %y %U:%G %m\n'], { cwd: dataOf(volume), encoding: 'utf8' })
+      .trim()
+      .split('\n')
+      .toSorted();
+
+  async function deploy(name: string, service: object): Promise<void> {
+    await lab.apply(name, { services: [{ name, image, ...idle, ...service }] });
+    await lab.cluster.untilRuns(name, 1);
+  }
+
+  const failureOf = (service: string): Promise<Assignment['status']> =>
+    lab.cluster.until(
+      `${service} fails`,
+      async () =>
+        (await lab.cluster.list<Assignment>('assignments')).find(
+          ({ spec, status }) => spec.service === service && status.state === 'failed',
+        )?.status,
+    );
+
+  test("a new volume has the image's files, modes and owners but no devices, also at a VOLUME or a link", async () => {
+    await deploy('rich', { image: richImage, mounts: [{ volume: 'direct', target: '/state' }] });
+    await deploy('linked', { image: richImage, mounts: [{ volume: 'linked', target: '/link' }] });
+    for (const volume of ['direct', 'linked']) {
+      expect(listing(volume)).toEqual([
+        '. d 999:998 750',
+        './out l 999:998 777',
+        './private d 999:998 700',
+        './private/file f 999:998 640',
+      ]);
+    }
+    expect((await lab.exec('rich', 'echo new > /state/file')).exitCode).toBe(0);
+    expect(fs.readFileSync(join(dataOf('direct'), 'file'), 'utf8')).toBe('new\n');
+    expect(fs.statSync(join(dataOf('direct'), '..')).mode & 0o777).toBe(0o700);
+    expect(lab.node.engine.cli('ps', '--all', '--quiet').trim().split('\n')).toHaveLength(2);
+  });
+
+  test("where the image has nothing, the container's user owns the volume, and a later image fills it while it is empty", async () => {
+    const first = {
+      name: 'first',
+      image,
+      ...idle,
+      container: { user: '7:8' },
+      mounts: [{ volume: 'late', target: '/new' }],
+    };
+    await lab.apply('late', { services: [first] });
+    await lab.cluster.untilRuns('first', 1);
+    expect(listing('late')).toEqual(['. d 7:8 755']);
+    const second = { name: 'second', image, ...idle, mounts: [{ volume: 'late', target: '/state' }] };
+    await lab.apply('late', { services: [first, second] });
+    await lab.cluster.untilRuns('second', 1);
+    expect((await lab.exec('first', 'cat /new/first.txt; stat -c %u /new')).stdout).toBe('seed\n1000\n');
+  });
+
+  test('data outlives its service, is never seeded again, and goes only with `orion delete volume`', async () => {
+    const mounts = [{ volume: 'notes', target: '/state' }];
+    await deploy('notes', { mounts });
+    await lab.exec('notes', 'mv /state/first.txt /state/mine');
+    expect((await lab.orion('delete', 'volume', 'notes', '--yes')).stderr).toContain('mounted by notes');
+    await lab.apply('notes', { services: [] });
+    await deploy('notes', { mounts });
+    expect((await lab.exec('notes', 'ls /state')).stdout).toBe('mine\n');
+    const volume = JSON.parse((await lab.orion('get', 'volume', 'notes', '-o', 'json')).stdout) as Volume;
+    expect(volume.status).toMatchObject({ phase: 'ready', node: 'pi-1' });
+
+    await lab.orion('delete', 'service', 'notes');
+    expect((await lab.orion('delete', 'volume', 'notes')).stderr).toContain('--yes');
+    expect((await lab.orion('delete', 'volume', 'notes', '--yes')).exitCode).toBe(0);
+    await deploy('notes', { mounts });
+    expect((await lab.exec('notes', 'ls /state')).stdout).toBe('first.txt\n');
+  });
+
+  test('readOnly and subPath limit a mount, and a subPath does not follow a link out of its volume', async () => {
+    const mounts = [
+      { volume: 'parts', target: '/part', subPath: 'a/b' },
+      { volume: 'parts', target: '/state', readOnly: true },
+    ];
+    await deploy('parts', { mounts });
+    const { stdout, stderr } = await lab.exec(
+      'parts',
+      'echo x > /part/file; cat /state/a/b/file /state/first.txt; touch /state/no',
+    );
+    expect([stdout, stderr]).toEqual(['x\nseed\n', expect.stringContaining('Read-only')]);
+
+    fs.symlinkSync(lab.directory, join(dataOf('parts'), 'out'));
+    const leaving = (name: string, subPath: string): object => ({
+      name,
+      image,
+      ...idle,
+      mounts: [{ volume: 'parts', target: '/x', subPath }],
+    });
+    await lab.apply('parts', { services: [leaving('existing', 'out'), leaving('missing', 'out/new')] });
+    for (const name of ['existing', 'missing'])
+      expect((await failureOf(name)).message).toContain('symbolic link');
+    expect(fs.existsSync(join(lab.directory, 'new'))).toBe(false);
+    await lab.apply('parts', { services: [] });
+    const { agentId } = JSON.parse(
+      fs.readFileSync(join(lab.node.agent.dataDir, 'identity.json'), 'utf8'),
+    ) as { agentId: string };
+    await lab.cluster.until(
+      'its pins are gone',
+      () => fs.readdirSync(join('/run/orion-mounts', agentId)).length === 0,
+    );
+    fs.rmdirSync(join('/run/orion-mounts', agentId));
+  });
+
+  test('a target that is a file in the image is reported, and leaves no volume behind', async () => {
+    await lab.apply('file', {
+      services: [
+        {
+          name: 'file',
+          image,
+          ...idle,
+          mounts: [{ volume: 'file', target: '/www/index.html' }],
+          restart: 'never',
+        },
+      ],
+    });
+    expect((await failureOf('file')).message).toContain('not a directory');
+    expect(fs.readdirSync(join(dataOf('file'), '../..')).filter((name) => name.includes('file'))).toEqual([]);
+  });
+});
