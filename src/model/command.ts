@@ -140,7 +140,7 @@ export type CommandBody =
   /** Stops or starts all replicas without changing their number. Idempotent. */
   | ({ readonly kind: 'service.stop'; readonly name: string } & Preconditions)
   | ({ readonly kind: 'service.start'; readonly name: string } & Preconditions)
-  /** Starts a replacement of replica `index` on `node`; the replica stops once that is healthy. */
+  /** Starts a replacement of replica `index` on `node`; the replica stops once that is healthy. A member of an app moves the whole app. */
   | ({
       readonly kind: 'service.move';
       readonly name: string;
@@ -287,6 +287,20 @@ export type CommandBody =
       readonly resourceVersion: string;
       /** Of the service of that name; 0 when there is none. */
       readonly generation: number;
+    })
+  /**
+   * Gives an app its node, and asks its replicas on other nodes to stop. Refused if the app is no longer on `from`, does not fit the
+   * node, or must not be interrupted.
+   */
+  | (Fenced & {
+      readonly kind: 'app.place';
+      readonly app: string;
+      readonly node: string;
+      /** Absent: it has no node. */
+      readonly from?: string;
+      readonly reason?: string;
+      /** Nodes on which a member could not start. */
+      readonly avoided?: readonly string[];
     })
   /** Lets a held replica start. Refused while a predecessor may run, or its node lacks capacity. */
   | (Fenced & { readonly kind: 'assignment.release'; readonly assignmentId: string } & PlannedOn)
@@ -483,6 +497,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'assignment.stop': 1,
   'assignment.preempt': 2,
   'assignment.release': 3,
+  'app.place': 3,
   'service.conditions': 1,
   'service.autoscale': 2,
   'rollout.promote': 2,

@@ -20,6 +20,8 @@ export const modelLimits = {
   agentSetBytesMax: 15 * MiB,
   /** Characters kept of the failure for which a node is avoided. */
   avoidedFailureChars: 256,
+  /** Services and jobs of one app. */
+  appMembersMax: 100,
   /** Actions of one hook of a service. */
   hookActionsMax: 16,
 } as const;

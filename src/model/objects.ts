@@ -16,6 +16,7 @@ import { nameSchema } from './name-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
 import { publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
+import { appNodeSchema } from './scheduling/app-schema.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
 import { placementSchema } from './scheduling/placement-schema.ts';
 import { randomRecipeSchema } from './security/random-schema.ts';
@@ -269,6 +270,7 @@ const serviceSchema = z.strictObject({
         .optional()
         .describe('With `everyNode`: the nodes that its placement permits.'),
       bindings: bindingsSchema,
+      appNode: appNodeSchema,
       volumes: placedVolumesSchema,
       running: z.int().min(0).describe('Replicas last reported running.'),
       ready: z.int().min(0).describe('Running replicas of the current revision, on nodes that are ready.'),

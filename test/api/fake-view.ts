@@ -51,6 +51,9 @@ export class FakeView implements View {
   assignmentsOfService(name: string): readonly Assignment[] {
     return [...this.assignments.values()].filter((row) => row.spec.service === name);
   }
+  membersOf(): readonly never[] {
+    return [];
+  }
   runsOf(): readonly never[] {
     return [];
   }

@@ -35,6 +35,7 @@ test('each field asks for its own capability, and `why` names the agent to upgra
   const { services, nodes } = world.lab.state;
   const why = whyOf('web', {
     services: [...services.values()],
+    jobs: [],
     nodes: [...nodes.values()],
     assignments: [],
     events: [],

@@ -218,7 +218,7 @@ test('a bound replica is not rebalanced or moved, and `plan --lose` and `why` na
     node: null,
     reason: expect.stringContaining('orion unbind db'),
   });
-  const objects = { services: [...state.services.values()], nodes: [...state.nodes.values()] };
+  const objects = { services: [...state.services.values()], jobs: [], nodes: [...state.nodes.values()] };
   const why = whyOf('db', { ...objects, assignments: world.rows(), events: [], wallMs: 0 });
   expect(why?.bindings[0]).toBe('replica 0 is bound to n1 by the writable mount /srv/db');
   expect(why?.nodes.map(({ fits }) => fits)).toEqual([true, false, false]);

@@ -143,6 +143,7 @@ export class JobWorld {
   why(name: string): JobWhy {
     const { state, wallMs } = this;
     const objects = {
+      services: [...state.services.values()],
       nodes: [...state.nodes.values()],
       assignments: [...state.assignments.values()],
       jobs: [...state.table('job').values()],

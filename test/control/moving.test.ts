@@ -188,6 +188,7 @@ test('a replica that cannot start for a reason of its node is tried on another, 
   expect(world.condition('web', 'Progressing')).toMatch(/^True Complete/);
   const why = whyOf('web', {
     services: [world.lab.service('web')],
+    jobs: [],
     nodes: [...world.lab.state.nodes.values()],
     assignments: [...world.lab.state.assignments.values()],
     events: [],

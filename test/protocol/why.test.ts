@@ -90,6 +90,7 @@ test('why a service is as it is: its replicas, what is missing, and what happene
   const why = whyOf('hello', {
     wallMs: 0,
     services: [hello],
+    jobs: [],
     nodes: [pi('pi-1', {})],
     assignments: [other, first],
     events: [
@@ -112,6 +113,7 @@ test('why a replica is as it is: itself, its node, and what the nodes would say 
   const small = pi('pi-1', { disk: 'ssd' }, { capacity: { cpu: 2, memory: 2 ** 30 } });
   const objects = {
     services: [{ ...service('hello'), spec: demanding }],
+    jobs: [],
     nodes: [small],
     assignments: [only],
   };

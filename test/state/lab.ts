@@ -256,6 +256,7 @@ export class Lab {
       ports?: Record<string, number>;
       reason?: string;
       message?: string;
+      exitCode?: number;
       ready?: boolean | undefined;
     } & Pick<ReplicaReport, 'data' | 'preparation' | 'startedAt'> = {},
   ): CommandBody {

@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
 import { bindingLines } from '../../src/model/services/binding.ts';
+import { appLines } from '../../src/views/explain/why-app.ts';
 import { whyJob } from '../../src/views/explain/why-job.ts';
 import { validatePlaces, type NodeVerdict } from '../../src/views/explain/why.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
@@ -24,13 +25,18 @@ export function Why({ subject }: About): VNode {
 
 function Explanation({ subject }: About): VNode {
   const { world, wallMs } = store;
-  const facts = { nodes: [...world.nodes.values()], assignments: [...world.assignments.values()], wallMs };
+  const facts = {
+    services: [...world.services.values()],
+    jobs: [...world.objects.Job.values()],
+    nodes: [...world.nodes.values()],
+    assignments: [...world.assignments.values()],
+    wallMs,
+  };
   const job = world.objects.Job.get(closest(world, subject, 'Job')?.name ?? '');
   if (job !== undefined) {
     const { summary, isHealthy, details, nodes } = whyJob(job, {
       ...facts,
       runs: world.runsOfJob(job.metadata.name),
-      jobs: [...world.objects.Job.values()],
     });
     return (
       <>
@@ -51,7 +57,7 @@ function Explanation({ subject }: About): VNode {
   return (
     <>
       <Rollout name={service.metadata.name} />
-      {bindingLines(service).map((text) => (
+      {[...appLines(service, facts), ...bindingLines(service)].map((text) => (
         <p>{capitalized(printable(text))}.</p>
       ))}
       <p>

@@ -44,8 +44,9 @@ function valueText(value: unknown): string {
 }
 
 /** `service/web: replica 0 on pi-1`. */
-export function placeText({ service, index, node, reason }: PlannedReplica): string {
-  const where = node === null ? `nowhere: ${reason ?? 'no node fits'}` : `on ${node}`;
+export function placeText({ service, index, node, reason, app }: PlannedReplica): string {
+  const company = app === undefined ? '' : `, with the app ${app}`;
+  const where = node === null ? `nowhere: ${reason ?? 'no node fits'}` : `on ${node}${company}`;
   return `${objectName('service', service)}: replica ${index} ${where}\n`;
 }
 

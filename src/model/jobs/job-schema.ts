@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { jobLimits } from '../../lib/limits.ts';
 import { nameSchema } from '../name-schema.ts';
+import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
 import { placedVolumesSchema } from '../services/volume-schema.ts';
 import { triggerSchema } from './trigger-schema.ts';
@@ -91,6 +92,7 @@ export const jobStatusSchema = z.strictObject({
     .describe('The newest run.'),
   bindings: bindingsSchema,
   volumes: placedVolumesSchema,
+  appNode: appNodeSchema,
   nextTick: timestamp.optional().describe('When the schedule is due next.'),
   missed: z.array(missedTickSchema).describe('The latest ticks that created no run, oldest report first.'),
   missedCount: z.int().min(0).describe('Entries that `missed` has had so far.'),
@@ -135,7 +137,9 @@ const resultShape = {
   reason: z
     .string()
     .optional()
-    .describe('One word in capitals, such as CRASHED, TIMED_OUT, NODE_DOWN, TOO_LATE, UNPLACED or OVERLAP.'),
+    .describe(
+      'One word in capitals, such as CRASHED, TIMED_OUT, NODE_DOWN, TOO_LATE, UNPLACED, DEPENDENCY or OVERLAP.',
+    ),
   message: z.string().optional().describe('One sentence: how it ended, or why it waits.'),
   startedAt: timestamp.optional().describe('When its command started, by the clock of the node.'),
   finishedAt: timestamp.optional().describe('When it ended.'),

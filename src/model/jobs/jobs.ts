@@ -78,20 +78,25 @@ export const programsIn = ({
   })),
 ];
 
-/** A job as the scheduler sees it. */
-export const asService = ({ metadata, spec, status: { bindings, volumes } }: Job): Service => ({
+/** A job as the scheduler sees it. `status.desired` counts its active runs. */
+export const asService = ({
+  metadata,
+  spec,
+  status: { active, appNode, bindings, volumes },
+}: Job): Service => ({
   kind: 'Service',
   metadata: { ...metadata, name: serviceNameOf(metadata.name) },
   spec: serviceSpecOf(spec),
   status: {
     observedGeneration: 0,
     revision: 1,
-    desired: 0,
+    desired: active,
     running: 0,
     ready: 0,
     conditions: [],
     ...(bindings !== undefined && { bindings }),
     ...(volumes !== undefined && { volumes }),
+    ...(appNode !== undefined && { appNode }),
   },
 });
 

@@ -99,7 +99,7 @@ function joiningProblem(service: Raw, name: string | undefined, around: Surround
   if (!around.isTogether) return 'both must run on one node: set `spec.together: true`';
   const find = (wanted: string): Raw | undefined => around.services.find((one) => one['name'] === wanted);
   const owner = find(name);
-  if (owner === undefined) return `this manifest has no service ${name}`;
+  if (owner === undefined) return undefined; // it may exist already, as in `orion edit`: apply checks that
   if (owner['runtime'] !== 'container') return `${name} is not a container`;
   const reached = new Set([owner]);
   for (const one of reached) {

@@ -12,6 +12,7 @@ import { partsOf } from '../services/reference-parts.ts';
 import { malformedReference } from '../services/references.ts';
 import { limitIssues } from '../services/resource-limits.ts';
 import { scaleIssues } from '../services/scaling.ts';
+import { appIssues } from './app-rules.ts';
 import { containerIssues, type Surroundings } from './containers.ts';
 import { hookIssues } from './hooks.ts';
 import { jobIssues } from './jobs.ts';
@@ -45,6 +46,9 @@ export function ruleIssues(document: SourceDocument): readonly Issue[] {
       duplicateIssues(listOf(document.value, list), ['spec', list], document),
     ),
     ...programsOf(document.value).flatMap((program) => programIssues(program, document)),
+    ...appIssues(document.value, programsOf(document.value)).map(({ path, message }) =>
+      issueAt(document, path, message),
+    ),
     ...routesOf(document.value).flatMap((route, index) =>
       (isRaw(route) ? routeIssues(route) : []).map(({ path, message }) =>
         issueAt(document, ['spec', 'routes', index, ...path], message),

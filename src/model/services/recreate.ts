@@ -1,10 +1,11 @@
 // Replicas that must not run at the same time: those of `strategy: recreate`, those that use the same data (binding.ts), and a held
 // replica and its predecessors. Apply and the controllers use the same functions, so that they agree.
 
-import type { Assignment, Node, Service } from '../objects.ts';
+import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
 import { misfitOfCapacity, freeCapacityOf } from '../scheduling/fit.ts';
-import { sharesData } from './binding.ts';
+import { dataMountsOf, sharesData } from './binding.ts';
 import { isHeld, isReserving } from './replica.ts';
+import { volumeNamesOf, writesVolume } from './volumes.ts';
 
 export const isRecreated = (service: Service | undefined): boolean =>
   service?.spec.rollout?.strategy === 'recreate';
@@ -45,6 +46,29 @@ export function predecessorsOf(
   return isRecreated(service)
     ? mustEndFirst(service, index, others, 3)
     : others.filter((row) => row.spec.index === index && isReserving(row));
+}
+
+/** Among `replicas`, one of a deleted service or job that may still write to the data of `service`, as after a rename. */
+export const formerWriter = (
+  service: Service,
+  replicas: readonly Assignment[],
+  serviceOf: (name: string) => Service | undefined,
+): Assignment | undefined =>
+  replicas.find(
+    (row) =>
+      row.spec.desired === 'stopped' &&
+      isReserving(row) &&
+      serviceOf(row.spec.service) === undefined &&
+      commonData(service.spec, row.spec.workload) !== undefined,
+  );
+
+type Storage = Pick<ServiceSpec, 'mounts' | 'volumes'>;
+
+/** The first directory or volume to which both write. */
+export function commonData(one: Storage, other: Storage): string | undefined {
+  const written = dataMountsOf(other);
+  const volume = volumeNamesOf(one).find((name) => writesVolume(one, name) && writesVolume(other, name));
+  return dataMountsOf(one).find((source) => written.includes(source)) ?? (volume && `the volume ${volume}`);
 }
 
 /** Whether a held replica of `service` would not fit alongside the replicas that may run on `node`. */

@@ -1,7 +1,8 @@
 // How a new revision replaces the one before. A stored policy holds only what differs from the defaults.
 
 import { z } from 'zod';
-import type { Health } from './health.ts';
+import type { ServiceSpec } from '../objects.ts';
+import { isStep } from './dependencies.ts';
 
 const count = z.int().min(0).max(1_000);
 const seconds = z.int().min(0).max(86_400);
@@ -77,19 +78,22 @@ const firstRules: RolloutRules = {
 
 /** How the replicas of `spec` are replaced while `level` is active. `hasImageCheck`: their ready check is that of their image. */
 export function rolloutRules(
-  { rollout, health }: { readonly rollout?: RolloutPolicy | undefined; readonly health?: Health | undefined },
+  spec: Partial<Pick<ServiceSpec, 'rollout' | 'health' | 'app' | 'restart'>>,
   level: number,
   hasImageCheck = false,
 ): RolloutRules {
   if (level < 2) return firstRules;
+  const { rollout, health } = spec;
   const defaults = rolloutDefaults;
+  // A revert would run the earlier revision of a step a second time.
+  const reverts = (health?.ready !== undefined || hasImageCheck) && !isStep(spec);
   return {
     strategy: rollout?.strategy ?? defaults.strategy,
     surge: rollout?.surge ?? defaults.surge,
     unavailable: rollout?.unavailable ?? defaults.unavailable,
     healthySeconds: rollout?.healthySeconds ?? defaults.healthySeconds,
     deadlineSeconds: rollout?.deadlineSeconds ?? defaults.deadlineSeconds,
-    onFailure: rollout?.onFailure ?? (health?.ready === undefined && !hasImageCheck ? 'stop' : 'revert'),
+    onFailure: rollout?.onFailure ?? (reverts ? 'revert' : 'stop'),
     canary: rollout?.canary,
   };
 }

@@ -23,6 +23,7 @@ export const plannedReplica = z
       .string()
       .nullable()
       .describe('The node that it runs on, or would be placed on; null when none fits.'),
+    app: z.string().exactOptional().describe('Its app, whose replicas all go to the same node.'),
     reason: z.string().exactOptional().describe('Why no node fits, counted over all nodes.'),
   })
   .describe('One replica of a service that would change.');

@@ -8,6 +8,7 @@ const plannedMove = z.strictObject({
   assignment: z.string().describe('The assignment that is replaced.'),
   from: z.string().describe('Its node.'),
   to: z.string().describe('The node of its replacement.'),
+  app: z.string().exactOptional().describe('Its app: all its replicas stop, and then start on that node.'),
 });
 
 export type PlannedMove = z.infer<typeof plannedMove>;

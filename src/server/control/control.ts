@@ -16,6 +16,8 @@
 // K9. A plan may request a time to be made again, such as when a rollout waits for replicas to stay ready.
 // K10. Jobs share the queue and the scheduling passes, under the name `job/NAME`. They are planned again when
 //      the wall clock jumps.
+// K11. So do apps, under the name `app/NAME`. An app is planned whenever one of its members is, and before them. They wait
+//      while its commands are in flight.
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
@@ -23,8 +25,11 @@ import { limits } from '../../lib/limits.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
+import { leadOf } from '../../model/scheduling/app.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
+import { same } from '../state/same.ts';
 import type { RowChange, View } from '../state/view.ts';
+import { appOfKey, keyOfApp, reconcileApp } from './app-reconciler.ts';
 import { stepOfDrain } from './drains.ts';
 import { JobReconciler } from './jobs/job-reconciler.ts';
 import { controlLimits } from './limits.ts';
@@ -34,7 +39,7 @@ import type { PluginScores } from './scheduler/plugin-scores.ts';
 import { type Claim, type Reservation, SchedulingPass, type SchedulingView } from './scheduler/scheduler.ts';
 import { Standings } from './scheduler/standings.ts';
 import { isAvailable } from './services/dependencies.ts';
-import { reconcileService } from './services/service-reconciler.ts';
+import { reconcileService, type ServicePlan } from './services/service-reconciler.ts';
 
 export interface ControlOptions {
   readonly view: View;
@@ -96,6 +101,13 @@ function releasesCapacity({ before, after }: RowChange): boolean {
   return after?.kind !== 'Assignment' || !isReserving(after);
 }
 
+const amountOf = ({ node, service: { spec } }: Claim): object => [
+  node,
+  spec.resources,
+  spec.ports,
+  spec.placement.gpus,
+];
+
 /** Whether its replicas may have to leave it, or no longer have to. */
 function mayMoveReplicas(before: Node, after: Node): boolean {
   const isDrainNew = (before.spec.drain === undefined) !== (after.spec.drain === undefined);
@@ -107,6 +119,7 @@ const withJobs = (view: View): SchedulingView => ({
   nodes: view.nodes,
   assignmentsOfNode: (name) => view.assignmentsOfNode(name),
   assignmentsOfService: (name) => view.assignmentsOfService(name),
+  membersOf: (app) => view.membersOf(app),
   services: {
     get(name) {
       const job = view.table('job').get(jobNameOf(name) ?? '');
@@ -184,6 +197,7 @@ export class Control {
       ) {
         this.#onNewCapacity(run); // its dependents wait like unplaced services
       }
+      if (before?.kind === 'Service' || before?.kind === 'Job') this.#onMemberChange(run, before.spec.app);
       if (row?.kind === 'Job') this.#enqueue(run, [serviceNameOf(row.metadata.name)]);
       if (row?.kind === 'Run') this.#enqueue(run, [serviceNameOf(row.spec.job)]);
       if (row?.kind === 'Assignment') this.#enqueue(run, [row.spec.service]);
@@ -264,6 +278,18 @@ export class Control {
     run.newCapacity = run.newCapacity === 'unseen' ? 'seen' : 'due';
   }
 
+  /** K11. The member may have left its app, or be what other members wait for. */
+  #onMemberChange(run: Run, app: string | undefined): void {
+    if (app === undefined) return;
+    const names = this.#options.view.membersOf(app).map(({ metadata }) => metadata.name);
+    this.#enqueue(run, [keyOfApp(app), ...names.filter((name) => run.unplaced.has(name))]);
+  }
+
+  #appOf(name: string): string | undefined {
+    const { view } = this.#options;
+    return (view.services.get(name) ?? view.table('job').get(jobNameOf(name) ?? ''))?.spec.app;
+  }
+
   #enqueueAll(run: Run): void {
     const { view } = this.#options;
     for (const { metadata } of view.services.values()) run.queue.add(metadata.name);
@@ -294,6 +320,10 @@ export class Control {
 
   #work(run: Run): void {
     if (run.commandsInFlight > controlLimits.controlCommandsMax / 2) return; // K4: resumes when a command settles
+    for (const name of run.queue) {
+      const app = this.#appOf(name);
+      if (app !== undefined) run.queue.add(keyOfApp(app)); // K11
+    }
     const names = this.#byPriority(run);
     const endMs = this.#options.nowMs() + controlLimits.controlTurnMs;
     const pass = this.#schedulingPass(run);
@@ -302,6 +332,7 @@ export class Control {
       if (budget === 0) return;
       if (this.#options.nowMs() >= endMs) return this.#wake(run, (work) => this.#afterTurn(work)); // K5
       if (run.inFlight.has(name) || run.retries.get(name)?.dueMs !== undefined) continue; // K2
+      if (run.inFlight.has(keyOfApp(this.#appOf(name) ?? ''))) continue; // K11
       run.queue.delete(name);
       const commands = this.#plan(run, name, pass).slice(0, budget);
       if (commands.length > 0) void this.#execute(run, name, commands);
@@ -318,11 +349,17 @@ export class Control {
     soon(() => soon(work));
   }
 
-  /** K8. */
+  /** K8, K11. */
   #byPriority({ queue, ranked }: Run): readonly string[] {
-    const { services } = this.#options.view;
-    const priority = (name: string): number => (ranked.has(name) ? priorityOf(services.get(name)) : 0);
-    return ranked.size === 0 ? [...queue] : [...queue].sort((a, b) => priority(b) - priority(a));
+    const { view } = this.#options;
+    const apps = [...queue].filter((name) => appOfKey(name) !== undefined);
+    const names = [...new Set([...apps, ...queue])];
+    const priority = (name: string): number => {
+      const app = appOfKey(name);
+      if (app !== undefined) return priorityOf(leadOf({ members: view.membersOf(app) }));
+      return ranked.has(name) ? priorityOf(view.services.get(name)) : 0;
+    };
+    return ranked.size === 0 ? names : names.sort((a, b) => priority(b) - priority(a));
   }
 
   #schedulingPass(run: Run): SchedulingPass {
@@ -344,17 +381,12 @@ export class Control {
       return [];
     }
     try {
-      const job = jobNameOf(name);
-      const { commands, unplaced, claim, requeueAtMs } =
-        job !== undefined
-          ? run.jobs.reconcile(job, pass, this.#options.nowMs())
-          : reconcileService(name, {
-              view: this.#options.view,
-              pass,
-              ledSinceMs: run.wallMs,
-            });
+      const { commands, unplaced, claim, requeueAtMs } = this.#reconcile(run, name, pass);
       if (requeueAtMs === undefined) run.dueMs.delete(name);
       else run.dueMs.set(name, this.#options.nowMs() + Math.max(0, requeueAtMs - pass.wallMs)); // K9
+      const reserved = run.claims.get(name);
+      if (reserved?.appReplicas !== undefined && !same(amountOf(reserved), claim && amountOf(claim)))
+        this.#onNewCapacity(run);
       if (claim === undefined) run.claims.delete(name);
       else run.claims.set(name, claim);
       if (unplaced) run.unplaced.add(name);
@@ -365,6 +397,15 @@ export class Control {
       this.#retryLater(run, name);
       return [];
     }
+  }
+
+  #reconcile(run: Run, name: string, pass: SchedulingPass): ServicePlan {
+    const { view, nowMs } = this.#options;
+    const app = appOfKey(name);
+    if (app !== undefined) return reconcileApp(app, withJobs(view), pass);
+    const job = jobNameOf(name);
+    if (job !== undefined) return run.jobs.reconcile(job, pass, nowMs());
+    return reconcileService(name, { view, pass, ledSinceMs: run.wallMs });
   }
 
   async #execute(run: Run, name: string, commands: readonly ControlCommand[]): Promise<void> {

@@ -14,6 +14,7 @@ import { isLive, isReserving } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
 import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
+import { waitText } from './scheduler/app-placement.ts';
 import type { SchedulingPass } from './scheduler/scheduler.ts';
 
 /** Obstacles that a node's condition lists; the rest are only counted. */
@@ -75,6 +76,13 @@ function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining
   if (spec.workload.restart === 'never') return 'it runs only once, and the drain waits for its end';
   const service = view.services.get(spec.service);
   if (service === undefined) return undefined;
+  const { app } = service.spec;
+  if (app !== undefined) {
+    const decision = pass().decisionOn(app);
+    return decision.kind === 'wait' && !decision.isProvisional
+      ? waitText(app, decision.explanation)
+      : undefined;
+  }
   if (boundNode(service, spec.index) === spec.node) return `its data is on this node: ${unbindHint(service)}`;
   const { revision, conditions } = service.status;
   const successor = view

@@ -25,6 +25,7 @@ export type TickCommand = Of<'job.tick'>;
 
 export type ControlCommand =
   | JobControlCommand
+  | Of<'app.place'>
   | CreateCommand
   | CreateSomeCommand
   | StopCommand

@@ -1,6 +1,7 @@
 // Pure functions from the state to the rows that proxies need (src/model/network/network-rows.ts).
 
 import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
+import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
 import { parseNetworkKey } from '../../model/network/network-rows.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
@@ -80,8 +81,10 @@ export function networkRow(key: NetworkKey, view: NetworkView): Row | undefined 
 }
 
 /** Adds the URLs of the services that a replica depends on. */
-export function withUrls(assigned: Assigned, { services }: Pick<View, 'services'>): Assigned {
-  const { dependsOn } = services.get(assigned.service)?.spec ?? {};
+export function withUrls(assigned: Assigned, view: Pick<View, 'services' | 'table'>): Assigned {
+  const { services } = view;
+  const owner = services.get(assigned.service) ?? view.table('job').get(jobNameOf(assigned.service) ?? '');
+  const { dependsOn } = owner?.spec ?? {};
   if (dependsOn === undefined || assigned.desired === 'stopped') return assigned;
   const urls = dependsOn.flatMap((name) => {
     const [port] = portsOf(services.get(name));

@@ -111,7 +111,13 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
     return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
   }
   if (!('name' in command)) return undefined;
-  if (command.kind.startsWith('service.')) return protectionOf(view, ownerNamed(view, command.name));
+  if (command.kind.startsWith('service.')) {
+    const { app } = ownerNamed(view, command.name)?.spec ?? {};
+    const actsOnApp =
+      app !== undefined && (command.kind === 'service.unbind' || command.kind === 'service.move');
+    const names = actsOnApp ? view.membersOf(app).map(({ metadata }) => metadata.name) : [command.name];
+    return names.map((name) => protectionOf(view, ownerNamed(view, name))).find((one) => one !== undefined);
+  }
   const isReserved =
     command.kind.startsWith('setting.') && isAdminSetting(command.name, view.settings.get(command.name));
   return isReserved

@@ -9,7 +9,7 @@
 
 import { assert } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';
-import { byRunNumber } from '../../model/jobs/jobs.ts';
+import { asService, byRunNumber } from '../../model/jobs/jobs.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../../model/kinds.ts';
 import type { Metadata } from '../../model/metadata.ts';
 import type {
@@ -181,6 +181,16 @@ export class Overlay {
     return merged(this.#tables.run.ofJob(job), this.#writes.run, ({ spec }) => spec.job === job).toSorted(
       byRunNumber,
     );
+  }
+
+  /** As in `View`. */
+  membersOf(app: string): readonly Service[] {
+    const isMember = ({ spec }: Service | Job): boolean => spec.app === app;
+    const jobs = merged(this.#tables.job.ofApp(app), this.#writes.job, isMember);
+    return [
+      ...merged(this.#tables.service.ofApp(app), this.#writes.service, isMember),
+      ...jobs.map(asService),
+    ];
   }
 
   /** Services whose spec names the setting. */

@@ -19,7 +19,7 @@ import {
   type EntryResult,
   type Origin,
 } from '../../model/command.ts';
-import { byRunNumber } from '../../model/jobs/jobs.ts';
+import { asService, byRunNumber } from '../../model/jobs/jobs.ts';
 import { type RowOf, type TableName, tableOf } from '../../model/kinds.ts';
 import { firstLevel } from '../../model/level.ts';
 import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
@@ -146,6 +146,10 @@ export class State implements View {
 
   assignmentsOfNode(name: string): readonly Assignment[] {
     return this.#tables.assignment.ofNode(name);
+  }
+
+  membersOf(app: string): readonly Service[] {
+    return [...this.#tables.service.ofApp(app), ...this.#tables.job.ofApp(app).map(asService)];
   }
 
   runsOf(job: string): readonly Run[] {

@@ -9,7 +9,7 @@
 import { assert, present } from '../../lib/assert.ts';
 import { firstWhere } from '../../lib/first-where.ts';
 import { type RowOf, type TableName, tableNames, tableOf } from '../../model/kinds.ts';
-import type { Assignment, Run, Service } from '../../model/objects.ts';
+import type { Assignment, Job, Run, Service } from '../../model/objects.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import type { ObjectRow } from './row.ts';
 import type { TableView } from './view.ts';
@@ -71,8 +71,34 @@ export class Table<T extends ObjectRow> implements TableView<T> {
   }
 }
 
+/** Services or jobs, also indexed by app. */
+class MemberTable<T extends Service | Job> extends Table<T> {
+  readonly #byApp = new Map<string, Table<T>>();
+
+  ofApp(name: string): readonly T[] {
+    return this.#byApp.get(name)?.values() ?? [];
+  }
+
+  override set(row: T): void {
+    const { app } = row.spec;
+    this.#leave(row.metadata.name, app);
+    super.set(row);
+    if (app !== undefined) group(this.#byApp, app).set(row);
+  }
+
+  override delete(name: string): void {
+    this.#leave(name, undefined);
+    super.delete(name);
+  }
+
+  #leave(name: string, next: string | undefined): void {
+    const app = this.get(name)?.spec.app;
+    if (app !== undefined && app !== next) ungroup(this.#byApp, app, name);
+  }
+}
+
 /** Services, also indexed by the settings that they use (T3). */
-class ServiceTable extends Table<Service> {
+class ServiceTable extends MemberTable<Service> {
   readonly #bySetting = new Map<string, Table<Service>>();
 
   using(setting: string): readonly Service[] {
@@ -155,6 +181,7 @@ class RunTable extends Table<Run> {
 /** Every table of objects (src/model/kinds.ts). */
 export type Tables = { readonly [Name in TableName]: Table<RowOf[Name]> } & {
   readonly service: ServiceTable;
+  readonly job: MemberTable<Job>;
   readonly assignment: AssignmentTable;
   readonly run: RunTable;
 };
@@ -164,6 +191,7 @@ export function makeTables(): Tables {
   return {
     ...plain,
     service: new ServiceTable(),
+    job: new MemberTable<Job>(),
     assignment: new AssignmentTable(),
     run: new RunTable(),
   } as Tables;

@@ -71,6 +71,8 @@ export interface View {
   /** Assignments of a service (by name, across all its uids and revisions), sorted by name. */
   assignmentsOfService(name: string): readonly Assignment[];
   assignmentsOfNode(name: string): readonly Assignment[];
+  /** The services of an app, then its jobs as `job/NAME` (src/model/jobs/jobs.ts). */
+  membersOf(app: string): readonly Service[];
   /** Oldest first. */
   runsOf(job: string): readonly Run[];
 

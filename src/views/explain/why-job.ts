@@ -15,6 +15,7 @@ import type { Job, Run } from '../../model/objects.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
 import { plural } from '../model/wording.ts';
+import { appLines, withApp } from './why-app.ts';
 import { checkNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
 
 export interface JobWhy {
@@ -28,11 +29,9 @@ export interface JobWhy {
   readonly nodes: readonly NodeVerdict[];
 }
 
-interface JobObjects extends Pick<WhyObjects, 'nodes' | 'assignments' | 'wallMs'> {
+interface JobObjects extends Omit<WhyObjects, 'events'> {
   /** Those of other jobs are ignored. */
   readonly runs: readonly Run[];
-  /** With them, names in `after` are checked. */
-  readonly jobs?: readonly Job[];
 }
 
 export function whyJob(job: Job, objects: JobObjects): JobWhy {
@@ -42,7 +41,8 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
   const unplaced = active.find(({ status }) => status.reason === 'UNPLACED');
   const service = asService(job);
   const { nodes, assignments } = objects;
-  const verdicts = withBinding(checkNodes(service, nodes, assignments), { service, index: 0, nodes });
+  const own = withBinding(checkNodes(service, nodes, assignments), { service, index: 0, nodes });
+  const verdicts = withApp(own, service, objects);
   const fitsNowhere = active.length === 0 && !verdicts.some(({ fits }) => fits);
   const failed = last !== undefined && isFailure(last.status.state) ? last : undefined;
   const problems = [
@@ -63,6 +63,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
       : []),
     ...causes(job),
     ...bindingLines(service),
+    ...appLines(service, objects),
     ...(last === undefined || last === failed ? [] : [runText(last)]),
     ...missed(job),
   ];
@@ -107,9 +108,7 @@ function blockers({ metadata, spec }: Job, { assignments }: JobObjects): readonl
 }
 
 function causeProblems({ spec, status }: Job, { jobs, wallMs }: JobObjects): readonly string[] {
-  const gone = (spec.after ?? []).filter(
-    (name) => jobs?.every(({ metadata }) => metadata.name !== name) === true,
-  );
+  const gone = (spec.after ?? []).filter((name) => jobs.every(({ metadata }) => metadata.name !== name));
   const problems = gone.map(
     (name) => `job ${name} in \`after\` was deleted: apply it again, or remove it there`,
   );

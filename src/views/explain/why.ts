@@ -5,7 +5,7 @@
 //     a session at this moment, and which commands are planned but not applied yet.
 
 import type { Condition } from '../../model/metadata.ts';
-import type { Assignment, Event, Node, Service } from '../../model/objects.ts';
+import type { Assignment, Event, Job, Node, Service } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
 import {
@@ -24,6 +24,7 @@ import {
   shownState,
   type ShownState,
 } from '../../model/services/replica.ts';
+import { appLines, withApp } from './why-app.ts';
 
 /** The reason of the event that a peer lacks uploaded files. */
 export const filesMissingReason = 'FilesMissing';
@@ -59,6 +60,8 @@ export interface Why {
   readonly missing: readonly number[];
   /** One line for each replica that is bound to a node by its data. */
   readonly bindings: readonly string[];
+  /** Lines about its app, if it is in one. */
+  readonly app: readonly string[];
   /** In the order of indexes. */
   readonly replicas: readonly ReplicaState[];
   /** Whether one more replica fits each node; for an assignment, whether it would fit if placed again. */
@@ -72,6 +75,7 @@ export interface WhyObjects {
   /** Milliseconds since 1970. */
   readonly wallMs: number;
   readonly services: readonly Service[];
+  readonly jobs: readonly Job[];
   readonly nodes: readonly Node[];
   readonly assignments: readonly Assignment[];
   readonly events: readonly Event[];
@@ -95,6 +99,7 @@ function whyService(service: Service, objects: WhyObjects): Why {
     conditions: [...service.status.conditions, ...unserved(name, objects.nodes)],
     missing: missingReplicas(service, assignments),
     bindings: bindingLines(service),
+    app: appLines(service, objects),
     replicas: own.map(stateOf).toSorted((a, b) => a.index - b.index || b.revision - a.revision),
     nodes: validatePlaces(service, objects),
     events: eventsOn([service, ...own], events, service.spec.source !== undefined),
@@ -125,6 +130,7 @@ function whyAssignment(assignment: Assignment, objects: WhyObjects): Why {
     conditions: service?.status.conditions ?? [],
     missing: [],
     bindings: service === undefined ? [] : bindingLines(service),
+    app: service === undefined ? [] : appLines(service, objects),
     replicas: [stateOf(assignment)],
     nodes: service === undefined ? [] : validatePlaces(service, objects, assignment),
     events: eventsOn([assignment, ...node], events),
@@ -187,11 +193,13 @@ export function checkNodes(
 /** Like {@link checkNodes}, and adds the start failures on each node and until when the node is avoided. */
 export function validatePlaces(
   service: Service,
-  { nodes, assignments, wallMs }: Pick<WhyObjects, 'nodes' | 'assignments' | 'wallMs'>,
+  objects: Omit<WhyObjects, 'events'>,
   freed?: Assignment,
 ): NodeVerdict[] {
+  const { nodes, assignments, wallMs } = objects;
   const index = freed?.spec.index ?? missingReplicas(service, assignments)[0] ?? indexesOf(service)[0];
-  const verdicts = withBinding(checkNodes(service, nodes, assignments, freed), { service, index, nodes });
+  const own = withBinding(checkNodes(service, nodes, assignments, freed), { service, index, nodes });
+  const verdicts = withApp(own, service, objects);
   const avoided = avoidedNodes(service, wallMs);
   const failing = failuresOfNodes(service, assignments);
   if (avoided.size + failing.size === 0) return verdicts;

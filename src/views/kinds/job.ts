@@ -1,8 +1,9 @@
 // The view of jobs: their triggers, last result and next tick.
 
-import { serviceSpecOf } from '../../model/jobs/jobs.ts';
+import { asService, serviceSpecOf } from '../../model/jobs/jobs.ts';
 import type { Job } from '../../model/objects.ts';
 import { causesText, runReason, timeZoneOf, jobStatements } from '../explain/job-text.ts';
+import { appText } from '../explain/why-app.ts';
 import { span } from '../model/cells.ts';
 import { jobSpan, runSpan, troubledRun } from '../model/job-state.ts';
 import { ageSeconds } from '../model/wording.ts';
@@ -79,6 +80,8 @@ export const jobView: KindView<Job> = {
   facts: (one) => [
     ...jobStatements(one).map(factOf),
     placementFact(one.spec.placement),
+    { title: 'App', value: appText(asService(one)) },
+    { title: 'Depends on', value: one.spec.dependsOn?.join(', ') ?? '' },
     ...workloadFacts(serviceSpecOf(one.spec)).filter(({ title }) => title !== 'Restart'),
   ],
   opens: 'runs',

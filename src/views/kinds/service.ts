@@ -8,6 +8,7 @@ import { shownState } from '../../model/services/replica.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
 import { sleepingReason } from '../../model/services/sleep.ts';
 import { everyNodeText, requestsOf } from '../explain/service-text.ts';
+import { appText } from '../explain/why-app.ts';
 import { span, type Span, type Line } from '../model/cells.ts';
 import { bar, type Glyphs } from '../model/glyphs.ts';
 import { refOf } from '../model/refs.ts';
@@ -152,6 +153,7 @@ function serviceFacts(service: Service): readonly Fact[] {
     { title: 'Nodes', value: everyNodeText({ spec, status }) ?? '' },
     { title: 'Revision', value: String(revision) },
     placementFact(spec.placement),
+    { title: 'App', value: appText(service) },
     { title: 'Data', value: bindingLines(service).join('\n') },
     ...workloadFacts(spec),
     { title: 'Published', value: publishedText(spec) },

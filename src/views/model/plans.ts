@@ -44,6 +44,9 @@ export function movesText(response: Fetched<readonly PlannedMove[]>): readonly T
     { text: `${plural(count, 'replica')} will move${count > 1 ? ', one at a time' : ''}:`, tone: 'plain' },
     ...listed(response.value.map((move) => `  ${moveText(move)}`)),
     { text: 'Each replacement starts before the old replica stops.', tone: 'dim' },
+    ...(response.value.some(({ app }) => app !== undefined)
+      ? [{ text: 'An app stops before it starts on its new node.', tone: 'warn' } as const]
+      : []),
   ];
 }
 

@@ -6,7 +6,7 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import { assertReplacement, isReplacement } from '../explain/move-progress.ts';
+import { assertReplacement, hasAppMoved, isReplacement } from '../explain/move-progress.ts';
 import type { Write } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
 import { send, write } from './questions.ts';
@@ -74,9 +74,11 @@ export class Rebalance {
     if (this.#phase.kind !== 'moving') return undefined;
     const { move, hasReplacement } = this.#phase;
     const replacement = world.assignmentsOfService(move.service).find((one) => isReplacement(move, one));
-    if (replacement === undefined && !hasReplacement) return undefined; // the watch lags behind the response
+    if (move.app === undefined && replacement === undefined && !hasReplacement) return undefined; // the watch lags behind the response
     try {
-      assertReplacement(move, replacement);
+      if (move.app === undefined) assertReplacement(move, replacement);
+      else if (!hasAppMoved(move, [...world.services.values()], world.assignmentsOfService(move.service)))
+        return undefined;
     } catch (error) {
       this.stop();
       return say(`the rebalance stopped: ${messageOf(error)}`, 'bad');

@@ -45,8 +45,8 @@ export const plural = (count: number, one: string, many = `${one}s`): string =>
   `${count} ${count === 1 ? one : many}`;
 
 /** `web/0 from pi-1 to pi-2` */
-export const moveText = ({ service, index, from, to }: PlannedMove): string =>
-  `${service}/${index} from ${from} to ${to}`;
+export const moveText = ({ service, index, from, to, app }: PlannedMove): string =>
+  `${app === undefined ? `${service}/${index}` : `the app ${app}`} from ${from} to ${to}`;
 
 /** `34 %` */
 export const percent = (share: number): string => `${Math.round(share * 100)} %`;

@@ -41,5 +41,9 @@ const columns: readonly Column<PlannedReplica>[] = [
     rigid: true,
     cell: ({ node }) => [node === null ? span('nowhere', 'bad') : span(node, 'good')],
   },
-  { title: 'WHY', cell: ({ node, reason }) => (node === null ? (reason ?? 'no node fits') : '') },
+  {
+    title: 'WHY',
+    cell: ({ node, reason, app }) =>
+      node === null ? (reason ?? 'no node fits') : app === undefined ? '' : `with the app ${app}`,
+  },
 ];

@@ -5,6 +5,7 @@ import type { Assignment, Job, Service } from '../../../src/model/objects.ts';
 import { placementText } from '../../../src/model/scheduling/placement.ts';
 import { bindingLines } from '../../../src/model/services/binding.ts';
 import { messageOfReplica, shownState } from '../../../src/model/services/replica.ts';
+import { appLines } from '../../../src/views/explain/why-app.ts';
 import { whyJob } from '../../../src/views/explain/why-job.ts';
 import { validatePlaces, missingReplicas, type NodeVerdict } from '../../../src/views/explain/why.ts';
 import { closest } from '../../../src/views/kinds/owners.ts';
@@ -54,7 +55,7 @@ function serviceLines(service: Service, context: ViewContext): readonly Line[] {
         missing.length === 0 ? 'good' : 'bad',
       ),
     ],
-    ...bindingLines(service).map((text) => [span(` ${text}`)]),
+    ...[...appLines(service, factsOf(context)), ...bindingLines(service)].map((text) => [span(` ${text}`)]),
     [],
     ...verdictLines(verdicts, service, context),
   ];
@@ -63,7 +64,7 @@ function serviceLines(service: Service, context: ViewContext): readonly Line[] {
 function jobLines(job: Job, context: ViewContext): readonly Line[] {
   const { world } = context;
   const { name } = job.metadata;
-  const objects = { ...factsOf(context), runs: world.runsOfJob(name), jobs: [...world.objects.Job.values()] };
+  const objects = { ...factsOf(context), runs: world.runsOfJob(name) };
   const { summary, isHealthy, details, nodes } = whyJob(job, objects);
   return [
     [span(` job/${name}: `, 'strong'), span(summary, isHealthy ? 'good' : 'bad')],
@@ -96,6 +97,8 @@ function assignmentLines(one: Assignment, context: ViewContext): readonly Line[]
 }
 
 const factsOf = ({ world, now }: ViewContext): Parameters<typeof validatePlaces>[1] => ({
+  services: [...world.services.values()],
+  jobs: [...world.objects.Job.values()],
   nodes: [...world.nodes.values()],
   assignments: [...world.assignments.values()],
   wallMs: now.wallMs,

@@ -4,6 +4,7 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Job } from '../../../model/objects.ts';
+import { dependencyFailed, dependencyMissing } from '../../../model/services/dependencies.ts';
 import { isRevert, stoppedReason } from '../../../model/services/progress.ts';
 import { isWaiting } from '../../../model/services/replica.ts';
 import { sleepingReason } from '../../../model/services/sleep.ts';
@@ -46,9 +47,10 @@ export class WhyCommand extends OutputCommand {
       run === undefined ? nameOfKind('Job', this.name) : (await client.get('runs', run)).spec.job;
     if (jobName !== undefined) return this.#explainJob(format, await client.get('jobs', jobName));
     const name = nameIn(this.name);
-    const objects = await objectsNow(client, ['Service', 'Assignment', 'Node', 'Event']);
+    const objects = await objectsNow(client, ['Service', 'Job', 'Assignment', 'Node', 'Event']);
     const why = whyOf(name, {
       services: objects.of('Service'),
+      jobs: objects.of('Job'),
       assignments: objects.of('Assignment'),
       nodes: objects.of('Node'),
       events: objects.of('Event'),
@@ -66,8 +68,9 @@ export class WhyCommand extends OutputCommand {
   }
 
   async #explainJob(format: OutputFormat, job: Job): Promise<void> {
-    const objects = await objectsNow(this.client(), ['Job', 'Run', 'Assignment', 'Node']);
+    const objects = await objectsNow(this.client(), ['Service', 'Job', 'Run', 'Assignment', 'Node']);
     const why = whyJob(job, {
+      services: objects.of('Service'),
       jobs: objects.of('Job'),
       runs: objects.of('Run'),
       assignments: objects.of('Assignment'),
@@ -136,7 +139,7 @@ function renderWhy(why: Why, style: TableStyle, nowMs: number): string {
       ? 'Placement of one more replica:'
       : 'Placement of this replica if it were scheduled again:';
   const sections = [
-    `${headline(why)}\n${why.bindings.map((line) => `  ${printable(line)}\n`).join('')}`,
+    `${headline(why)}\n${[...why.app, ...why.bindings].map((line) => `  ${printable(line)}\n`).join('')}`,
     why.conditions.length === 0
       ? ''
       : renderTable(conditionColumns(nowMs), why.conditions, style) + wordsOfReverted(why.conditions),
@@ -159,6 +162,10 @@ function headline({ kind, name, missing, replicas, nodes, conditions }: Why): st
   }
   const sleeping = conditions.find(({ reason }) => reason === sleepingReason);
   if (kind === 'Service' && sleeping !== undefined) return `${what}: ${sleeping.message}`;
+  const waiting = conditions.find(
+    ({ reason }) => reason === dependencyMissing || reason === dependencyFailed,
+  );
+  if (kind === 'Service' && waiting !== undefined) return `${what}: ${printable(waiting.message)}`;
   if (missing.length > 0) {
     const live = replicas.filter(({ desired, state }) => desired === 'running' && state !== 'lost');
     const held = new Set(live.map(({ index }) => index));

@@ -7,7 +7,7 @@
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
-import { assertReplacement, isReplacement } from '../../../views/explain/move-progress.ts';
+import { assertReplacement, hasAppMoved, isReplacement } from '../../../views/explain/move-progress.ts';
 import { exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
@@ -20,7 +20,7 @@ export class RebalanceCommand extends OutputCommand {
     category: 'Services',
     description: 'Distribute replicas evenly over nodes.',
     details:
-      'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the current move. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are.',
+      'Moves one replica at a time; its replacement starts first. After Ctrl-C, the cluster completes the current move. Services with `everyNode`, `restart: never`, `strategy: recreate`, a scheduling plugin or a placement strategy other than `spread` stay where they are. An app without data moves as a whole, and stops first.',
     examples: [
       ['Preview the moves', '$0 rebalance --dry-run'],
       ['After a node has come back', '$0 rebalance'],
@@ -66,7 +66,11 @@ export class RebalanceCommand extends OutputCommand {
   /** R2. */
   async #untilMoved(client: OrionClient, move: PlannedMove, signal: AbortSignal): Promise<void> {
     const say = (text: string): void => this.say(text);
-    for await (const objects of observe(client, ['Assignment'], { signal, say })) {
+    for await (const objects of observe(client, ['Service', 'Assignment'], { signal, say })) {
+      if (move.app !== undefined) {
+        if (hasAppMoved(move, objects.of('Service'), objects.of('Assignment'))) return;
+        continue;
+      }
       const replacement = objects.of('Assignment').find((one) => isReplacement(move, one));
       assertReplacement(move, replacement);
       if (objects.get('Assignment', move.assignment) === undefined) return;
@@ -74,5 +78,7 @@ export class RebalanceCommand extends OutputCommand {
   }
 }
 
-const moveText = ({ service, index, from, to }: PlannedMove): string =>
-  `${objectName('service', service)}: replica ${index} from ${from} to ${to}`;
+const moveText = ({ service, index, from, to, app }: PlannedMove): string =>
+  app === undefined
+    ? `${objectName('service', service)}: replica ${index} from ${from} to ${to}`
+    : `app ${app}: all replicas stop on ${from}, and start on ${to}`;

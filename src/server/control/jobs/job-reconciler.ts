@@ -26,6 +26,7 @@ import type { View } from '../../state/view.ts';
 import type { ControlCommand } from '../plan.ts';
 import type { PluginScores } from '../scheduler/plugin-scores.ts';
 import type { Placement, SchedulingPass } from '../scheduler/scheduler.ts';
+import { awaited } from '../services/dependencies.ts';
 import type { ServicePlan } from '../services/service-reconciler.ts';
 import { planTicks } from './ticks.ts';
 
@@ -81,6 +82,13 @@ export class JobReconciler {
       if (due.length === 0) {
         const message = blocker && `its retry waits for the attempt on ${blocker.spec.node} to end`;
         if (message !== undefined) commands.push(...waiting(run, 'OVERLAP', message));
+        continue;
+      }
+      const wait = awaited(service, this.#view);
+      if (wait !== undefined) {
+        const message = [`it waits for ${wait.subject}`, wait.failure ?? []].flat().join(': ');
+        commands.push(...waiting(run, 'DEPENDENCY', message));
+        unplaced = true;
         continue;
       }
       if (this.#scores?.prepare(service) === false) {

@@ -10,6 +10,8 @@ export interface Candidate {
   readonly standing: Standing;
   free: FreeCapacity;
   use: Use;
+  /** The service of each replica that the pass has placed on it. */
+  readonly placed: Service[];
 }
 
 export class Candidates {
@@ -27,7 +29,7 @@ export class Candidates {
     const made = this.#made.get(position);
     if (made !== undefined) return made;
     const standing = present(this.now.byName[position], 'a position has a standing');
-    const candidate = { standing, free: standing.free, use: standing.use };
+    const candidate = { standing, free: standing.free, use: standing.use, placed: [] };
     this.#made.set(position, candidate);
     return candidate;
   }
@@ -46,6 +48,7 @@ export class Candidates {
   add(candidate: Candidate, service: Service): void {
     const { cpu, memory } = service.spec.resources;
     candidate.free = freeWith(candidate.free, service);
+    candidate.placed.push(service);
     const { use } = candidate;
     candidate.use = {
       milliCpu: use.milliCpu + milli(cpu),

@@ -4,18 +4,22 @@
 //     scheduler would choose now. Nodes may change before the real request.
 // Y2. At most `controlLimits.dryRunReplicasMax` replicas are planned; a warning is added if there are more.
 // Y3. The plan is made in steps of a millisecond or two, between which rows may change.
+// Y4. Apps are planned first, each as a whole.
 
-import { asService } from '../../../model/jobs/jobs.ts';
+import { asService, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { type App, appOf, isActiveReplica } from '../../../model/scheduling/app.ts';
 import { sharesData } from '../../../model/services/binding.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
-import { isLive } from '../../../model/services/replica.ts';
+import { isEnded, isLive } from '../../../model/services/replica.ts';
 import type { DryRunPlan, PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import type { RowChange, View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { type Slot, slotsOf } from '../services/slots.ts';
+import { claimOfApp } from './app-placement.ts';
+import { type Forecast, forecastApp } from './forecast.ts';
 import { preempt } from './preemption.ts';
-import { type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
+import { type Claim, type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
 
 /** Node evaluations per step. */
 const stepNodes = 1_000;
@@ -30,21 +34,38 @@ export function* planDryRun(
   { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },
 ): Generator<void, DryRunPlan> {
   const hypothetical = withChanges(view, changes);
+  const claims = new Map<string, Claim>();
   const pass = new SchedulingPass({
     view: hypothetical,
     liveNodes: liveNodes ?? readyNodes(view),
     reservations: [],
+    claims,
     wallMs,
   });
   const placement: PlannedReplica[] = [];
   const warnings: string[] = [];
+  const forecasts = new Map<string | undefined, Forecast>();
+  for (const { after } of changes) {
+    const name = after?.kind === 'Service' || after?.kind === 'Job' ? after.spec.app : undefined;
+    if (name === undefined || forecasts.has(name)) continue;
+    const app = appOf(name, hypothetical);
+    const forecast = forecastApp(name, hypothetical, pass); // Y4
+    forecasts.set(name, forecast);
+    const claim = forecast.node === null ? undefined : claimOfApp(app, forecast.node);
+    if (claim !== undefined) claims.set(name, claim);
+    warnings.push(...moveWarnings(app, forecast));
+    yield; // Y3
+  }
   let evaluated = 0;
   for (const { before, after } of changes) {
     if (after?.kind === 'Service') {
       const slots = slotsOf(after, hypothetical.assignmentsOfService(after.metadata.name));
       const planned: PlannedReplica[] = [];
       for (const slot of slots.slice(0, controlLimits.dryRunReplicasMax - placement.length)) {
-        planned.push(planSlot(after, slot, { view: hypothetical, pass }));
+        const forecast = forecasts.get(after.spec.app);
+        planned.push(
+          forecast ? planInApp(after, slot, forecast) : planSlot(after, slot, { view: hypothetical, pass }),
+        );
         evaluated += hypothetical.nodes.size;
         if (evaluated < stepNodes) continue;
         evaluated = 0;
@@ -55,7 +76,7 @@ export function* planDryRun(
     } else if (before?.kind === 'Service') {
       warnings.push(deletion(before, view));
     } else if (after?.kind === 'Job') {
-      const { reason } = nodeOf(pass.wouldPlace(asService(after), 0, []));
+      const { reason } = forecasts.get(after.spec.app) ?? nodeOf(pass.wouldPlace(asService(after), 0, []));
       if (reason !== undefined)
         warnings.push(`job "${after.metadata.name}": a run fits no node now: ${reason}`);
       yield; // Y3
@@ -85,6 +106,24 @@ function planSlot(
   const preemption =
     afterOthers.kind === 'placed' ? undefined : preempt(service, { index, own: live }, { view, pass });
   return { ...replica, ...(preemption === undefined ? nodeOf(afterOthers) : { node: preemption.node }) };
+}
+
+function planInApp(
+  { metadata, spec: { app } }: Service,
+  { index, current }: Slot,
+  { node, reason }: Forecast,
+): PlannedReplica {
+  const replica = { service: metadata.name, index, ...(app !== undefined && { app }) };
+  if (current !== undefined && (node === null || isEnded(current)))
+    return { ...replica, node: current.spec.node };
+  return { ...replica, node, ...(reason !== undefined && { reason }) };
+}
+
+function moveWarnings({ name, replicas }: App, { node }: Forecast): readonly string[] {
+  const leaving = replicas.filter((one) => isActiveReplica(one) && one.spec.node !== node);
+  if (node === null || leaving.length === 0) return [];
+  const members = [...new Set(leaving.map(({ spec }) => spec.service))].join(', ');
+  return [`app "${name}" moves to ${node}: the replicas of ${members} stop before they start there`];
 }
 
 function nodeOf(placement: Placement): Pick<PlannedReplica, 'node' | 'reason'> {
@@ -137,6 +176,8 @@ function withChanges(view: View, changes: readonly RowChange[]): SchedulingView 
   for (const { before, after } of changes) {
     const row = after ?? before;
     if (row?.kind === 'Service') services.set(row.metadata.name, after as Service | undefined);
+    if (row?.kind === 'Job')
+      services.set(serviceNameOf(row.metadata.name), after?.kind === 'Job' ? asService(after) : undefined);
     if (row?.kind === 'Assignment') assignments.set(row.metadata.name, after as Assignment | undefined);
   }
   const left = (rows: readonly Assignment[]): readonly Assignment[] =>
@@ -148,6 +189,10 @@ function withChanges(view: View, changes: readonly RowChange[]): SchedulingView 
   return {
     nodes: view.nodes,
     services: { get: (name) => (services.has(name) ? services.get(name) : view.services.get(name)) },
+    membersOf: (app) => [
+      ...view.membersOf(app).filter(({ metadata }) => !services.has(metadata.name)),
+      ...[...services.values()].flatMap((one) => (one?.spec.app === app ? one : [])),
+    ],
     assignmentsOfService: (name) => left(view.assignmentsOfService(name)),
     assignmentsOfNode: (name) => left(view.assignmentsOfNode(name)),
   };

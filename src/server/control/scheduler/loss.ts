@@ -4,6 +4,7 @@
 //     and also listed.
 // L2. At most `controlLimits.dryRunReplicasMax` replicas are planned.
 // L3. The plan is made in steps, between which rows may change.
+// L4. The replicas of an app go to one node, or none of them fits.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
@@ -11,6 +12,7 @@ import { isEnded, isLive, priorityOf } from '../../../model/services/replica.ts'
 import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
+import { type Forecast, forecastApp } from './forecast.ts';
 import { preempt } from './preemption.ts';
 import { type Reservation, SchedulingPass, type SchedulingView } from './scheduler.ts';
 
@@ -28,7 +30,7 @@ export function* planLoss(
   node: string,
   { liveNodes, wallMs }: { readonly liveNodes: ReadonlySet<string> | undefined; readonly wallMs: number },
 ): Generator<void, readonly PlannedReplica[]> {
-  const gone = new Set(view.assignmentsOfNode(node));
+  const gone = new Set(view.assignmentsOfNode(node).filter((one) => !isEnded(one)));
   const left = without(view, node, gone);
   const ready = [...left.nodes.values()].filter(({ status }) => status.state === 'ready');
   const live = liveNodes ?? new Set(ready.map(({ metadata }) => metadata.name));
@@ -38,36 +40,50 @@ export function* planLoss(
   const planned: PlannedReplica[] = [];
   let pass = newPass();
   let evaluated = 0;
-  const queue = displacedOf([...gone], view);
+  let queue = displacedOf([...gone], view);
   for (let next = queue.shift(); next !== undefined; next = queue.shift()) {
     if (planned.length >= controlLimits.dryRunReplicasMax) break; // L2
     evaluated += live.size;
     if (evaluated >= stepNodes) yield; // L3
     if (evaluated >= stepNodes) evaluated = 0;
-    const { service } = next;
-    const { index } = next.assignment.spec;
-    const replica = { service: service.metadata.name, index };
-    const placement = pass.place(service, index);
-    if (placement.kind === 'placed') {
-      placed.push(reservation(next, placement.node));
-      planned.push({ ...replica, node: placement.node });
-      continue;
+    const { app } = next.service.spec;
+    const moving =
+      app === undefined ? [next] : [next, ...queue.filter(({ service }) => service.spec.app === app)]; // L4
+    if (app !== undefined) queue = queue.filter((one) => !moving.includes(one));
+    const {
+      node: to,
+      reason,
+      stopped = [],
+    } = app === undefined ? placeReplica(next, left, pass) : forecastApp(app, left, pass);
+    for (const one of moving) {
+      const replica = { service: one.service.metadata.name, index: one.assignment.spec.index };
+      planned.push({
+        ...replica,
+        node: to,
+        ...(reason !== undefined && { reason }),
+        ...(app !== undefined && { app }),
+      });
+      if (to !== null) placed.push(reservation(one, to));
     }
-    const preemption = preempt(service, { index, own: [] }, { view: left, pass });
-    if (preemption === undefined) {
-      planned.push({ ...replica, node: null, reason: placement.explanation });
-      continue;
-    }
-    const ids = new Set(preemption.commands.map(({ assignmentId }) => assignmentId));
-    const victims = view.assignmentsOfNode(preemption.node).filter(({ metadata }) => ids.has(metadata.name));
-    for (const victim of victims) gone.add(victim);
-    queue.push(...displacedOf(victims, view));
-    queue.sort(byPriority); // L1
-    placed.push(reservation(next, preemption.node));
-    planned.push({ ...replica, node: preemption.node });
+    if (app === undefined && stopped.length === 0) continue;
+    for (const victim of stopped) gone.add(victim);
+    queue = [...queue, ...displacedOf(stopped, view)].sort(byPriority); // L1
     pass = newPass();
   }
   return planned;
+}
+
+function placeReplica(
+  { service, assignment }: Displaced,
+  view: SchedulingView,
+  pass: SchedulingPass,
+): Forecast {
+  const { index } = assignment.spec;
+  const placement = pass.place(service, index);
+  if (placement.kind === 'placed') return placement;
+  return (
+    preempt(service, { index, own: [] }, { view, pass }) ?? { node: null, reason: placement.explanation }
+  );
 }
 
 /** The `assignments` that would be rescheduled. */
@@ -106,6 +122,7 @@ function without(view: View, node: string, gone: ReadonlySet<Assignment>): Sched
       values: () => [...view.nodes.values()].filter(({ metadata }) => metadata.name !== node),
     },
     services: view.services,
+    membersOf: (app) => view.membersOf(app),
     assignmentsOfNode: (name) => left(view.assignmentsOfNode(name)),
     assignmentsOfService: (name) => left(view.assignmentsOfService(name)),
   };

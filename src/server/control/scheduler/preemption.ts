@@ -6,23 +6,29 @@
 // P3. A program that runs at most once is never preempted: it could not be started again.
 // P4. The freed capacity is reserved until the replica is placed (scheduler.ts, D8), so a preempted replica
 //     does not return to it.
+// P5. An app preempts and is preempted as one, with the highest priority of its services.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { type App, effectivePriority, leadOf, needsOf, sumOf } from '../../../model/scheduling/app.ts';
 import { milli, portsOf, type FreeCapacity, freeWithout, takenPorts } from '../../../model/scheduling/fit.ts';
 import { isReserving, priorityOf } from '../../../model/services/replica.ts';
 import type { PreemptCommand } from '../plan.ts';
-import type { SchedulingPass, SchedulingView } from './scheduler.ts';
+import type { Site } from './app-placement.ts';
+import type { FullNode, SchedulingPass, SchedulingView } from './scheduler.ts';
 
 /** Nodes that are tried, best first: filters other than CPU, memory and ports are only checked then. */
 const triesMax = 8;
 
+/** One replica, or all replicas of an app (P5). */
 interface Victim {
-  readonly assignment: Assignment;
+  readonly assignments: readonly Assignment[];
   readonly priority: number;
 }
 
 interface Preemption {
   readonly node: string;
+  /** All replicas that the commands stop. */
+  readonly stopped: readonly Assignment[];
   readonly commands: readonly PreemptCommand[];
 }
 
@@ -30,17 +36,33 @@ interface Preemption {
 export function preempt(
   service: Service,
   { index, own }: { readonly index: number; readonly own: readonly Assignment[] },
-  { view, pass }: { readonly view: Pick<SchedulingView, 'services'>; readonly pass: SchedulingPass },
+  { view, pass }: { readonly view: SchedulingView; readonly pass: SchedulingPass },
 ): Preemption | undefined {
-  const priority = priorityOf(service);
-  const found = pass.fullNodes(service, index).flatMap((full) => {
-    const lower = full.assignments
-      .filter(({ spec }) => spec.desired === 'running' && spec.workload.restart !== 'never') // P3
-      .filter(isReserving)
-      .map((assignment) => ({ assignment, priority: priorityOf(view.services.get(assignment.spec.service)) }))
-      .filter((victim) => victim.priority < priority); // P1
-    const freed = own.filter(({ spec }) => spec.node === full.node);
-    const free = freed.reduce(freeWithout, full.free);
+  const nodes = pass.fullNodes(service, index).map(({ node, free, assignments }) => ({
+    node,
+    assignments,
+    free: own.filter(({ spec }) => spec.node === node).reduce(freeWithout, free),
+  }));
+  return preemptions(service, nodes, view)
+    .slice(0, triesMax)
+    .find(({ stopped }) => pass.wouldPlace(service, index, [...own, ...stopped]).kind === 'placed');
+}
+
+/** Frees capacity for all of `app` on one of the `full` nodes. */
+export function preemptForApp(app: App, full: readonly Site[], view: SchedulingView): Preemption | undefined {
+  const sum = leadOf(app) && sumOf(app, needsOf(app, true));
+  const nodes = full.map(({ node, free, assignments }) => ({ node: node.metadata.name, free, assignments }));
+  return sum && preemptions(sum, nodes, view)[0];
+}
+
+/** The best first (P2). */
+function preemptions(
+  service: Service,
+  nodes: readonly FullNode[],
+  view: SchedulingView,
+): readonly Preemption[] {
+  const found = nodes.flatMap(({ node, free, assignments }) => {
+    const lower = victimsAmong(assignments, view).filter(({ priority }) => priority < priorityOf(service)); // P1
     const levels = [...new Set(lower.map((victim) => victim.priority))].sort((a, b) => a - b);
     for (const level of levels) {
       const victims = victimsIn(
@@ -48,17 +70,30 @@ export function preempt(
         service,
         lower.filter((victim) => victim.priority <= level),
       );
-      if (victims !== undefined) return [{ node: full.node, victims }];
+      if (victims !== undefined)
+        return [{ node, victims, stopped: victims.flatMap((one) => one.assignments) }];
     }
     return [];
   });
-  found.sort((a, b) => highest(a.victims) - highest(b.victims) || a.victims.length - b.victims.length); // P2
-  for (const { node, victims } of found.slice(0, triesMax)) {
-    const gone = victims.map(({ assignment }) => assignment);
-    if (pass.wouldPlace(service, index, [...own, ...gone]).kind === 'unplaced') continue;
-    return { node, commands: gone.map((one) => preempting(one, service)) };
+  found.sort((a, b) => highest(a.victims) - highest(b.victims) || a.stopped.length - b.stopped.length);
+  return found.map(({ node, victims, stopped }) => ({
+    node,
+    stopped,
+    commands: victims.flatMap(({ assignments: [first] }) => (first ? preempting(first, service) : [])),
+  }));
+}
+
+function victimsAmong(assignments: readonly Assignment[], view: SchedulingView): readonly Victim[] {
+  const victims = new Map<string | Assignment, Victim>();
+  for (const one of assignments.filter((row) => row.spec.desired === 'running' && isReserving(row))) {
+    const service = view.services.get(one.spec.service);
+    const key = service?.spec.app ?? one;
+    const { assignments: others = [], priority = effectivePriority(service, view) } = victims.get(key) ?? {};
+    victims.set(key, { assignments: [...others, one], priority });
   }
-  return undefined;
+  return [...victims.values()].filter(
+    (victim) => victim.assignments.every(({ spec }) => spec.workload.restart !== 'never'), // P3
+  );
 }
 
 const highest = (victims: readonly Victim[]): number => Math.max(...victims.map(({ priority }) => priority));
@@ -82,12 +117,14 @@ function victimsIn(free: FreeCapacity, service: Service, lower: readonly Victim[
     if (next === undefined) return undefined;
     left.delete(next);
     victims.push(next);
-    const { resources } = next.assignment.spec.workload;
-    const freed = portsOf(next.assignment);
-    lacking.milliCpu -= milli(resources.cpu);
-    lacking.memory -= resources.memory;
-    lacking.gpus -= next.assignment.spec.gpus?.length ?? 0;
-    lacking.ports = lacking.ports.filter((port) => !freed.includes(port));
+    for (const assignment of next.assignments) {
+      const { resources } = assignment.spec.workload;
+      const freed = portsOf(assignment);
+      lacking.milliCpu -= milli(resources.cpu);
+      lacking.memory -= resources.memory;
+      lacking.gpus -= assignment.spec.gpus?.length ?? 0;
+      lacking.ports = lacking.ports.filter((port) => !freed.includes(port));
+    }
   }
   return victims.length === 0 ? undefined : victims;
 }
@@ -103,7 +140,7 @@ interface Lacking {
 function mostUseful(victims: Iterable<Victim>, lacking: Lacking): Victim | undefined {
   let best: { readonly victim: Victim; readonly use: number } | undefined;
   for (const victim of victims) {
-    const use = useOf(victim.assignment, lacking);
+    const use = Math.max(...victim.assignments.map((one) => useOf(one, lacking)));
     const difference = use - (best?.use ?? 0);
     const isBetter =
       difference > 0 || (difference === 0 && best !== undefined && victim.priority < best.victim.priority);

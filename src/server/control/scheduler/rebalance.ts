@@ -5,12 +5,24 @@
 // B2. Each move improves one of these measures and worsens no earlier one, so planning terminates.
 // B3. Only settled services move, and only replicas that the scheduler may place freely and run next to a
 //     replacement.
+// B4. An app moves as one, which interrupts it. So apps move last, each at most once, and only if they have no data.
 
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import {
+  type App,
+  appOf,
+  isJobMember,
+  misfitOfApp,
+  needsOf,
+  nodeOfApp,
+  pinsOf,
+  runsOnce,
+} from '../../../model/scheduling/app.ts';
 import { avoidedNodes } from '../../../model/scheduling/avoidance.ts';
 import {
   misfit,
   type FreeCapacity,
+  freeBeside,
   freeCapacityOf,
   freeWith,
   freeWithout,
@@ -18,7 +30,7 @@ import {
 import { sharesData } from '../../../model/services/binding.ts';
 import { resultOf } from '../../../model/services/progress.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
-import { isLive, isReserving } from '../../../model/services/replica.ts';
+import { isLive, isReady, isReserving } from '../../../model/services/replica.ts';
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
@@ -71,9 +83,47 @@ export function* planRebalance(
       if (moves.length === controlLimits.dryRunReplicasMax) return moves;
     }
     if (moves.length > movedBefore) continue;
-    if (isByTotal) return moves;
+    if (isByTotal) break;
     isByTotal = true; // B1
   }
+  for (const name of new Set([...view.services.values()].flatMap(({ spec }) => spec.app ?? []))) {
+    yield;
+    moves.push(...moveOfApp(appOf(name, view), { places, targets: usable }));
+  }
+  return moves.slice(0, controlLimits.dryRunReplicasMax);
+}
+
+/** B4. Updates the places. */
+function moveOfApp(
+  app: App,
+  { places, targets }: { readonly places: readonly Place[]; readonly targets: readonly Place[] },
+): readonly PlannedMove[] {
+  const rows = app.replicas.filter(isReserving);
+  const from = places.find(({ node }) => node.metadata.name === nodeOfApp(app));
+  const [first] = rows;
+  const isMovable = (member: Service): boolean =>
+    member.spec.placement.strategy === 'spread' &&
+    member.status.bindings === undefined &&
+    (isJobMember(member) ||
+      member.spec.stopped === true ||
+      resultOf(member.status.conditions) === 'complete');
+  if (from === undefined || first === undefined || pinsOf(app).length > 0) return [];
+  if (!app.members.every(isMovable) || !rows.every((row) => isReady(row) && !runsOnce(row))) return [];
+  const avoided = app.members.flatMap(({ status }) => status.appNode?.avoided ?? []);
+  const needs = needsOf(app, true);
+  const [to] = targets
+    .filter(({ node, total }) => total + rows.length < from.total && !avoided.includes(node.metadata.name)) // B2
+    .filter(({ node, free }) => misfitOfApp(app, needs, node, free) === undefined)
+    .sort((a, b) => a.total - b.total);
+  if (to === undefined) return [];
+  from.free = rows.reduce(freeWithout, from.free);
+  from.total -= rows.length;
+  to.free = freeBeside(to.free, rows);
+  to.total += rows.length;
+  const { service, index, node } = first.spec;
+  return [
+    { service, index, assignment: first.metadata.name, from: node, to: to.node.metadata.name, app: app.name },
+  ];
 }
 
 /** B3. */
@@ -81,7 +131,7 @@ function mayMove(service: Service, view: View): boolean {
   const { spec, status, metadata } = service;
   if (spec.everyNode === true || spec.restart === 'never' || spec.placement.strategy !== 'spread')
     return false;
-  if (spec.placement.plugin !== undefined) return false;
+  if (spec.placement.plugin !== undefined || spec.app !== undefined) return false;
   if (isRecreated(service) || spec.rollout?.surge === 0) return false;
   if (view.assignmentsOfService(metadata.name).some((row) => view.level >= 3 && sharesData(service, row)))
     return false;

@@ -24,13 +24,24 @@
 //      node fit.
 // D11. A bound replica goes only to the node that has its data; a released one goes there if it fits
 //      (src/model/services/binding.ts). A new volume counts as being on the node of its first replica in this pass.
+// D12. A replica of an app goes only to the node of the app (app-placement.ts). The capacity that an app still needs there is
+//      given only to a higher priority.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
+import {
+  type App,
+  appOf,
+  leadOf,
+  nodeOfApp,
+  obstacleInApp,
+  rivalsOf,
+} from '../../../model/scheduling/app.ts';
 import { type AvoidedNode, avoidedNodes, failuresOfNodes } from '../../../model/scheduling/avoidance.ts';
 import { nodeOfIndex } from '../../../model/scheduling/every-node.ts';
 import {
   commonFilters,
   fitKey,
+  freeCapacityOf,
   isCapacityFilter,
   misfit,
   ownFilters,
@@ -43,11 +54,12 @@ import { isLive, priorityOf } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import type { View } from '../../state/view.ts';
 import { isLeaving } from '../services/slots.ts';
+import { type AppDecision, waitText, decideApp, type Site, type Sites } from './app-placement.ts';
 import { type Candidate, Candidates } from './candidates.ts';
 import type { PluginScores } from './plugin-scores.ts';
 import { byScore, bySpread, choose, highestScored } from './ranking.ts';
 import { isOpen, type Place, type Reason, Search } from './search.ts';
-import { Standings } from './standings.ts';
+import { Standings, useOf } from './standings.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
 
@@ -80,7 +92,10 @@ const hasStarted: Reason = {
 };
 
 /** The part of the state that a pass reads. */
-export interface SchedulingView extends Pick<View, 'nodes' | 'assignmentsOfNode' | 'assignmentsOfService'> {
+export interface SchedulingView extends Pick<
+  View,
+  'nodes' | 'assignmentsOfNode' | 'assignmentsOfService' | 'membersOf'
+> {
   readonly services: Pick<View['services'], 'get'>;
 }
 
@@ -88,6 +103,8 @@ export interface SchedulingView extends Pick<View, 'nodes' | 'assignmentsOfNode'
 export interface Claim {
   readonly service: Service;
   readonly node: string;
+  /** Present in the claim of an app (D12): `service` is the sum of this many replicas. */
+  readonly appReplicas?: number;
 }
 
 /** A node that lacks only capacity. */
@@ -122,6 +139,7 @@ export class SchedulingPass {
   readonly #troubled = new Map<Service, ReadonlySet<string>>();
   /** D11. By the name of a volume. */
   readonly #volumeNodes = new Map<string, string>();
+  readonly #decisions = new Map<string, AppDecision>();
   #leaving: ReadonlyMap<string, readonly Assignment[]> | undefined;
 
   constructor(options: SchedulingOptions) {
@@ -186,7 +204,7 @@ export class SchedulingPass {
 
   /** Nodes on which replica `index` of `service` would fit if other replicas released enough capacity. */
   fullNodes(service: Service, index: number): readonly FullNode[] {
-    return permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
+    return this.#permitted(this.#searchFor(service).all, service, index).flatMap(({ candidate }) => {
       const reason = this.#misfit(service, candidate, candidate.free);
       if (reason === undefined || !isCapacityFilter(reason)) return [];
       const { name } = candidate.standing;
@@ -216,10 +234,83 @@ export class SchedulingPass {
     return this.#leaving;
   }
 
+  /** Where the app `name` belongs, as of the first call in this pass. */
+  decisionOn(name: string): AppDecision {
+    let decision = this.#decisions.get(name);
+    if (decision === undefined) {
+      const app = appOf(name, this.#options.view);
+      decision = decideApp(app, this.sitesFor(app));
+      this.#decisions.set(name, decision);
+    }
+    return decision;
+  }
+
+  /** The nodes as they would be without `app`. */
+  sitesFor(app: App): Sites {
+    const on = (name: string): Site | undefined => {
+      const candidate = this.#all().on(name);
+      if (candidate === undefined) return undefined;
+      const { node } = candidate.standing;
+      const assignments = rivalsOf(app, this.#options.view.assignmentsOfNode(name));
+      const placed = candidate.placed.filter(({ spec }) => spec.app !== app.name);
+      const claims = this.#claimsAgainst(name, { app: app.name, priority: priorityOf(leadOf(app)) });
+      const free = [...placed, ...claims.map(({ service }) => service)].reduce(
+        freeWith,
+        freeCapacityOf(node, assignments),
+      );
+      const replicas = claims.reduce(
+        (sum, { appReplicas = 1 }) => sum + appReplicas,
+        placed.length + assignments.filter(isLive).length,
+      );
+      return {
+        node,
+        free,
+        use: useOf(node, free, replicas),
+        assignments,
+        hasSession: this.#options.liveNodes.has(name),
+      };
+    };
+    return { on, all: () => this.#all().now.byName.flatMap(({ name }) => on(name) ?? []) };
+  }
+
+  /** D12: the node on which a replica of the app `name` may be created now, or else why there is none. */
+  #nodeInApp(name: string): string | Unplaced {
+    const app = appOf(name, this.#options.view);
+    const decision = this.decisionOn(name);
+    const node = nodeOfApp(app);
+    const obstacle =
+      decision.kind === 'move' ? `it moves to ${decision.node}` : obstacleInApp(app, node ?? '');
+    if (node !== undefined && obstacle === undefined) return node;
+    const { explanation = obstacle, isProvisional = true } = decision.kind === 'wait' ? decision : {};
+    return {
+      kind: 'unplaced',
+      explanation: waitText(name, explanation),
+      lacksCapacity: false,
+      isProvisional,
+    };
+  }
+
+  #permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
+    if (service.spec.app === undefined) return permitted(places, service, index);
+    const node = this.#nodeInApp(service.spec.app);
+    return places.filter((place) => nameOf(place) === node);
+  }
+
+  #unplacedInApp(search: Search, service: Service, app: string): Unplaced {
+    const node = this.#nodeInApp(app);
+    if (typeof node !== 'string') return node;
+    const candidate = search.placeOn(node)?.candidate;
+    const reason = candidate && this.#misfit(service, candidate, candidate.free);
+    const decision = this.decisionOn(app);
+    const state = candidate === undefined ? 'is gone' : stateOfBoundNode(service, candidate, reason);
+    const explanation = waitText(app, decision.kind === 'wait' ? decision.explanation : `${node} ${state}`);
+    return { ...unplaced(new Map(reason && [[reason, 1]]), service), explanation };
+  }
+
   /** D9. */
   #isBetterSoon(search: Search, chosen: Place | undefined, service: Service, wanted: Wanted): boolean {
     if (search.awaited.length === 0) return false;
-    const awaited = permitted(search.awaited, service, wanted.index).filter(isOpen);
+    const awaited = this.#permitted(search.awaited, service, wanted.index).filter(isOpen);
     if (chosen === undefined) return awaited.length > 0;
     const score = this.#options.scores?.of(service);
     const spreads = service.spec.placement.strategy === 'spread';
@@ -232,7 +323,8 @@ export class SchedulingPass {
     const { placement, everyNode } = service.spec;
     const isScored = this.#options.scores?.of(service) !== undefined;
     const hasNode =
-      everyNode === true || (service.status.volumes ?? bindingOf(service, wanted.index)) !== undefined;
+      everyNode === true ||
+      (service.spec.app ?? service.status.volumes ?? bindingOf(service, wanted.index)) !== undefined;
     return placement.strategy !== 'spread' || hasNode || isScored
       ? this.#best(search, search.usable(), service, wanted)
       : this.#withoutReplaced(search, service, wanted, () => search.leastUsed());
@@ -243,7 +335,7 @@ export class SchedulingPass {
     const { index } = wanted;
     const score = this.#options.scores?.of(service);
     return this.#withoutReplaced(search, service, wanted, () =>
-      choose(highestScored(permitted(fitting, service, index), score), service, index),
+      choose(highestScored(this.#permitted(fitting, service, index), score), service, index),
     );
   }
 
@@ -258,6 +350,7 @@ export class SchedulingPass {
   }
 
   #unplaced(search: Search, service: Service, index: number): Unplaced {
+    if (service.spec.app !== undefined) return this.#unplacedInApp(search, service, service.spec.app);
     const split = splitData(service, index);
     if (split !== undefined)
       return { kind: 'unplaced', explanation: split, lacksCapacity: false, isProvisional: false };
@@ -277,7 +370,7 @@ export class SchedulingPass {
   #searchFor(service: Service): Search {
     if (this.#last?.service === service) return this.#last.search;
     const { name } = service.metadata;
-    const key = `${priorityOf(service)} ${fitKey(service)}`;
+    const key = `${priorityOf(service)} ${service.spec.app ?? ''} ${fitKey(service)}`;
     const search = this.#searches.get(key) ?? this.#newSearch(service);
     this.#searches.set(key, search);
     this.#last = { service, search };
@@ -338,10 +431,21 @@ export class SchedulingPass {
   #unclaimed(service: Service, node: string, free: FreeCapacity): FreeCapacity {
     const { claims } = this.#options;
     if (claims === undefined || claims.size === 0) return free;
-    const priority = priorityOf(service);
-    return [...claims.values()]
-      .filter((claim) => claim.node === node && priorityOf(claim.service) > priority)
-      .reduce((left, claim) => freeWith(left, claim.service), free);
+    return this.#claimsAgainst(node, { app: service.spec.app, priority: priorityOf(service) }).reduce(
+      (left, claim) => freeWith(left, claim.service),
+      free,
+    );
+  }
+
+  /** D8, D12. */
+  #claimsAgainst(
+    node: string,
+    { app, priority }: { readonly app: string | undefined; readonly priority: number },
+  ): readonly Claim[] {
+    return [...(this.#options.claims?.values() ?? [])].filter(({ node: claimed, service, appReplicas }) => {
+      if (claimed !== node || (app !== undefined && service.spec.app === app)) return false;
+      return appReplicas === undefined ? priorityOf(service) > priority : priorityOf(service) >= priority;
+    });
   }
 
   /** D5. */

@@ -137,7 +137,9 @@ function standingOf(node: Node, position: number, view: NodesView): Standing {
 }
 
 function standingWith(node: Node, position: number, free: FreeCapacity, replicas: number): Standing {
-  const { cpu, memory } = node.status.capacity;
-  const use = { milliCpu: milli(cpu) - free.milliCpu, memory: memory - free.memory, replicas };
-  return { name: node.metadata.name, position, node, free, use };
+  return { name: node.metadata.name, position, node, free, use: useOf(node, free, replicas) };
+}
+
+export function useOf({ status: { capacity } }: Node, free: FreeCapacity, replicas: number): Use {
+  return { milliCpu: milli(capacity.cpu) - free.milliCpu, memory: capacity.memory - free.memory, replicas };
 }

@@ -1,26 +1,99 @@
-// `dependsOn`: the first replicas of a service wait until the services that it names are available. Later
-// ones do not: a restarting database must not keep its clients down.
+// What new replicas wait for.
+// W1. The first replicas of a service wait until the services of `dependsOn` are available. Later ones do not: a
+//     restarting database must not keep its clients down. Each run of a job waits.
+// W2. Within an app, the first replica of each revision, and on each node, waits until the current revisions of its
+//     dependencies are available. A one-shot step must have exited with status 0.
+// W3. A dependency in the app that has failed makes its dependents fail, until it recovers or is replaced.
+// W4. A new service or job waits for the replicas of a deleted one that write to the same data.
 
+import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
-import { progressingType, stoppedReason } from '../../../model/services/progress.ts';
+import { pinsOf } from '../../../model/scheduling/app.ts';
+import { indexesOf } from '../../../model/scheduling/every-node.ts';
+import {
+  dependenciesOf,
+  dependencyFailed,
+  dependencyMissing,
+  isStep,
+} from '../../../model/services/dependencies.ts';
+import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
+import { formerWriter } from '../../../model/services/recreate.ts';
+import { isCompleted, isEnded, isLive, isUnknown } from '../../../model/services/replica.ts';
 import type { View } from '../../state/view.ts';
+import { currentOf, slotsOf } from './slots.ts';
 
-/** Reason of the Progressing condition while a service waits for a dependency. */
-export const dependencyMissing = 'DependencyMissing';
-
-/** The first dependency that `service` waits for. Undefined if it may start or has started before. */
-export function awaited(service: Service, view: View): string | undefined {
-  const { dependsOn = [] } = service.spec;
-  if (dependsOn.length === 0 || hasStarted(service, view)) return undefined;
-  return dependsOn.find((name) => !isAvailable(view.services.get(name)));
+export interface Wait {
+  /** The object of "waits for", such as `the service db`. */
+  readonly subject: string;
+  /** Why waiting is in vain, with a hint (W3). */
+  readonly failure?: string;
 }
 
-function hasStarted({ metadata: { name, uid }, status }: Service, view: View): boolean {
+/** What `service`, or the job that it stands for, waits for; a failure comes first. Undefined if it may start. */
+export function awaited(service: Service, view: View): Wait | undefined {
+  const { app } = service.spec;
+  const waits = dependenciesOf(service.spec).flatMap(({ name }): Wait | [] => {
+    const dependency = view.services.get(name);
+    if (app !== undefined && dependency?.spec.app === app)
+      return hasCurrentReplica(service, view) ? [] : (waitInApp(dependency, view) ?? []);
+    return isAvailable(dependency) || hasStarted(service, view) ? [] : { subject: `the service ${name}` };
+  });
+  return waits.find(({ failure }) => failure !== undefined) ?? waits[0] ?? waitForData(service, view);
+}
+
+const isJob = ({ metadata }: Service): boolean => jobNameOf(metadata.name) !== undefined;
+
+/** W1. */
+function hasStarted(service: Service, view: View): boolean {
+  const { name, uid } = service.metadata;
+  if (isJob(service)) return false;
   if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return true;
   // A stopped service starts like a new one, so it waits again.
-  const existing = status.conditions.find(({ type }) => type === progressingType);
-  if (existing?.reason === stoppedReason || existing?.reason === dependencyMissing) return false;
+  const { reason } = service.status.conditions.find(({ type }) => type === progressingType) ?? {};
+  if (reason === stoppedReason || reason === dependencyMissing || reason === dependencyFailed) return false;
   return view.revisionsOf(name).some((row) => row.serviceUid === uid && row.result === 'complete');
+}
+
+/** W2. Also true if it asks for none. */
+function hasCurrentReplica(service: Service, view: View): boolean {
+  if (isJob(service)) return false;
+  const slots = slotsOf(service, view.assignmentsOfService(service.metadata.name));
+  return slots.length === 0 || currentOf(slots).length > 0;
+}
+
+/** W2, W3. */
+function waitInApp(dependency: Service, view: View): Wait | undefined {
+  const { metadata, spec, status } = dependency;
+  const { name } = metadata;
+  const progressing = status.conditions.find(({ type }) => type === progressingType);
+  const failed = progressing?.status === 'False' ? progressing : undefined;
+  const failure = failed && { failure: failed.message.split('\n')[0] ?? '' };
+  if (!isStep(spec)) {
+    if (isAvailable(dependency) && (status.ready > 0 || status.desired === 0)) return undefined;
+    return { subject: `the service ${name}`, ...(failed && !isRevert(failed) && failure) };
+  }
+  const subject = `the step ${name}`;
+  if (spec.stopped === true) return { subject: `${subject}, which is stopped` };
+  // A revert would pass the success of the earlier revision off as that of the requested one.
+  if (failed !== undefined && isRevert(failed)) return { subject, ...failure };
+  const current = currentOf(slotsOf(dependency, view.assignmentsOfService(name)));
+  if (current.filter(isCompleted).length === indexesOf(dependency).length) return undefined;
+  const broken = current.find((one) => isUnknown(one) || (isEnded(one) && !isCompleted(one)));
+  if (broken === undefined) return { subject, ...(!current.some(isLive) && failure) };
+  const { exitCode, reason } = broken.status;
+  const how = isUnknown(broken)
+    ? 'its result is unknown'
+    : `it ended with ${exitCode === undefined || exitCode === 0 ? reason : `status ${exitCode}`}`;
+  return { subject, failure: `${how}: see \`orion logs ${name}\`; \`orion restart ${name}\` runs it again` };
+}
+
+/** W4. Apply checks the node that is chosen; here only the nodes with its data are known. */
+function waitForData(service: Service, view: View): Wait | undefined {
+  const { name, uid } = service.metadata;
+  if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return undefined;
+  const replicas = pinsOf({ members: [service] }).flatMap(({ node }) => view.assignmentsOfNode(node));
+  const writer = formerWriter(service, replicas, (other) => view.services.get(other));
+  return writer && { subject: `the end of ${writer.spec.service}, which writes to the same data` };
 }
 
 export const isAvailable = (service: Service | undefined): boolean =>

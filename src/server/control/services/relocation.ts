@@ -29,6 +29,7 @@ import { isSettled, type Slot } from './slots.ts';
  */
 export function isMisplaced(service: Service, current: Assignment, view: Pick<View, 'nodes'>): boolean {
   if (current.spec.workload.restart === 'never' || isEnded(current)) return false;
+  if (service.spec.app !== undefined) return false; // app-reconciler.ts moves it
   const node = view.nodes.get(current.spec.node);
   if (node?.status.state !== 'ready') return false;
   const isDrained = node.spec.drain !== undefined && service.spec.everyNode !== true;

@@ -4,6 +4,7 @@
 
 import type { Condition } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { dependencyFailed, dependencyMissing } from '../../../model/services/dependencies.ts';
 import {
   isRevert,
   progressingType,
@@ -16,7 +17,7 @@ import { isLive, isUnknown, messageOfReplica } from '../../../model/services/rep
 import { hasFailed } from '../../../model/services/rollout.ts';
 import type { View } from '../../state/view.ts';
 import type { ConditionsCommand } from '../plan.ts';
-import { dependencyMissing } from './dependencies.ts';
+import type { Wait } from './dependencies.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
 import { currentOf, type Slot } from './slots.ts';
@@ -57,12 +58,23 @@ export function reportOn(service: Service, slots: readonly Slot[], findings: Fin
   return conditionsCommand(service, conditions);
 }
 
-/** Like `reportOn`, while the first replicas wait for the service `dependency`. */
-export function reportWait(service: Service, dependency: string): ConditionsCommand[] {
-  const message = `the first replicas wait for the service ${dependency}`;
-  return conditionsCommand(service, [
-    { ...rollingOut(service.status.revision), reason: dependencyMissing, message },
-  ]);
+/** Like `reportOn`, while the first replicas wait. */
+export function reportWait(service: Service, { subject, failure }: Wait): ConditionsCommand[] {
+  const message = `the first replicas wait for ${subject}`;
+  const progressing: ConditionUpdate =
+    failure === undefined
+      ? { ...rollingOut(service.status.revision), reason: dependencyMissing, message }
+      : {
+          type: progressingType,
+          status: 'False',
+          reason: dependencyFailed,
+          message: `${message}: ${failure}`,
+        };
+  // An outdated obstacle would hide the reason, and fail the rollout as soon as the wait ends.
+  const hasObstacle = service.status.conditions.some(
+    ({ type, status }) => type === 'Placed' && status === 'False',
+  );
+  return conditionsCommand(service, hasObstacle ? [placed(service, undefined), progressing] : [progressing]);
 }
 
 /** Like `reportOn`, for a stopped service. */

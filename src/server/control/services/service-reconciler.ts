@@ -67,9 +67,12 @@ export function reconcileService(
     const stops = excessOf(service, assignments).map((one) => stopping(one, service));
     return { commands: [...stops, ...reportStop(service)], unplaced: false };
   }
-  const dependency = awaited(service, view); // V8
-  if (dependency !== undefined) return { commands: reportWait(service, dependency), unplaced: true };
   const excess = isAsleep(service.spec) ? [] : excessOf(service, assignments); // Z3 of scale-to-zero.ts
+  const wait = awaited(service, view); // V8
+  if (wait !== undefined) {
+    const stops = excess.map((one) => stopping(one, service));
+    return { commands: [...stops, ...reportWait(service, wait)], unplaced: true };
+  }
   const slots = slotsOf(service, assignments);
   const current = currentOf(slots);
   const retried = retriesElsewhere(service, current.filter(isFaultOfNode), pass);

@@ -14,16 +14,20 @@
 //     another revision remains.
 // A9. From level 3 on, a bound replica is placed only on its node, and starts only after the last one with
 //     its data has exited. A held replica may be placed before that: A8 and A9 then apply to its release.
+// A10. A replica of an app is placed only on the node of the app, and is moved and preempted only with all others
+//      (app.ts).
 
 import { assert } from '../../../lib/assert.ts';
 import type { AssignmentReport, CommandResult, NewReplica } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import { appOf, effectivePriority, obstacleInApp, runsOnce } from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { misfit, misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import type { Placement } from '../../../model/scheduling/placement-schema.ts';
 import { boundNode, isBoundElsewhere } from '../../../model/services/binding.ts';
 import {
+  formerWriter,
   isRecreated,
   lacksCapacity,
   mustEndFirst,
@@ -38,6 +42,7 @@ import {
   priorityOf,
 } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
+import { evictApp, moveApp } from './app.ts';
 import { bindReported, knownDataFor } from './binding.ts';
 import { recordEvent } from './event.ts';
 import { pinFor, recordImage } from './image-pin.ts';
@@ -162,6 +167,13 @@ export function moveReplica(
   if (service === undefined) return notFound('Service', name);
   const unmet = unmetPrecondition(preconditions, service);
   if (unmet !== undefined) return unmet;
+  const { app } = service.spec;
+  if (app !== undefined) {
+    const obstacle = moveApp(overlay, appOf(app, overlay), { name: node, reason: 'a user moved it' }); // A10
+    return obstacle === undefined
+      ? { kind: 'object', created: false, object: overlay.get('service', name) ?? service }
+      : refused('CONFLICT', `The app "${app}" is not moved: ${obstacle}.`);
+  }
   const moving = slotHolder(overlay, slotOf(service, index));
   if (moving?.spec.node === node) return { kind: 'object', created: false, object: service };
   const replica = { index, node, replaces: moving?.metadata.name };
@@ -205,7 +217,19 @@ function obstacleOnNode(
   if (node === undefined) return `node "${name}" is gone`;
   const free = freeCapacityOf(node, overlay.assignmentsOfNode(name));
   const reason = held === true ? misfitWhileHeld(service, node, free) : misfit(service, node, free);
-  return reason && `it does not fit node "${name}" (${reason.explain(1, service)})`;
+  if (reason !== undefined) return `it does not fit node "${name}" (${reason.explain(1, service)})`;
+  return obstacleFromOthers(overlay, service, name);
+}
+
+/** A9, A10: the replicas of other services and jobs that keep one of `service` from starting on `node`. */
+export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): string | undefined {
+  if (overlay.level < 3) return undefined;
+  const writer = formerWriter(service, overlay.assignmentsOfNode(node), (name) =>
+    overlay.get('service', name),
+  );
+  if (writer !== undefined) return `"${writer.metadata.name}" has to end first`;
+  const { app } = service.spec;
+  return app && obstacleInApp(appOf(app, overlay), node);
 }
 
 interface SlotKey {
@@ -261,17 +285,22 @@ export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignme
     return stale(`service "${command.service}" has changed`);
   }
   const priority = priorityOf(preemptor);
-  if (priority <= priorityOf(overlay.get('service', name))) {
+  const victim = overlay.get('service', name);
+  if (priority <= effectivePriority(victim, overlay)) {
     return stale(`service "${name}" has as high a priority`);
   }
+  const app = victim?.spec.app === undefined ? undefined : appOf(victim.spec.app, overlay);
+  if (app?.replicas.some(runsOnce) === true)
+    return stale(`app "${app.name}" has a replica that runs only once`);
   recordEvent(overlay, {
     regarding: { kind: 'Service', name, uid: serviceUid },
     type: 'Warning',
     reason: 'Preempted',
-    message: `replica ${index} on ${node} made room for ${command.service}, whose priority is ${priority}`,
+    message: `${app === undefined ? `replica ${index}` : `the app ${app.name}`} on ${node} made room for ${command.service}, whose priority is ${priority}`,
     source: 'scheduler',
   });
-  askToStop(overlay, assignment);
+  if (app === undefined) askToStop(overlay, assignment);
+  else evictApp(overlay, app); // A10
   return { kind: 'done' };
 }
 

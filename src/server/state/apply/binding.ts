@@ -6,6 +6,7 @@
 // D4. The bindings of a deleted service stay with their nodes. A new service takes them over if it has the same mount source, or the
 //     same name and image volumes.
 // D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
+// D6. For a member of an app, `orion unbind` applies to all members.
 
 import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
@@ -180,19 +181,36 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   if (node !== undefined && owner.spec.everyNode === true) {
     return refused('CONFLICT', `"${name}" runs on every node, so its replicas cannot move.`);
   }
-  const volume = owner.status.volumes?.find((one) => one.node !== node);
-  if (volume !== undefined) {
-    const message = `"${name}" mounts the volume "${volume.name}", which stays on ${volume.node}. To start without its data, mount a volume with another name.`;
+  const { app } = owner.spec;
+  if (app !== undefined && index !== undefined) {
+    return refused('CONFLICT', `"${name}" runs with the app "${app}", whose replicas move only together.`);
+  }
+  const owners = app === undefined ? [owner] : overlay.membersOf(app);
+  for (const { metadata, status } of owners) {
+    const volume = status.volumes?.find((one) => one.node !== node);
+    if (volume === undefined) continue;
+    const message = `"${metadata.name}" mounts the volume "${volume.name}", which stays on ${volume.node}. To start without its data, mount a volume with another name.`;
     return refused('CONFLICT', message);
   }
-  const chosen = index === undefined ? strandedIndexes(overlay, owner) : [index]; // D5
-  const bindings = unboundBindings(owner, node).filter(
-    (one) => chosen.length === 0 || chosen.includes(one.index),
-  );
-  if (bindings.length === 0) {
+  const stranded = app === undefined ? strandedIndexes(overlay, owner) : []; // D5, D6
+  const chosen = index === undefined ? stranded : [index];
+  if (!owners.map((one) => rebind(overlay, one, { chosen, node })).includes(true)) {
     const subject = index === undefined ? `"${name}"` : `Replica ${index} of "${name}"`;
     return refused('CONFLICT', `${subject} is not bound to a node.`);
   }
+  return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
+}
+
+/** Releases the bindings with the `chosen` indexes (none: all), or moves them to `node`. False if there are none. */
+function rebind(
+  overlay: Overlay,
+  owner: Service,
+  { chosen, node }: { readonly chosen: readonly number[]; readonly node: string | undefined },
+): boolean {
+  const { name } = owner.metadata;
+  const bindings = unboundBindings(owner, node).filter(
+    (one) => chosen.length === 0 || chosen.includes(one.index),
+  );
   const indexes = new Set(bindings.map((one) => one.index));
   putBindings(overlay, name, bindings, (one) => indexes.has(one.index) && usesData(owner.spec, one));
   for (const replica of overlay.assignmentsOfService(name)) {
@@ -201,7 +219,7 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
     const stays = spec.node === node && !isAttempt(replica);
     overlay.put('assignment', { ...replica, spec: stays ? spec : { ...spec, unbound: true } });
   }
-  return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
+  return bindings.length > 0;
 }
 
 /** Indexes of the replicas whose node is gone, down or drained. */

@@ -1,9 +1,11 @@
-// Validates `dependsOn` of the services in a manifest: each name exists, and there is no cycle.
+// Validates the dependencies of the services and jobs in a manifest: each name exists, and there is no cycle.
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { Manifest } from '../../../model/command.ts';
+import { programsIn } from '../../../model/jobs/jobs.ts';
 import type { ServiceSpec } from '../../../model/objects.ts';
+import { dependenciesOf } from '../../../model/services/dependencies.ts';
 import type { Overlay } from '../overlay.ts';
 
 /** `rootOf`: the issue path prefix of the manifest with the given number. */
@@ -12,29 +14,31 @@ export function dependencyIssues(
   manifests: readonly Manifest[],
   rootOf: (number: number) => string,
 ): readonly Issue[] {
-  const wanted = new Map(manifests.flatMap(({ services }) => services).map((one) => [one.name, one.spec]));
-  if (![...wanted.values()].some(({ dependsOn }) => dependsOn !== undefined)) return [];
+  const listed = manifests.flatMap((manifest, number) =>
+    programsIn(manifest).map(({ name, spec, path: [, list, at] }) => {
+      return { name, spec, isJob: list === 'jobs', root: `${rootOf(number)}spec.${list}[${at}]` };
+    }),
+  );
+  if (!listed.some(({ spec }) => dependenciesOf(spec).length > 0)) return [];
+  const wanted = new Map(listed.filter(({ isJob }) => !isJob).map(({ name, spec }) => [name, spec]));
   const specOf = (name: string): ServiceSpec | undefined =>
     wanted.get(name) ?? overlay.get('service', name)?.spec;
-  const stuck = neverStarting(wanted.keys(), (name) => specOf(name)?.dependsOn ?? []);
+  const stuck = neverStarting(wanted.keys(), (name) =>
+    dependenciesOf(specOf(name) ?? {}).map((one) => one.name),
+  );
   const issues: Issue[] = [];
-  for (const [number, { services }] of manifests.entries()) {
-    for (const [position, { name, spec }] of services.entries()) {
-      for (const [at, dependency] of (spec.dependsOn ?? []).entries()) {
-        const path = `${rootOf(number)}spec.services[${position}].dependsOn[${at}]`;
-        if (specOf(dependency) === undefined) {
-          issues.push({
-            path,
-            message: `there is no service "${dependency}": apply it before, or with this one`,
-          });
-        } else if (stuck.has(name) && stuck.has(dependency)) {
-          issues.push({
-            path,
-            message: `"${dependency}" would never start, because services wait for each other`,
-          });
-        }
-        if (issues.length >= limits.issuesMax) return issues;
-      }
+  for (const { name, spec, isJob, root } of listed) {
+    for (const { name: dependency, path, isJoined } of dependenciesOf(spec)) {
+      const add = (message: string): number => issues.push({ path: `${root}.${path}`, message });
+      const other = specOf(dependency);
+      if (other === undefined) add(`there is no service "${dependency}": apply it before, or with this one`);
+      else if (isJoined && (spec.app === undefined || other.app !== spec.app || other.image === undefined))
+        add(
+          `"${dependency}" must be a container of the same app: list both in one manifest with together: true`,
+        );
+      else if (!isJob && stuck.has(name) && stuck.has(dependency))
+        add(`"${dependency}" would never start, because services wait for each other`);
+      if (issues.length >= limits.issuesMax) return issues;
     }
   }
   return issues;

@@ -22,12 +22,14 @@ import {
   startDeadlineMs,
 } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Job, Run, Workload } from '../../../model/objects.ts';
+import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import { misfit, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { lastLinesHeading } from '../../../model/services/replica.ts';
 import type { Overlay } from '../overlay.ts';
 import { withRunStatus } from '../run-status.ts';
 import { timestamp } from '../timestamp.ts';
+import { obstacleFromOthers } from './assignment.ts';
 import { knownDataFor } from './binding.ts';
 import { putRun, stopping } from './job-run.ts';
 import { mountRulesFor } from './privileges.ts';
@@ -57,6 +59,8 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
   const owner = asService(job);
   if (isBoundElsewhere(owner, command) || misfit(owner, node, free) !== undefined)
     return stale(`it does not fit node "${command.node}"`);
+  const obstacle = obstacleFromOthers(overlay, owner, command.node);
+  if (obstacle !== undefined) return stale(obstacle);
   const name = `${command.run.slice(0, 40)}-${index}-${overlay.index.toString(36)}`;
   const { gpus } = job.spec.placement;
   overlay.put('assignment', {
@@ -205,6 +209,7 @@ export function resumeAttempt(overlay: Overlay, assignment: Assignment, stillRun
     stillRuns &&
     found !== undefined &&
     assignment.spec.desired === 'running' &&
+    !hasAppLeft(overlay.get('job', found.run.spec.job), assignment.spec.node) &&
     lastAttempts(found.run).includes(found.attempt);
   overlay.put('assignment', continues ? awaited : stopping(awaited));
   if (continues) record(overlay, found, { state: 'running' });

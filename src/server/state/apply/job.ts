@@ -15,6 +15,7 @@ import type { Job } from '../../../model/objects.ts';
 import { withoutStopMark } from '../../../model/services/stop-signal.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { statusInApp } from './app.ts';
 import { leaveData } from './binding.ts';
 import { neverStarting } from './dependencies.ts';
 import { hookIssues } from './hook-secrets.ts';
@@ -78,7 +79,8 @@ export function refusedJobs(
 export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }: ManifestJob): ObjectChange {
   const existing = overlay.get('job', name);
   if (existing === undefined) {
-    const status = { runs: 0, active: 0, missed: [], missedCount: 0 };
+    const first: Job['status'] = { runs: 0, active: 0, missed: [], missedCount: 0 };
+    const status = statusInApp(overlay, spec.app, first);
     overlay.put('job', { kind: 'Job', metadata: overlay.metadata({ name, labels, owner }), spec, status });
     return { kind: 'Job', name, action: 'created' };
   }
@@ -96,7 +98,7 @@ export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }
     ...existing,
     metadata: { ...existing.metadata, labels },
     spec,
-    status: keepsSchedule ? existing.status : unscheduled,
+    status: statusInApp(overlay, spec.app, keepsSchedule ? existing.status : unscheduled),
   };
   overlay.put('job', job); // J3
   pruneRuns(overlay, job);

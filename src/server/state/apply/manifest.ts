@@ -12,6 +12,7 @@ import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { refusedApps } from './app.ts';
 import { updateSupervision } from './assignment.ts';
 import { takeLeftData } from './binding.ts';
 import { dependencyIssues } from './dependencies.ts';
@@ -19,6 +20,7 @@ import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
 import { sectionAppliers } from './registry.ts';
+import { refusedRenames } from './renames.ts';
 import {
   absorbStopMark,
   acceptRevert,
@@ -62,7 +64,8 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
   if (unstartable.length > 0) {
     return refused('INVALID', 'A service would wait for ever: mend what is listed.', unstartable);
   }
-  const refusal = unreachableIn(overlay, command) ?? refusedJobs(overlay, command);
+  const refusal =
+    unreachableIn(overlay, command) ?? refusedJobs(overlay, command) ?? refusedRenames(overlay, command);
   if (refusal !== undefined) return refusal;
   for (const { owner, services } of manifests) {
     for (const wanted of services) {
@@ -79,7 +82,7 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
     if (action === 'created' && kind !== 'Route')
       takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);
   }
-  return { kind: 'applied', changes };
+  return refusedApps(overlay, manifests) ?? { kind: 'applied', changes };
 }
 
 /** Checks ports and routes. Most requests have neither, and skip the comparison with all other services. */

@@ -11,11 +11,13 @@
 // N6. A node's architecture is its label `arch`, unless its agent or an operator sets another value.
 // N7. A replica that should stop is removed if the node registers without it. But its agent may be starting
 //     it, so from level 2 on it stays until the agent reports (A3 of assignment.ts).
+// N8. A lost replica never returns on a node that its app has left.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Node, NodeState } from '../../../model/objects.ts';
+import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
@@ -73,10 +75,12 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
     const stillRuns = running.has(assignment.metadata.name);
     if (isAttempt(assignment)) resumeAttempt(overlay, assignment, stillRuns);
     else if (assignment.status.state === 'lost') {
+      const hasLeft = hasAppLeft(overlay.get('service', assignment.spec.service), name); // N8
       if (!isWanted(overlay, assignment)) overlay.delete(assignment); // N3
-      else if (stillRuns) revive(overlay, assignment);
+      else if (stillRuns && !hasLeft) revive(overlay, assignment);
       else if (overlay.level >= 2 && isUnknown(assignment)) {
-        const { spec, ...rest } = withoutOutcome(assignment, 'returned without it');
+        const event = stillRuns ? 'returned after its app had left' : 'returned without it';
+        const { spec, ...rest } = withoutOutcome(assignment, event);
         overlay.put('assignment', { ...rest, spec: { ...spec, evicted: true } }); // N4
       } else overlay.delete(assignment);
     } else if (assignment.spec.desired === 'stopped' && !stillRuns) {

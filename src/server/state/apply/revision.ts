@@ -23,6 +23,7 @@ import { withoutStopMark } from '../../../model/services/stop-signal.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
+import { retryDependents, statusInApp } from './app.ts';
 import { bindRunning } from './binding.ts';
 import { recordScaling } from './event.ts';
 import { settleRevision } from './hooks.ts';
@@ -57,10 +58,11 @@ export function beginRevision(
   const wakes = revision > 1 && isAsleep(service.spec); // R7
   const spec = wakes ? { ...service.spec, replicas: 1 } : service.spec;
   if (wakes) recordScaling(overlay, service, 1, `revision ${revision} is rolled out`);
-  const { rollout: _rollout, ...status } = service.status;
+  const { rollout: _rollout, ...status } = statusInApp(overlay, spec.app, service.status);
   const conditions = withConditions(status.conditions, [rollingOut(revision)], overlay.time);
   overlay.put('service', { ...service, spec, status: { ...status, revision, conditions } }); // R1
   bindRunning(overlay, service);
+  retryDependents(overlay, service);
   evictOldest(overlay, metadata.name);
   for (const row of overlay.revisionsOf(metadata.name)) {
     if (row.result === 'progressing') overlay.putRevision({ ...row, result: 'superseded' }); // R3

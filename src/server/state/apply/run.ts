@@ -2,6 +2,7 @@
 
 import type { Command, CommandResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';
+import { placeApp } from './app.ts';
 import {
   createAssignment,
   createAssignments,
@@ -145,6 +146,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return unbind(overlay, command);
     case 'assignment.release':
       return releaseAssignment(overlay, command);
+    case 'app.place':
+      return placeApp(overlay, command);
     case 'service.move':
       return moveReplica(overlay, command);
     case 'assignment.preempt':

@@ -5,6 +5,7 @@ import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
+import { refusedApp } from './app.ts';
 import { askToStop } from './assignment.ts';
 import { leaveData } from './binding.ts';
 import { outcomeWith } from './outcome.ts';
@@ -82,7 +83,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
   const repeats = target.repeats ?? target.revision;
   beginRevision(overlay, undone, { revision: revision + 1, repeats, image: target.image });
-  return { kind: 'object', created: false, object: undone };
+  return refusedApp(overlay, spec.app) ?? { kind: 'object', created: false, object: undone };
 }
 
 function noSuchRevision(overlay: Overlay, { name, revision }: CommandOf<'service.undo'>): CommandResult {

@@ -1,0 +1,33 @@
+// The services that a service or job waits for.
+
+import type { ServiceSpec } from '../objects.ts';
+import { joinedServiceOf, namespaceOptions } from './container-options.ts';
+
+/** Reasons of the Progressing condition while a service waits for a dependency, and when it waits in vain. */
+export const dependencyMissing = 'DependencyMissing';
+export const dependencyFailed = 'DependencyFailed';
+
+/** A one-shot step of an app. Its dependents in the app wait until it has exited with status 0. */
+export const isStep = ({ app, restart }: Partial<Pick<ServiceSpec, 'app' | 'restart'>>): boolean =>
+  app !== undefined && restart === 'never';
+
+export interface Dependency {
+  readonly name: string;
+  /** The field that names it. */
+  readonly path: string;
+  /** The container shares a namespace with it, so both must be in one app. */
+  readonly isJoined: boolean;
+}
+
+export function dependenciesOf({
+  dependsOn = [],
+  container,
+}: Pick<ServiceSpec, 'dependsOn' | 'container'>): readonly Dependency[] {
+  const named = dependsOn.map((name, at) => ({ name, path: `dependsOn[${at}]`, isJoined: false }));
+  if (container === undefined) return named;
+  const joined = namespaceOptions.flatMap((option) => {
+    const name = joinedServiceOf(container[option]);
+    return name === undefined ? [] : { name, path: `container.${option}`, isJoined: true };
+  });
+  return [...named, ...joined];
+}

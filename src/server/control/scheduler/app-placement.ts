@@ -1,0 +1,207 @@
+// Decides on which node an app runs (src/model/scheduling/app.ts). Pure.
+// P1. A move stops the whole app, so an app stays unless it has to leave: its node is down or drained, no longer matches a
+//     placement, or cannot take a replica that the app needs, or its data is on another node.
+// P2. An app that has to leave keeps running until another node fits all of it.
+// P3. A member that cannot start because of its node moves the app only in the revision with which the app was placed. A
+//     later rollout with a wrong image must not stop the other members. Each node is tried once.
+// P4. An app prefers the node of its running replicas, then that of its released data, then the least used one; with
+//     `binpack` in any member, the most used one.
+// P5. If the best node may reconnect at any moment, the app waits for it (D9 of scheduler.ts).
+
+import { limits } from '../../../lib/limits.ts';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
+import {
+  type App,
+  isActiveReplica,
+  isUnmet,
+  misfitOfApp,
+  misfitText,
+  type Need,
+  needsOf,
+  nodeOfApp,
+  obstacleToMove,
+  pinsOf,
+  pinsText,
+  splitDataHint,
+  sumOf,
+} from '../../../model/scheduling/app.ts';
+import { failureOf } from '../../../model/scheduling/avoidance.ts';
+import { type FreeCapacity, isCapacityFilter, meetsPlacement } from '../../../model/scheduling/fit.ts';
+import { returnHint, unbindHint } from '../../../model/services/binding.ts';
+import { isFaultOfNode, isLive } from '../../../model/services/replica.ts';
+import type { Claim } from './scheduler.ts';
+import { byUse, type Use } from './standings.ts';
+
+/** A node as it would be without the app. */
+export interface Site {
+  readonly node: Node;
+  readonly free: FreeCapacity;
+  readonly use: Use;
+  readonly assignments: readonly Assignment[];
+  readonly hasSession: boolean;
+}
+
+export interface Sites {
+  readonly on: (node: string) => Site | undefined;
+  /** Sorted by name. */
+  readonly all: () => readonly Site[];
+}
+
+export type AppDecision =
+  /** `node` is undefined for an app that has nothing to run, and never had. */
+  | { readonly kind: 'stay'; readonly node: string | undefined }
+  /** Also to its own node, if a member that has joined still runs elsewhere. */
+  | {
+      readonly kind: 'move';
+      readonly node: string;
+      readonly reason?: string | undefined;
+      readonly avoided?: readonly string[] | undefined;
+    }
+  | {
+      readonly kind: 'wait';
+      readonly explanation: string;
+      readonly isProvisional: boolean;
+      /** Nodes that it could move to if other replicas released capacity. */
+      readonly full: readonly Site[];
+    };
+
+/** The explanation of a replica that waits for its app. */
+export const waitText = (app: string, explanation = ''): string =>
+  `it runs with the app ${app}: ${explanation}`;
+
+const wait = (explanation: string, isProvisional = false, full: readonly Site[] = []): AppDecision => ({
+  kind: 'wait',
+  explanation,
+  isProvisional,
+  full,
+});
+
+export function decideApp(app: App, sites: Sites): AppDecision {
+  const pins = pinsOf(app);
+  if (pins.length > 1) return wait(`${pinsText(pins)}: ${splitDataHint}`);
+  const home = nodeOfApp(app);
+  const needs = needsOf(app);
+  const active = app.replicas.filter(isActiveReplica);
+  const fault = pins.length === 0 ? startFailureOf(app, home) : undefined;
+  if (needs.length + active.length === 0 && fault === undefined) return { kind: 'stay', node: home };
+  if (home === undefined) return chooseNode(app, sites);
+  const site = sites.on(home);
+  if (site?.node.status.state === 'unknown') return wait(`${home} has lost contact`, true);
+  const hasStrays = active.some(({ spec }) => spec.node !== home);
+  const reason = reasonToLeave(app, {
+    home,
+    site,
+    needs: hasStrays || needs.some(isUnmet) ? needs : undefined,
+  });
+  if (reason !== undefined) return chooseNode(app, sites, { reason });
+  if (fault !== undefined) {
+    const avoided = [
+      ...(app.members.find(({ status }) => status.appNode?.avoided)?.status.appNode?.avoided ?? []),
+      home,
+    ];
+    if (avoided.length <= limits.nodesAvoidedMax) return chooseNode(app, sites, { reason: fault, avoided }); // P3
+  }
+  if (!hasStrays) return { kind: 'stay', node: home };
+  const obstacle = obstacleToMove(app, home);
+  return obstacle === undefined ? { kind: 'move', node: home } : wait(obstacle);
+}
+
+/** P1. `needs`: undefined if no replica has to be created. */
+function reasonToLeave(
+  app: App,
+  {
+    home,
+    site,
+    needs,
+  }: { readonly home: string; readonly site: Site | undefined; readonly needs: readonly Need[] | undefined },
+): string | undefined {
+  const pins = pinsOf(app).filter(({ node }) => node !== home);
+  if (pins.length > 0) return pinsText(pins);
+  if (site === undefined) return `${home} is gone`;
+  const { node, free } = site;
+  const isPermitted = app.members.every(({ spec }) => spec.stopped === true || meetsPlacement(spec, node));
+  if (needs === undefined && isPermitted && node.spec.drain === undefined) return undefined;
+  const misfit = misfitOfApp(app, needs ?? [], node, free);
+  return misfit && `${home} ${misfitText(misfit, node, free)}`;
+}
+
+/** P3. */
+function startFailureOf({ members, replicas }: App, home: string | undefined): string | undefined {
+  for (const { metadata, status } of members) {
+    if (status.appNode?.revision !== status.revision) continue;
+    const own = replicas.filter(
+      (one) => one.spec.service === metadata.name && isLive(one) && one.spec.node === home,
+    );
+    const failed = own.find(isFaultOfNode);
+    if (failed !== undefined && own.every(({ spec }) => spec.revision === status.revision))
+      return `${metadata.name} could not start on ${home}: ${failureOf(failed)}`;
+  }
+  return undefined;
+}
+
+/** The best node for all of `app`, whether or not it has one. */
+export function chooseNode(
+  app: App,
+  sites: Sites,
+  { reason, avoided }: { readonly reason?: string; readonly avoided?: readonly string[] } = {},
+): AppDecision {
+  const [pin] = pinsOf(app);
+  const needs = needsOf(app, true);
+  const permitted = pin === undefined ? sites.all() : [sites.on(pin.node) ?? []].flat();
+  const checked = permitted
+    .filter(({ node }) => avoided?.includes(node.metadata.name) !== true)
+    .map((site) => ({ site, misfit: misfitOfApp(app, needs, site.node, site.free) }));
+  const [best] = checked
+    .flatMap(({ site, misfit }) => (misfit === undefined ? site : []))
+    .sort(orderFor(app));
+  if (best !== undefined) {
+    const node = best.node.metadata.name;
+    if (!best.hasSession) return wait(`${node} has no live session`, true); // P5
+    const obstacle = obstacleToMove(app, node);
+    return obstacle === undefined ? { kind: 'move', node, reason, avoided } : wait(obstacle);
+  }
+  const counts = new Map<string, { count: number; readonly text: (count: number) => string }>();
+  const full: Site[] = [];
+  for (const { site, misfit } of checked) {
+    if (misfit === undefined) continue;
+    const { filter, asking, member } = misfit;
+    const text = (count: number): string => filter.explain(count, asking) + (member ? ` for ${member}` : '');
+    counts.set(text(1), { count: (counts.get(text(1))?.count ?? 0) + 1, text });
+    const isFull = isCapacityFilter(filter) && member === undefined && site.hasSession;
+    if (isFull && obstacleToMove(app, site.node.metadata.name) === undefined) full.push(site);
+  }
+  if (pin === undefined) {
+    const lines = [...counts.values()].map(({ count, text }) => text(count));
+    if (avoided !== undefined) lines.push(`it could not start on ${avoided.join(', ')}`);
+    return wait(lines.join(', ') || 'there is no node', false, full);
+  }
+  const [{ site, misfit } = {}] = checked;
+  const state = site && misfit ? misfitText(misfit, site.node, site.free) : 'is gone';
+  return wait(
+    `${pinsText([pin])}, which ${state}: ${returnHint(site?.node)}${unbindHint(pin.member)}`,
+    false,
+    full,
+  );
+}
+
+/** P4. */
+function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
+  const running = replicas.filter(isActiveReplica).map(({ spec }) => spec.node);
+  const released = members.flatMap(({ status }) => status.bindings ?? []).map(({ node }) => node);
+  const count = (nodes: readonly string[], { node }: Site): number =>
+    nodes.filter((name) => name === node.metadata.name).length;
+  const direction = members.some(({ spec }) => spec.placement.strategy === 'binpack') ? -1 : 1;
+  return (a, b) =>
+    count(running, b) - count(running, a) ||
+    count(released, b) - count(released, a) ||
+    direction * byUse(a.use, b.use) ||
+    Number(b.hasSession) - Number(a.hasSession);
+}
+
+/** Reserves capacity on `node` for the replicas that `app` does not have there yet, such as those that wait for `dependsOn`. */
+export function claimOfApp(app: App, node: string): Claim | undefined {
+  const isThere = (one: Assignment): boolean => isActiveReplica(one) && one.spec.node === node;
+  const missing = needsOf(app).filter(({ replicas }) => !replicas.some(isThere));
+  const service: Service | undefined = missing.length === 0 ? undefined : sumOf(app, missing);
+  return service && { service, node, appReplicas: missing.length };
+}

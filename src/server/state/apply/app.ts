@@ -1,0 +1,168 @@
+// The node of an app (src/model/scheduling/app.ts), from level 3 on.
+// Y1. The entry that gives an app another node asks its replicas on all other nodes to stop.
+// Y2. A member that joins an app takes over its node, and one that leaves it forgets the node.
+// Y3. A request that would pin the members of an app to different nodes is refused.
+
+import type { Issue } from '../../../lib/errors.ts';
+import type { CommandResult, Manifest } from '../../../model/command.ts';
+import { jobNameOf, programsIn } from '../../../model/jobs/jobs.ts';
+import { modelLimits } from '../../../model/limits.ts';
+import type { Service } from '../../../model/objects.ts';
+import {
+  type App,
+  appOf,
+  leadOf,
+  misfitOfApp,
+  misfitText,
+  needsOf,
+  nodeOfApp,
+  obstacleToMove,
+  pinsOf,
+  pinsText,
+  rivalsOf,
+  splitDataHint,
+} from '../../../model/scheduling/app.ts';
+import { freeCapacityOf } from '../../../model/scheduling/fit.ts';
+import { dependencyFailed } from '../../../model/services/dependencies.ts';
+import { rollingOut } from '../../../model/services/progress.ts';
+import { isFaultOfNode, isReserving } from '../../../model/services/replica.ts';
+import { volumeNamesOf } from '../../../model/services/volumes.ts';
+import { withConditions } from '../conditions.ts';
+import type { Overlay } from '../overlay.ts';
+import { askToStop } from './assignment.ts';
+import { recordEvent } from './event.ts';
+import { rootOf } from './outcome.ts';
+import { type CommandOf, refused, stale } from './validate.ts';
+
+type AppNode = NonNullable<Service['status']['appNode']>;
+
+export function placeApp(overlay: Overlay, command: CommandOf<'app.place'>): CommandResult {
+  const { node, from, reason, avoided } = command;
+  const app = appOf(command.app, overlay);
+  if (app.members.length === 0 || nodeOfApp(app) !== from) return stale(`app "${app.name}" has changed`);
+  const obstacle = moveApp(overlay, app, {
+    name: node,
+    ...(reason !== undefined && { reason }),
+    ...(avoided !== undefined && { avoided: [...avoided] }),
+  });
+  return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
+}
+
+/** Y1. Returns the obstacle, if there is one, and then changes nothing. */
+export function moveApp(overlay: Overlay, app: App, to: AppNode): string | undefined {
+  const node = overlay.get('node', to.name);
+  if (node === undefined) return `there is no node "${to.name}"`;
+  const pins = pinsOf(app).filter((pin) => pin.node !== to.name);
+  if (pins.length > 0) return pinsText(pins);
+  const free = freeCapacityOf(node, rivalsOf(app, overlay.assignmentsOfNode(to.name)));
+  const misfit = misfitOfApp(app, needsOf(app), node, free);
+  const obstacle = misfit ? `${to.name} ${misfitText(misfit, node, free)}` : obstacleToMove(app, to.name);
+  if (obstacle !== undefined) return obstacle;
+  const from = nodeOfApp(app);
+  const lead = leadOf(app)?.metadata;
+  stopOutside(overlay, app, to.name);
+  if (from === to.name) return undefined;
+  for (const member of app.members) setAppNode(overlay, member, { ...to, revision: member.status.revision });
+  if (from === undefined || lead === undefined) return undefined;
+  recordEvent(overlay, {
+    regarding: { kind: 'Service', name: lead.name, uid: lead.uid },
+    type: 'Normal',
+    reason: 'AppMoved',
+    message: `the app ${app.name} moves from ${from} to ${to.name}: ${to.reason}`,
+    source: 'scheduler',
+  });
+  return undefined;
+}
+
+/** Stops all replicas of a preempted app, and takes its node away. */
+export function evictApp(overlay: Overlay, app: App): void {
+  stopOutside(overlay, app, undefined);
+  for (const member of app.members) setAppNode(overlay, member, undefined);
+}
+
+function stopOutside(overlay: Overlay, { replicas }: App, node: string | undefined): void {
+  for (const replica of replicas) {
+    if (replica.spec.node === node || replica.spec.evicted === true) continue;
+    // A step that its node could not start has not run.
+    if (isReserving(replica) || isFaultOfNode(replica)) askToStop(overlay, replica);
+  }
+}
+
+function setAppNode(overlay: Overlay, member: Service, appNode: AppNode | undefined): void {
+  const job = overlay.get('job', jobNameOf(member.metadata.name) ?? '');
+  if (job !== undefined) return overlay.put('job', { ...job, status: withAppNode(job.status, appNode) });
+  const status = withAppNode(member.status, appNode);
+  // The deadline of an unfinished rollout counts from now.
+  const isRollingOut = overlay.revisionsOf(member.metadata.name).at(-1)?.result !== 'complete';
+  const rollout = isRollingOut && { rollout: { ...status.rollout, since: overlay.time } };
+  overlay.put('service', { ...member, status: { ...status, ...rollout } });
+}
+
+function withAppNode<Status extends object>(status: Status, appNode: AppNode | undefined): Status {
+  const next = { ...status, appNode };
+  if (appNode === undefined) Reflect.deleteProperty(next, 'appNode');
+  return next;
+}
+
+/** Y2: the status of a service or job that is written with `app`. */
+export function statusInApp<Status extends Pick<Service['status'], 'appNode'>>(
+  overlay: Overlay,
+  app: string | undefined,
+  status: Status,
+): Status {
+  if ((app === undefined) === (status.appNode === undefined)) return status;
+  const name = app && nodeOfApp({ members: overlay.membersOf(app) });
+  return withAppNode(status, name === undefined ? undefined : { name });
+}
+
+/**
+ * A new revision of a member may be the fix that others wait for. Their failure is withdrawn in the same entry, so that a client
+ * that follows their rollouts does not report it again.
+ */
+export function retryDependents(overlay: Overlay, { spec }: Service): void {
+  for (const member of spec.app === undefined ? [] : overlay.membersOf(spec.app)) {
+    const { status } = member;
+    if (!status.conditions.some(({ reason }) => reason === dependencyFailed)) continue;
+    const conditions = withConditions(status.conditions, [rollingOut(status.revision)], overlay.time);
+    overlay.put('service', { ...member, status: { ...status, conditions } });
+  }
+}
+
+/** Y3. Called after the writes of a request, which a refusal discards. `path`: the location of the issue. */
+export function refusedApp(overlay: Overlay, name: string | undefined, path = ''): CommandResult | undefined {
+  if (name === undefined) return undefined;
+  const members = overlay.membersOf(name);
+  const issue = (message: string): Issue[] => [{ path, message }];
+  if (members.length > modelLimits.appMembersMax) {
+    const message = `"${name}" would have ${members.length}: apply with --prune, or split it`;
+    return refused(
+      'INVALID',
+      `An app has at most ${modelLimits.appMembersMax} services and jobs.`,
+      issue(message),
+    );
+  }
+  if (members.some(({ spec }) => spec.everyNode === true))
+    return refused('CONFLICT', `A service of the app "${name}" cannot run on every node.`);
+  const pins = pinsOf({ members: members.map((one) => withVolumes(overlay, one)) });
+  if (pins.length < 2) return undefined;
+  const message = `The app "${name}" runs on one node, but ${pinsText(pins)}.`;
+  return refused('CONFLICT', message, issue(splitDataHint));
+}
+
+/** `status.volumes` is derived only after the command. */
+function withVolumes(overlay: Overlay, member: Service): Service {
+  const volumes = volumeNamesOf(member.spec).flatMap((name) => {
+    const node = overlay.get('volume', name)?.status.node;
+    return node === undefined ? [] : { name, node };
+  });
+  return { ...member, status: { ...member.status, volumes } };
+}
+
+export function refusedApps(overlay: Overlay, manifests: readonly Manifest[]): CommandResult | undefined {
+  if (overlay.level < 3) return undefined;
+  return manifests
+    .map((one, number) =>
+      refusedApp(overlay, programsIn(one)[0]?.spec.app, `${rootOf(manifests, number)}spec.together`),
+    )
+    .find((refusal) => refusal !== undefined);
+}
