@@ -6,7 +6,7 @@
 import type { Duplex } from 'node:stream';
 import { ChunkedBody } from './chunked-body.ts';
 import { httpLimits } from './limits.ts';
-import { type ResponseHead, parseResponseHead } from './response-head.ts';
+import { headLengthIn, parseResponseHead, type ResponseHead } from './response-head.ts';
 
 /** Receives a response as it arrives. */
 export interface Receiver {
@@ -135,16 +135,16 @@ export class ReplicaConnection {
 
   #readHead(bytes: Buffer): void {
     const all = this.#rest === undefined ? bytes : Buffer.concat([this.#rest, bytes]);
-    const end = all.indexOf('\r\n\r\n', 0, 'latin1');
-    if (end < 0 ? all.length > httpLimits.responseHeadBytesMax : end > httpLimits.responseHeadBytesMax)
+    const end = headLengthIn(all);
+    if ((end ?? all.length) > httpLimits.responseHeadBytesMax)
       throw new Error('its response headers are too large');
-    if (end < 0) {
+    if (end === undefined) {
       this.#rest = all;
       return;
     }
     this.#rest = undefined;
-    const head = parseResponseHead(all.toString('latin1', 0, end + 2), httpLimits.keptMs);
-    const body = all.subarray(end + 4);
+    const head = parseResponseHead(all.toString('latin1', 0, end), httpLimits.keptMs);
+    const body = all.subarray(end);
     if (head.status === 101) return this.#switch(head, body);
     if (head.status < 200) {
       this.#receiver?.onInformation(head);

@@ -1,4 +1,8 @@
 // Parses the head of a replica's response: status, headers for the client, and body framing (RFC 9112, section 6.3).
+//
+// H1. A line may end in a bare LF (section 2.2), as those of CGI scripts often do. Clients get the parsed headers with CRLF, so they
+//     cannot read the head differently. The connection is not used again: had a client's input caused that LF, the rest of the
+//     response could pass for the response to another client.
 
 export interface ResponseHead {
   readonly status: number;
@@ -14,9 +18,20 @@ export interface ResponseHead {
   readonly upgrade: string | undefined;
 }
 
-/** `text` ends with the last header's line break. Error messages are sentence fragments. */
+const [lineFeed, carriageReturn] = [10, 13];
+
+/** The length of the head with its empty line; undefined if that has not arrived. H1 */
+export function headLengthIn(bytes: Buffer): number | undefined {
+  for (let at = bytes.indexOf(lineFeed); at >= 0; at = bytes.indexOf(lineFeed, at + 1)) {
+    const next = bytes[at + 1] === carriageReturn ? at + 2 : at + 1;
+    if (bytes[next] === lineFeed) return next + 1;
+  }
+  return undefined;
+}
+
+/** `text` ends with the empty line. Error messages are sentence fragments. */
 export function parseResponseHead(text: string, keptMs: number): ResponseHead {
-  let at = text.indexOf('\r\n') + 2;
+  let at = text.indexOf('\n') + 1;
   if (!text.startsWith('HTTP/1.') || text.charCodeAt(8) !== 32) throw new Error('its response is not HTTP/1');
   const status = Number(text.slice(9, 12));
   if (!(status >= 100 && status <= 999)) throw new Error('its response has no status');
@@ -28,13 +43,16 @@ export function parseResponseHead(text: string, keptMs: number): ResponseHead {
   let keepAlive: string | undefined;
   let upgrade: string | undefined;
   let contentType: string | undefined;
-  while (at < text.length) {
-    const end = text.indexOf('\r\n', at);
+  const emptyLine = text.length - (text.endsWith('\r\n') ? 2 : 1);
+  while (at < emptyLine) {
+    const end = text.indexOf('\n', at);
     const colon = text.indexOf(':', at);
     if (colon <= at || colon > end) throw new Error('a header of its response has no name');
     const name = text.slice(at, colon);
     const value = text.slice(colon + 1, end).trim();
-    at = end + 2;
+    if (name.includes('\r') || value.includes('\r'))
+      throw new Error('a header of its response has a bare CR');
+    at = end + 1;
     switch (name.toLowerCase()) {
       case 'content-length':
         length = checkedLength(value, length);
@@ -69,7 +87,7 @@ export function parseResponseHead(text: string, keptMs: number): ResponseHead {
     headers: connection === undefined ? headers : withoutNamed(headers, connection),
     length: coding === undefined ? length : undefined,
     isChunked: coding !== undefined,
-    keptMs: isKept(isOld, connection) ? Math.min(keptMs, announcedMs(keepAlive)) : 0,
+    keptMs: isKept(isOld, connection) && !/[^\r]\n/.test(text) ? Math.min(keptMs, announcedMs(keepAlive)) : 0,
     contentType,
     upgrade,
   };

@@ -78,6 +78,36 @@ test('connections to replicas are kept, and answers of every form end where they
   expect(rig.backends.opened).toBe(1);
 });
 
+test.each([
+  ['all lines', ['HTTP/1.1 200 OK\nX-A: b\nContent-Length: 6\n\n1\r\n\r\n2']],
+  ['the lines of a CGI script', ['HTTP/1.1 200 OK\r\nX-A: b\nContent-Length: 6\n\n1\r\n\r\n2']],
+  ['the empty line', ['HTTP/1.1 200 OK\r\nX-A: b\r\nContent-Length: 6\r\n\n1\r\n\r\n2']],
+  ['the last header', ['HTTP/1.1 200 OK\r\nContent-Length: 6\r\nX-A: b\n\r', '\n1\r\n\r\n2']],
+])('a bare LF may end %s of a response, whose connection is not used again', async (_, pieces) => {
+  const rig = await startRig();
+  rig.route({ service: 'web' });
+  await rig.serveRaw('web', (socket) => {
+    socket.setNoDelay().on('error', () => undefined);
+    socket.on('data', () => socket.write(pieces[0] ?? '', () => socket.write(pieces[1] ?? '')));
+  });
+  for (let count = 0; count < 2; count += 1) {
+    expect(await rig.ask('/')).toMatchObject({ status: 200, headers: { 'x-a': 'b' }, body: '1\r\n\r\n2' });
+  }
+  expect(rig.backends.opened).toBe(2);
+});
+
+test.each(['X-A: b\rX-B: c', 'X-A\n: b', 'Content-Length: 1\nContent-Length: 2'])(
+  'a response with the header %j is not passed on',
+  async (header) => {
+    const rig = await startRig();
+    rig.route({ service: 'web' });
+    await rig.serveRaw('web', (socket) =>
+      socket.once('data', () => socket.end(`HTTP/1.1 200 OK\n${header}\n\n12`)),
+    );
+    expect((await rig.ask('/')).status).toBe(502);
+  },
+);
+
 test('large bodies pass in both directions without being collected', async () => {
   const rig = await startRig();
   rig.route({ service: 'echo' });
