@@ -26,6 +26,7 @@ import { Logs } from './logs/logs.ts';
 import { LogStreams } from './logs/streams.ts';
 import type { AgentOptions } from './main.ts';
 import { AccessLogs } from './network/access-logs.ts';
+import { createNames, mayProvideNames, namesLack } from './network/names/setup.ts';
 import { Network } from './network/network.ts';
 import { chooseProxyPorts } from './network/ports.ts';
 import { Lease } from './replicas/lease.ts';
@@ -83,8 +84,14 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const memory = user && openMemoryDirectory(agentId, user);
   const lease = new Lease(agentId, timing.lease, log, memory);
   const cgroups = new Cgroups(agentId);
-  const lacks = process.getuid?.() === 0 ? undefined : lacksWithoutRoot(cgroups.isUsable);
-  if (lacks !== undefined) log({ lacks }, 'the agent is not root');
+  const lacks = lacksOf(cgroups, log);
+  const names = createNames({
+    directory: directory.path,
+    agentId,
+    hasContainers: () => supervisor.assigned.some(({ workload }) => workload.runtime === 'container'),
+    onChange: () => network.onNames(),
+    log,
+  });
   const eventLoops = new EventLoops(agentId, directory.path, { memory, user });
   const secrets = new SecretOpening(agentId, directory.path, user);
   const machine = new Machine(join(directory.path, 'programs'), user);
@@ -102,6 +109,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     cgroups,
     secrets,
     machine,
+    names,
   });
   const inventory = new Inventory({
     machine,
@@ -115,6 +123,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const masking = new Masking(directory.path, secrets, log);
   const onStatus = (status: Status): void => {
     network.onReplicas();
+    if (status.state === 'running') names?.onReplicaStart();
     tunnels.onReplicas();
     masking.status(status, supervisor.placeOf(status.assignmentId)?.assigned, (masked) =>
       session.send(session.capabilities.has('health') ? masked : forFirstRelease(masked)),
@@ -162,7 +171,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const shared = { runtimes, lease, ports, logs, records, healthFiles };
   const supervisor = new Supervisor({
     ...shared,
-    steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources, volumes }),
+    steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources, volumes, names }),
     timing,
     prng,
     nextSequence,
@@ -180,6 +189,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     insecure,
     ports: chooseProxyPorts(options.proxyPorts ?? {}, log),
     users,
+    names,
     onAccessLog: (service, lines) => accessLogs.append(service, lines),
     replicas: () => supervisor.serving,
     send: (message) => void (session.capabilities.has('network') && session.send(message)),
@@ -326,6 +336,14 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     discovery,
     lookups,
   };
+}
+
+/** The features that this agent cannot offer. Undefined: none. */
+function lacksOf({ isUsable }: Cgroups, log: AgentOptions['log']): readonly string[] | undefined {
+  if (process.getuid?.() === 0) return mayProvideNames() ? undefined : [namesLack];
+  const lacks = [...lacksWithoutRoot(isUsable), namesLack];
+  log({ lacks }, 'the agent is not root');
+  return lacks;
 }
 
 function helloOf(parts: {

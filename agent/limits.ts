@@ -8,6 +8,12 @@ export const agentLimits = {
   agentPeersFoundMax: 8,
   /** Interval between scans of the software installed on the machine. */
   inventoryScanMs: 30_000,
+  /** Interval between checks of the route, rules and hosts file that the names of services need. */
+  namesVerifyMs: 30_000,
+  /** Timeout of `ip` and `nft`. */
+  namesCommandMs: 20_000,
+  /** A container that has made its hosts file larger gets no further names. */
+  hostsFileBytesMax: 4 * MiB,
   /** An unused cgroup of this age belongs to no start. */
   abandonedGroupMs: 60_000,
   /** From the leader's last contact with a node until its replicas with `onIsolation: stop` are asked to stop. */

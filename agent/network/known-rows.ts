@@ -65,13 +65,21 @@ export class KnownRows {
     return this.#rows.get(`service/${name}`) as NetworkRowOf['service'] | undefined;
   }
 
-  onMessage({ version, complete, rows }: RowsMessage): void {
+  /** By service. */
+  get ports(): ReadonlyMap<string, NetworkRowOf['service']['ports']> {
+    const names = [...this.#rows.keys()].flatMap((key) => /^service\/(.+)/.exec(key)?.[1] ?? []);
+    return new Map(names.map((name) => [name, this.service(name)?.ports ?? []]));
+  }
+
+  /** Returns false if only replicas have changed. */
+  onMessage({ version, complete, rows }: RowsMessage): boolean {
     this.#version = version;
     const isOfReplicas =
       !complete && Object.entries(rows).every(([key, row]) => this.#hasSamePorts(key, row));
     if (complete) this.#rows.clear();
     this.#change(rows);
     if (complete || Object.keys(rows).length > 0) this.#saveWithin(isOfReplicas ? saveReplicasMs : saveMs);
+    return !isOfReplicas;
   }
 
   /** Saves pending changes. */

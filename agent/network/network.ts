@@ -25,6 +25,7 @@ import type { Users } from '../users/users.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
+import type { ServiceNames } from './names/service-names.ts';
 import type { ProxyPorts } from './ports.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
 import { isOwnDirectory, proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
@@ -42,6 +43,8 @@ export interface NetworkOptions {
   readonly insecure: boolean;
   readonly ports: ProxyPorts;
   readonly users: Users;
+  /** Absent: this agent provides none. */
+  readonly names?: ServiceNames | undefined;
   /** From a proxy that runs as another user. */
   readonly onAccessLog: (service: string, lines: string) => void;
   /** This node's replicas that have ports. */
@@ -97,6 +100,7 @@ export class Network {
       log,
     });
     this.#unsubscribe = credentials.onChange(() => this.#link.refresh());
+    options.names?.update(this.#rows.ports); // Before any replica starts.
   }
 
   /** Starts from the rows that an earlier agent saved. */
@@ -128,7 +132,7 @@ export class Network {
 
   onMessage(message: NetworkMessage): void {
     if (message.type === 'network') {
-      this.#rows.onMessage(message);
+      if (this.#rows.onMessage(message)) this.#options.names?.update(this.#rows.ports);
       const { version: told, complete, rows } = message;
       this.#link.send({ type: 'rows', version: told, complete, rows });
       this.#decide();
@@ -153,8 +157,18 @@ export class Network {
     });
   }
 
+  /** The state of the names of services has changed. */
+  onNames(): void {
+    for (const message of this.#namesMessages()) this.#link.send(message);
+    this.#sendReport();
+  }
+
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
+    await Promise.all([this.#leaveProxy(), this.#options.names?.leave()]);
+  }
+
+  async #leaveProxy(): Promise<void> {
     if (this.#clusterId === undefined) return;
     try {
       await this.#link.leave();
@@ -170,6 +184,7 @@ export class Network {
     this.#unsubscribe();
     this.#link.close();
     this.#rows.close();
+    this.#options.names?.close();
   }
 
   // N1
@@ -177,7 +192,7 @@ export class Network {
     const clusterId = this.#options.clusterId();
     if (clusterId === undefined) return;
     if (this.#clusterId !== clusterId) {
-      void this.leave(); // N3
+      void this.#leaveProxy(); // N3
       this.#clusterId = clusterId;
     }
     if (this.#rows.needProxy) {
@@ -191,7 +206,7 @@ export class Network {
   }
 
   async #end(): Promise<void> {
-    await this.leave();
+    await this.#leaveProxy();
     this.#report({});
   }
 
@@ -201,10 +216,16 @@ export class Network {
     this.#told = JSON.stringify(replicas);
     return [
       this.#attachment(),
+      ...this.#namesMessages(),
       ...(told === undefined ? [] : [{ type: 'rows', version: told, complete: true, rows: all } as const]),
       this.#secretsMessage(),
       replicas,
     ];
+  }
+
+  #namesMessages(): ToProxy[] {
+    const isRouted = this.#options.names?.isRouted;
+    return isRouted === undefined ? [] : [{ type: 'names', isRouted }];
   }
 
   #socket(): string {
@@ -249,17 +270,20 @@ export class Network {
     );
   }
 
-  #report({ problems, ...proxy }: NodeProxy, build?: string | null): void {
-    const told = problems
-      ?.slice(0, limits.proxyProblemsMax)
-      .map((one) => one.slice(0, limits.proxyProblemChars));
-    this.#proxy = { ...proxy, ...(told !== undefined && { problems: told }) };
+  #report(proxy: NodeProxy, build?: string | null): void {
+    this.#proxy = proxy;
     this.#build = build;
     this.#sendReport();
   }
 
   #sendReport(): void {
-    this.#options.send({ type: 'proxy', proxy: this.#proxy, build: this.#build });
+    const { names, send } = this.#options;
+    const problems = [names?.problem ?? [], this.#proxy.problems ?? []]
+      .flat()
+      .slice(0, limits.proxyProblemsMax)
+      .map((one) => one.slice(0, limits.proxyProblemChars));
+    const proxy = { ...this.#proxy, ...(problems.length > 0 && { problems }) };
+    send({ type: 'proxy', proxy, build: this.#build });
   }
 
   #boundLog(): void {

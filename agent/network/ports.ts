@@ -1,8 +1,9 @@
 // The proxy's default HTTP, HTTPS and DNS ports.
 
-import * as fs from 'node:fs';
 import type { Log } from '../../src/lib/log.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
+import { hasCapability } from './capabilities.ts';
 
 export type ProxyPorts = Extract<ToProxy, { type: 'attach' }>['ports'];
 
@@ -23,20 +24,7 @@ export function chooseProxyPorts(asked: Partial<ProxyPorts>, log: Log): ProxyPor
   return ports;
 }
 
-/** proc(5), `CapEff`: the bit of CAP_NET_BIND_SERVICE. */
-const bindCapability = 1n << 10n;
-
 function mayOpen(port: number): boolean {
-  if (process.getuid?.() === 0) return true;
-  const capabilities = /^CapEff:\s*([\da-f]+)$/m.exec(readOr('/proc/self/status'))?.[1] ?? '0';
-  if ((BigInt(`0x${capabilities}`) & bindCapability) !== 0n) return true;
+  if (process.getuid?.() === 0 || hasCapability('NET_BIND_SERVICE')) return true;
   return port >= Number(readOr('/proc/sys/net/ipv4/ip_unprivileged_port_start') || 1_024);
-}
-
-function readOr(path: string): string {
-  try {
-    return fs.readFileSync(path, 'utf8');
-  } catch {
-    return '';
-  }
 }

@@ -1,12 +1,23 @@
-// Waits until the node's proxy serves the URLs of the services that a replica depends on.
+// Waits until the machine has the names of services, and the node's proxy serves those that a replica depends on.
 
+import { routedUrl } from '../../src/model/network/service-address.ts';
 import type { ReplicaStep } from '../replicas/step.ts';
+import type { ServiceNames } from './names/service-names.ts';
 import { untilReached } from './reaching.ts';
 
-export const proxyStep: ReplicaStep = {
+export const proxyStep = (names: Pick<ServiceNames, 'settled' | 'isRouted'> | undefined): ReplicaStep => ({
   name: 'proxy',
   async run({ replica, refreshUrls, isWanted, waitFor }) {
-    if (replica.assigned.urls !== undefined)
+    if (replica.assigned.urls !== undefined) {
       await waitFor('the proxy of its node', untilReached(refreshUrls, isWanted));
+    }
+    if (names === undefined) return;
+    await waitFor('the names of services', names.settled);
+    if (replica.assigned.urls === undefined || names.isRouted !== true) return;
+    // The proxy opens these addresses only once the machine has them.
+    await waitFor(
+      'the proxy of its node',
+      untilReached(() => refreshUrls().map(routedUrl), isWanted),
+    );
   },
-};
+});

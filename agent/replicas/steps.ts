@@ -8,6 +8,7 @@ import type { Hooks } from '../hooks/hooks.ts';
 import { logMarkStep, logRetentionStep } from '../logs/log-step.ts';
 import type { Logs } from '../logs/logs.ts';
 import { earlyMountStep, mountStep } from '../mounts/mount-step.ts';
+import type { ServiceNames } from '../network/names/service-names.ts';
 import { proxyStep } from '../network/proxy-step.ts';
 import { filesStep, imageStep, runtimeStep } from '../runtimes/runtime-step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
@@ -36,6 +37,7 @@ export interface StepDependencies {
   readonly records: Records;
   readonly healthFiles: HealthFiles;
   readonly lease: Lease;
+  readonly names?: ServiceNames | undefined;
 }
 
 export function replicaSteps(dependencies: StepDependencies): readonly ReplicaStep[] {
@@ -50,7 +52,7 @@ export function replicaSteps(dependencies: StepDependencies): readonly ReplicaSt
     earlyMountStep(mounts),
     holdStep,
     // The old replica has stopped, if it had to.
-    proxyStep,
+    proxyStep(dependencies.names),
     portStep(ports),
     filesStep(runtimes),
     mounts,

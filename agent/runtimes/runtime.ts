@@ -24,6 +24,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
 import type { Machine } from '../fingerprint/machine.ts';
 import type { Answer } from '../hooks/command.ts';
+import type { ServiceNames } from '../network/names/service-names.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
 import type { Cgroups } from './process/cgroups.ts';
 import type { EventLoops } from './process/event-loops.ts';
@@ -55,6 +56,8 @@ export interface RuntimeOptions {
   readonly cgroups: Cgroups;
   readonly secrets: SecretOpening;
   readonly machine: Machine;
+  /** Absent: this agent provides none. */
+  readonly names?: Pick<ServiceNames, 'extraHosts' | 'routedUrls'> | undefined;
 }
 
 /** The resource usage of all processes of a start. */

@@ -10,7 +10,7 @@ interface Refused {
   readonly protocol: 'TCP' | 'UDP';
 }
 
-/** Undefined if the machine lacks an optional address. */
+/** Undefined if the machine merely lacks the address: `address` of a port may be that of another node. */
 export function explainListening({ error, address, port, owner, protocol }: Refused): string | undefined {
   const what = `${owner} cannot listen on ${protocol} port ${port} on this machine`;
   switch (error.code) {
@@ -22,7 +22,8 @@ export function explainListening({ error, address, port, owner, protocol }: Refu
       return `${what}: this user may not open ports below 1024. Run the agent as root, or allow it with \`sysctl net.ipv4.ip_unprivileged_port_start=${port}\`.`;
     case 'EADDRNOTAVAIL':
     case 'EAFNOSUPPORT':
-      return address === '::1' ? undefined : `${what}: it has no address ${address}.`;
+      // Some systems have only 127.0.0.1 of the loopback range.
+      return address.startsWith('127.') ? `${what}: it has no address ${address}.` : undefined;
     default:
       return `${what}: ${error.message}.`;
   }

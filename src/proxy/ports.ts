@@ -7,12 +7,16 @@
 // P3. A port that cannot be opened is reported with a hint, and retried.
 // P4. A released claim accepts nothing more. Its connections stay open.
 // P5. A proxy that replaces another one gets its listening sockets (replacement.ts), and opens none of them itself meanwhile.
+// P6. The routed address of a service serves only that same address as a source. The machine's own clients have it
+//     (agent/network/names/rules.ts), and the kernel drops it on packets from elsewhere.
 
 import { proxyLimits } from '../lib/limits.ts';
+import { wildcardOf } from '../model/network/listening-address.ts';
+import { isRoutedAddress } from '../model/network/service-address.ts';
 import { explainListening } from './listening-problem.ts';
 
 export interface Place {
-  /** `any`: every address of this machine; `loopback`: 127.0.0.1 and ::1; or one address. */
+  /** `any`: every address of this machine; `loopback`: 127.0.0.1 and ::1; or one address, which may be `0.0.0.0` or `::`. */
   readonly host: string;
   readonly port: number;
 }
@@ -32,8 +36,8 @@ export interface Opening<Take, Listener> {
   readonly port: number;
   /** A listening socket from the proxy that this one replaces. */
   readonly inherited: Listener | undefined;
-  /** The handler for traffic to `address`. */
-  readonly find: (address: string) => Take | undefined;
+  /** The handler for traffic to `address` that comes from `source`. */
+  readonly find: (address: string, source: string) => Take | undefined;
   /** Called when listening succeeds or fails. */
   readonly onResult: (error?: Error) => void;
 }
@@ -188,7 +192,8 @@ export class Ports<Take, Listener extends ListeningSocket> {
       address,
       port,
       inherited,
-      find: (at) => this.#find(at, port),
+      find: (at, source) =>
+        isRoutedAddress(at) && source !== at ? undefined : this.#claimAt(at, port)?.take, // P6
       onResult: (error) => {
         if (listening.socket !== socket) {
           if (error === undefined) socket.close(); // released meanwhile
@@ -202,7 +207,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
           listening.socket = undefined;
           const { code } = error as NodeJS.ErrnoException;
           if (typeof result === 'object' && result.code === code) return;
-          const owner = this.#claims.get(port)?.values().next().value?.[0]?.owner ?? '';
+          const owner = this.#claimAt(address, port)?.owner ?? '';
           listening.result = { code };
           listening.problem = explainListening({ error, address, port, owner, protocol });
         }
@@ -213,11 +218,15 @@ export class Ports<Take, Listener extends ListeningSocket> {
   }
 
   /** P1 */
-  #find(address: string, port: number): Take | undefined {
+  #claimAt(address: string, port: number): Claim<Take> | undefined {
     const hosts = this.#claims.get(port);
     const isLocal = address === '127.0.0.1' || address === '::1';
     const [claim] =
-      hosts?.get(address) ?? (isLocal ? hosts?.get('loopback') : undefined) ?? hosts?.get('any') ?? [];
-    return claim?.take;
+      hosts?.get(address) ??
+      (isLocal ? hosts?.get('loopback') : undefined) ??
+      hosts?.get(wildcardOf(address)) ??
+      hosts?.get('any') ??
+      [];
+    return claim;
   }
 }

@@ -251,6 +251,9 @@ export class Proxy implements Heir {
       case 'replicas':
         this.#local.setReplicas(node, message.replicas);
         break;
+      case 'names':
+        this.#followNames();
+        break;
       case 'detach':
         this.#detach(node);
         break;
@@ -320,7 +323,13 @@ export class Proxy implements Heir {
     this.#told.delete(node);
     this.#local.detach(node);
     this.#table.forget(node);
+    this.#followNames();
     this.#endWithoutNodes();
+  }
+
+  #followNames(): void {
+    const messages = [...this.#told.values()].map((told) => told.get('names')?.message);
+    this.#published.route(messages.some((message) => message?.type === 'names' && message.isRouted));
   }
 
   #endWithoutNodes(): void {

@@ -1,10 +1,12 @@
 // The ports on which the proxy accepts connections for services: published ports on every node, and the ports of each service's
-// loopback address (service-address.ts).
+// own addresses (service-address.ts).
 //
 // P1. The ports follow the rows. A removed port accepts nothing more, and its connections stay open.
+// P2. While other machines may not connect, only loopback addresses are opened, whatever `address` a port has.
 
+import { isLoopback } from '../lib/address.ts';
 import { type NetworkRowOf, parseNetworkKey } from '../model/network/network-rows.ts';
-import { addressOfService } from '../model/network/service-address.ts';
+import { addressOfService, routedAddressOf } from '../model/network/service-address.ts';
 import type { Place } from './ports.ts';
 import type { NetworkTable } from './table.ts';
 
@@ -28,6 +30,7 @@ export class PublishedPorts {
   /** Release functions, by service and then by address. */
   readonly #claimed = new Map<string, Map<string, () => void>>();
   #isExposed = false;
+  #isRouted = false;
 
   constructor(options: PublishedPortsOptions) {
     this.#options = options;
@@ -43,6 +46,17 @@ export class PublishedPorts {
   expose(isExposed: boolean): void {
     if (isExposed === this.#isExposed) return;
     this.#isExposed = isExposed;
+    this.#followAll();
+  }
+
+  /** `isRouted`: the machine has the routed addresses of services. */
+  route(isRouted: boolean): void {
+    if (isRouted === this.#isRouted) return;
+    this.#isRouted = isRouted;
+    this.#followAll();
+  }
+
+  #followAll(): void {
     for (const [service] of this.#options.table.entries('service')) this.#follow(service);
   }
 
@@ -70,9 +84,18 @@ export class PublishedPorts {
     else this.#claimed.delete(service);
   }
 
-  #placesOf(service: string, { port, publish }: ServicePort): Place[] {
-    const published =
-      publish === undefined ? [] : [{ host: this.#isExposed ? 'any' : 'loopback', port: publish }];
-    return [{ host: addressOfService(service), port }, ...published];
+  #placesOf(service: string, { port, publish, only }: ServicePort): Place[] {
+    const places = [{ host: addressOfService(service), port }];
+    if (this.#isRouted) places.push({ host: routedAddressOf(service), port });
+    if (publish !== undefined) places.push({ host: this.#isExposed ? 'any' : 'loopback', port: publish });
+    if (only === undefined) return places;
+    const host = this.#isExposed ? only.address : loopbackWithin(only.address); // P2
+    return host === undefined ? places : [...places, { host, port: only.port }];
   }
+}
+
+function loopbackWithin(address: string): string | undefined {
+  if (address === '0.0.0.0') return '127.0.0.1';
+  if (address === '::') return '::1';
+  return isLoopback(address) ? address : undefined;
 }

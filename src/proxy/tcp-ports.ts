@@ -2,6 +2,7 @@
 
 import { createServer, type Server, type Socket } from 'node:net';
 import { proxyLimits } from '../lib/limits.ts';
+import { wildcardOf } from '../model/network/listening-address.ts';
 import { type Opening, Ports } from './ports.ts';
 
 /** The socket allows half-open connections. */
@@ -11,14 +12,20 @@ export type TcpPorts = Ports<TakeConnection, Server>;
 export const tcpPorts = (onChange: () => void): TcpPorts =>
   new Ports<TakeConnection, Server>({
     protocol: 'TCP',
-    // A wildcard socket blocks its port for all specific addresses.
-    addressesFor: (hosts) =>
-      hosts.includes('any')
-        ? ['any']
-        : hosts.flatMap((host) => (host === 'loopback' ? ['127.0.0.1', '::1'] : [host])),
+    addressesFor,
     open,
     onChange,
   });
+
+/** A wildcard socket blocks its port for the addresses that it includes, so it serves these, too. */
+function addressesFor(hosts: readonly string[]): readonly string[] {
+  if (hosts.includes('any')) return ['any'];
+  return hosts
+    .flatMap((host) => (host === 'loopback' ? ['127.0.0.1', '::1'] : [host]))
+    .filter((address) => address === wildcardOf(address) || !hosts.includes(wildcardOf(address)));
+}
+
+const unmapped = (address = ''): string => address.replace(/^::ffff:/, '');
 
 /** Whether connections to `port` at `::1` are taken. */
 export function isOpenOnIpv6(ports: Pick<TcpPorts, 'socketAt'>, port: number): boolean {
@@ -34,7 +41,7 @@ function open({ address, port, inherited, find, onResult }: Opening<TakeConnecti
     keepAliveInitialDelay: proxyLimits.keepAliveMs,
   };
   const server = createServer(options, (socket) => {
-    const take = find(socket.localAddress?.replace(/^::ffff:/, '') ?? '');
+    const take = find(unmapped(socket.localAddress), unmapped(socket.remoteAddress));
     if (take === undefined) socket.destroy();
     else take(socket);
   });
@@ -44,7 +51,11 @@ function open({ address, port, inherited, find, onResult }: Opening<TakeConnecti
   });
   server.on('listening', () => onResult());
   // Without an address, Node listens at all of them, in both versions of IP if the machine has both.
-  const place = { port, exclusive: true, ...(address !== 'any' && { host: address }) };
+  const place = {
+    port,
+    exclusive: true,
+    ...(address !== 'any' && { host: address, ipv6Only: address === '::' }),
+  };
   server.listen(inherited ?? place);
   return server;
 }

@@ -3,6 +3,7 @@
 import { createSocket, type Socket } from 'node:dgram';
 import { isIPv6 } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { wildcardOf } from '../model/network/listening-address.ts';
 import { type Opening, Ports } from './ports.ts';
 
 /** Where a datagram came from. */
@@ -29,11 +30,12 @@ export const udpPorts = (onChange: () => void): UdpPorts =>
 /** One socket per address, because a wildcard socket would reply from an address that the kernel chooses. */
 function addressesOf(host: string): readonly string[] {
   if (host === 'loopback') return ['127.0.0.1', '::1'];
-  if (host !== 'any') return [host];
+  if (host !== 'any' && host !== wildcardOf(host)) return [host];
   return Object.values(networkInterfaces())
     .flatMap((addresses) => addresses ?? [])
     .filter(({ scopeid = 0 }) => scopeid === 0) // link-local addresses would need their interface name
-    .map(({ address }) => address);
+    .map(({ address }) => address)
+    .filter((address) => host === 'any' || host === wildcardOf(address));
 }
 
 function open({ address, port, inherited, find, onResult }: Opening<TakeDatagram, Socket>): Socket {
@@ -43,7 +45,7 @@ function open({ address, port, inherited, find, onResult }: Opening<TakeDatagram
   socket.on('message', (datagram, from) => {
     const answer = (bytes: Buffer): void =>
       void (isOpen && socket.send(bytes, from.port, from.address, ignore));
-    find(address)?.(datagram, { address: from.address, port: from.port, to, answer });
+    find(address, from.address)?.(datagram, { address: from.address, port: from.port, to, answer });
   });
   socket.once('close', () => (isOpen = false));
   socket.on('error', (error) => {

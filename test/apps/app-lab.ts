@@ -66,23 +66,28 @@ export class AppLab {
     this.directory = fs.mkdtempSync(join(hosts.directory, 'files-'));
   }
 
-  /** Resolves when every node is ready and has {@link image}. */
-  static async start({ nodes: count = 1 }: { readonly nodes?: number } = {}): Promise<AppLab> {
+  /** Resolves when every node is ready and has {@link image}. `hasNames`: the agents provide NAME.orion. */
+  static async start({ nodes: count = 1, hasNames = false } = {}): Promise<AppLab> {
     const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
-    const hosts = await Hosts.start([...names, 'laptop']);
+    const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: hasNames });
     const engines = new Map<Box, LabEngine>();
     try {
       const files = packImage(hosts.directory);
       for (const box of names.map((name) => hosts.box(name))) {
         const { prefix } = box;
-        const engine = await (isDocker ? TestDocker.start(prefix, dockerRoot) : TestEngine.start(prefix));
+        const engine = await (dockerRoot === undefined
+          ? TestEngine.start(prefix)
+          : TestDocker.start(prefix, dockerRoot));
         engines.set(box, engine);
         engine.cli('import', '-c', 'ENV PATH=/bin', '-c', 'CMD ["httpd","-f","-h","/www"]', files, image);
       }
       const cluster = await startCluster(hosts, {
         peers: [hosts.box('laptop')],
         nodes: [...engines.keys()],
-        variablesOf: (box) => [`CONTAINER_HOST=unix://${engines.get(box)?.socket}`],
+        variablesOf: (box) => [
+          `CONTAINER_HOST=unix://${engines.get(box)?.socket}`,
+          ...(hasNames ? ['ORION_NAMES='] : []),
+        ],
       });
       await cluster.atHighestLevel();
       const nodes = [...engines].map(([box, engine], at) => ({

@@ -5,6 +5,7 @@ import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { NetworkFeed } from '../../src/server/dispatcher/network-feed.ts';
+import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
@@ -167,4 +168,23 @@ test('proxies hear at once that a sleeping service wakes', () => {
   peer.write({ before: asleep, after: { ...asleep, spec: { ...asleep.spec, replicas: 1 } } });
   clock.advance(1);
   expect(agent.take()).toHaveLength(1);
+});
+
+test('a row has the own numbers of each port, and no `publish` that an older proxy would open at all addresses', () => {
+  const { peer } = feed();
+  const ports = [
+    { name: 'a', target: 80 },
+    { name: 'b', target: 81, port: 9_000 },
+    { name: 'c', target: 18_002 },
+  ];
+  const publish = { a: { port: 8_080, address: '127.0.0.1' }, b: { port: 8_080, address: '::1' } };
+  peer.write({ after: serviceWith('web', { ports, publish }) });
+  expect(networkRow('service/web', peer.view)).toEqual({
+    ports: [
+      { name: 'a', protocol: 'tcp', port: 8_080, only: publish.a, aliases: [80] },
+      { name: 'b', protocol: 'tcp', port: 18_001, only: publish.b, aliases: [81, 9_000] },
+      { name: 'c', protocol: 'tcp', port: 18_002 },
+    ],
+    replicas: [],
+  });
 });

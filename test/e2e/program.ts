@@ -88,6 +88,7 @@ export class Program {
       env: {
         ...process.env,
         ...withoutAuthorities,
+        ORION_NAMES: 'off',
         ...this.env,
         CONTAINER_HOST: `unix://${join(this.dataDir, 'no-engine.sock')}`,
       },

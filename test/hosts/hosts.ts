@@ -10,7 +10,7 @@
 // H1. What is started in a box ends with `close`, or with this process, however it ends.
 // H2. Several processes can have such networks with the same addresses at the same time.
 
-import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { bootId, identify, isAlive } from '../../agent/runtimes/process/process-table.ts';
@@ -40,14 +40,21 @@ export class Hosts {
     this.#namespaces = namespaces;
   }
 
-  /** Makes a box for each name, connected and empty. */
-  static async start(names: readonly string[]): Promise<Hosts> {
+  /** Makes a box for each name, connected and empty. `ownHostsFiles`: each has its own /etc/hosts, and its own mounts. */
+  static async start(names: readonly string[], { ownHostsFiles = false } = {}): Promise<Hosts> {
     assert(names.length <= boxesMax, `a network has at most ${boxesMax} boxes`);
     assert(new Set(names).size === names.length, 'each box has a name of its own');
     await removeLeftovers();
     const directory = mkdtempSync(join(tmpdir(), `${prefixOf(ownIdentity)}-`));
     const network = await Namespace.start();
-    const insides = await Promise.all(names.map(() => Namespace.start()));
+    const hostsFileOf = (name: string): string => {
+      const path = join(directory, `${name}.hosts`);
+      writeFileSync(path, `127.0.0.1 localhost\n127.0.1.1 ${name}\n`);
+      return path;
+    };
+    const insides = await Promise.all(
+      names.map((name) => Namespace.start(ownHostsFiles ? hostsFileOf(name) : undefined)),
+    );
     const hosts = new Hosts(directory, [network, ...insides]);
     try {
       network.do('ip', 'link', 'add', 'bridge', 'type', 'bridge');

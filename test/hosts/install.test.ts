@@ -127,6 +127,31 @@ test.skipIf(!canHost)(
 );
 
 test.skipIf(!canHost)(
+  'an installed machine has the names of services, and uninstall removes them, also without a running agent',
+  async () => {
+    const hosts = await Hosts.start(['pi-1']);
+    open.push(hosts);
+    const machine = new Machine(hosts.box('pi-1'));
+    const changes = async (): Promise<string> =>
+      (await machine.type('cat /etc/hosts; ip -4 route show table all; nft list tables')).stdout;
+    const untouched = await changes();
+    expect((await machine.type('orion cluster init')).exitCode).toBe(0);
+    expect(await changes()).toBe(untouched);
+
+    machine.put('/opt/web/server.mjs', echoScript());
+    machine.put('/home/ann/orion.yaml', manifest.replace(/replicas: .*/, 'ports: [3000] }'));
+    expect((await machine.type('orion apply -f orion.yaml --wait')).exitCode).toBe(0);
+    const ask = 'orion exec web -- busybox wget -qO- http://web.orion:3000/';
+    await until('a service reaches it by name', async () => (await machine.type(ask)).exitCode === 0);
+
+    await machine.type('systemctl stop orion-agent.service');
+    expect(await changes()).toContain('web.orion');
+    expect((await machine.type('orion uninstall --yes')).exitCode).toBe(0);
+    expect(await changes()).toBe(untouched);
+  },
+);
+
+test.skipIf(!canHost)(
   'in a terminal, Ctrl-C leaves services running, and the same line starts the box again',
   async () => {
     const hosts = await Hosts.start(['pi-1']);

@@ -25,15 +25,19 @@ function findObstacle(): string | undefined {
 
 export class Namespace {
   readonly #holder: ChildProcess;
+  readonly #hasMounts: boolean;
   /** By host and port. */
   readonly #entrances = new Map<string, Promise<string>>();
 
-  private constructor(holder: ChildProcess) {
+  private constructor(holder: ChildProcess, hasMounts: boolean) {
     this.#holder = holder;
+    this.#hasMounts = hasMounts;
   }
 
-  static async start(): Promise<Namespace> {
-    const holder = spawn('unshare', ['--net', process.execPath, holderFile], {
+  /** With `hostsFile` it also has its own mounts, and that file as /etc/hosts. */
+  static async start(hostsFile?: string): Promise<Namespace> {
+    const kinds = hostsFile === undefined ? ['--net'] : ['--net', '--mount'];
+    const holder = spawn('unshare', [...kinds, process.execPath, holderFile], {
       stdio: ['ignore', 'ignore', 'inherit', 'ipc'],
       detached: true, // a signal to the group of this process leaves it time to clean up
     });
@@ -42,7 +46,8 @@ export class Namespace {
     });
     await Promise.race([once(holder, 'message'), exited]);
     exited.catch(() => {}); // it ends in time
-    const namespace = new Namespace(holder);
+    const namespace = new Namespace(holder, hostsFile !== undefined);
+    if (hostsFile !== undefined) namespace.do('mount', '--bind', hostsFile, '/etc/hosts');
     namespace.do('ip', 'link', 'set', 'lo', 'up');
     return namespace;
   }
@@ -53,7 +58,15 @@ export class Namespace {
 
   /** Starts the program behind it in the namespace, under the same pid. */
   get prefix(): readonly string[] {
-    return ['nsenter', `--net=/proc/${this.#pid}/ns/net`, '--'];
+    const enter = ['nsenter', `--net=/proc/${this.#pid}/ns/net`];
+    if (!this.#hasMounts) return [...enter, '--'];
+    // Entering a mount namespace resets the working directory.
+    return [
+      'sh',
+      '-c',
+      `exec ${enter.join(' ')} --mount=/proc/${this.#pid}/ns/mnt -- env -C "$PWD" "$@"`,
+      'sh',
+    ];
   }
 
   /** Runs a short command there and returns its output. Throws what it says if it fails. */

@@ -114,6 +114,30 @@ test('a port in use is a problem, and is opened once it is free', async () => {
   await until('the problem is gone', () => !told().includes(problem));
 });
 
+test('a port with an address is open only there, and another address can lead to another service', async () => {
+  const machine = await startMachine('pi-1');
+  const port = await freePort();
+  const rowAt = async (address: string) => {
+    const program = await startProgram((socket) => socket.end(address));
+    return serviceRow({ port, only: { address, port } }, [{ node: 'pi-1', port: program.port }]);
+  };
+  machine.setRows({ 'service/db': await rowAt('127.0.0.1'), 'service/web': await rowAt('127.0.0.2') });
+  for (const address of ['127.0.0.1', '127.0.0.2']) {
+    expect(await until('the program answers', () => text(dial(port, address)))).toBe(address);
+  }
+  await expect(text(dial(port, '127.0.0.3'))).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+});
+
+test('a proxy that other machines may not reach narrows a wildcard address to loopback', async () => {
+  const machine = await startMachine('pi-1');
+  const program = await startProgram((socket) => socket.end('here'));
+  const port = await freePort();
+  const only = { address: '0.0.0.0', port };
+  machine.setRows({ 'service/db': serviceRow({ port, only }, [{ node: 'pi-1', port: program.port }]) });
+  expect(await until('the program answers', () => text(dial(port)))).toBe('here');
+  await expect(text(dial(port, '127.0.0.2'))).rejects.toMatchObject({ code: 'ECONNREFUSED' });
+});
+
 test('a port that is not published any more accepts nothing, and its connections go on', async () => {
   const machine = await startMachine('pi-1');
   const program = await startProgram((socket) => socket.pipe(socket));

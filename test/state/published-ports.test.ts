@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
 import { Lab } from './lab.ts';
 import { responseTo, asked, service } from './written.ts';
 
@@ -51,6 +52,64 @@ test('a port is free for another protocol, and once its service is pruned', () =
     ['Service', 'names', 'created'],
     ['Service', 'dns', 'deleted'],
   ]);
+});
+
+const aboutAddress = expect.objectContaining({
+  issues: [expect.objectContaining({ path: 'spec.services[0].ports[0].address' })],
+});
+
+const at = (name: string, address: string): string =>
+  service(name, `[{ name: web, publish: 3000${address && `, address: "${address}"`} }]`);
+
+test.each([
+  ['127.0.0.1', '192.0.2.1', 'free'],
+  ['0.0.0.0', '::', 'free'],
+  ['0.0.0.0', '::1', 'free'],
+  ['127.0.0.1', '127.0.0.1', 'taken'],
+  ['2001:DB8:0::1', '2001:db8::1', 'taken'],
+  ['0.0.0.0', '127.0.0.1', 'taken'],
+  ['::1', '::', 'taken'],
+  ['', '::1', 'taken'],
+  ['127.0.0.1', '', 'taken'],
+])('beside a port at "%s", the same number at "%s" is %s', (first, second, expected) => {
+  const lab = new Lab();
+  lab.run(asked('shop', `{ services: [${at('web', first)}] }`));
+  expect(responseTo(lab, asked('blog', `{ services: [${at('posts', second)}] }`))).toEqual(
+    expected === 'free'
+      ? [['Service', 'posts', 'created']]
+      : ['INVALID', expect.stringContaining('spec.services[0].ports[0].publish')],
+  );
+});
+
+test('an undo does not open a port at further addresses', () => {
+  const lab = new Lab();
+  lab.run(asked('shop', `{ services: [${at('web', '')}] }`));
+  const restricted = asked('shop', `{ services: [${at('web', '127.0.0.1').replace('a.js', 'b.js')}] }`);
+  expect(levelOf(restricted)).toBe(3);
+  lab.run(restricted);
+  lab.run({ kind: 'service.undo', name: 'web' });
+  expect(lab.service('web').spec).toMatchObject({
+    entry: 'a.js',
+    publish: { web: { address: '127.0.0.1' } },
+  });
+});
+
+test.each([
+  'localhost',
+  '127.0.0.1:80',
+  '[::1]',
+  '127.1',
+  '010.0.0.1',
+  '256.0.0.1',
+  'fe80::1',
+  '::ffff:1.2.3.4',
+])('%s is refused as an address', (address) =>
+  expect(() => asked('shop', `{ services: [${at('web', address)}] }`)).toThrow(aboutAddress),
+);
+
+test('an address needs a published port', () => {
+  const web = service('web', '[{ name: web, address: 127.0.0.1 }]');
+  expect(() => asked('shop', `{ services: [${web}] }`)).toThrow(aboutAddress);
 });
 
 const entryOf = (ports: string, entry: string): CommandBody =>

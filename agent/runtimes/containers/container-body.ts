@@ -59,6 +59,8 @@ export interface BodyOptions {
   readonly ports: Readonly<Record<string, number>>;
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
+  /** The names of services, as `HOST:IP`. */
+  readonly serviceHosts?: readonly string[] | undefined;
   /** B2. */
   readonly ulimits: readonly Ulimit[];
   /** The workload's mounts, verified by mounts/guard.ts. */
@@ -169,7 +171,7 @@ function hostNetworkOf(options: BodyOptions): object {
   for (const [inner, port] of publishedOf(options)) {
     (bindings[inner] ??= []).push({ HostIp: '127.0.0.1', HostPort: String(port) });
   }
-  return { PortBindings: bindings };
+  return { PortBindings: bindings, ExtraHosts: options.serviceHosts };
 }
 
 /** NVIDIA GPUs are selected by id. Others share their devices, and variables select among them (agent/fingerprint/gpus.ts). */

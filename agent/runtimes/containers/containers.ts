@@ -249,11 +249,10 @@ export class Containers {
   }
 
   async #make(assigned: Assigned, ports: Readonly<Record<string, number>>, base: Base): Promise<string> {
-    const { agentId, nodeId, machine } = this.#options;
+    const { agentId, nodeId, machine, names } = this.#options;
     const { workload } = assigned;
-    const { urls: _urls, ...apart } = assigned;
     // Loopback addresses are unreachable from a separate network.
-    const told = hasOwnNetwork(workload) ? apart : assigned;
+    const told = hasOwnNetwork(workload) ? { ...assigned, urls: names?.routedUrls(assigned.urls) } : assigned;
     const inner = innerPorts(workload, ports);
     const variables = variablesOf({ assigned: told, ports: inner, agentId, nodeId, machine }, {});
     return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId });
@@ -328,6 +327,7 @@ export class Containers {
       ports,
       variables,
       agentId,
+      serviceHosts: this.#options.names?.extraHosts,
       ulimits,
       mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket),
       files: files.mounted,

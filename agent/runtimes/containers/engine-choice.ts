@@ -35,6 +35,12 @@ export type EngineState =
   /** `problem` includes a hint. */
   | { readonly kind: 'unusable'; readonly problem: string };
 
+const recordIn = (directory: string): string => join(directory, 'engine.json');
+
+/** G1: the socket of the engine that has the containers of the agent with this directory. Throws CONFIG_INVALID. */
+export const recordedEngine = (directory: string): string | undefined =>
+  readWhole(recordIn(directory), engineRecordSchema)?.socket;
+
 export class EngineChoice {
   readonly #options: EngineChoiceOptions;
   readonly #path: string;
@@ -47,8 +53,8 @@ export class EngineChoice {
   /** Throws CONFIG_INVALID if the record is damaged. */
   constructor(options: EngineChoiceOptions) {
     this.#options = options;
-    this.#path = join(options.directory, 'engine.json');
-    this.#recorded = readWhole(this.#path, engineRecordSchema)?.socket;
+    this.#path = recordIn(options.directory);
+    this.#recorded = recordedEngine(options.directory);
   }
 
   get socket(): string | undefined {

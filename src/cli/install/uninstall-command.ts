@@ -2,6 +2,7 @@
 
 import { Option } from 'clipanion';
 import { existsSync, readdirSync, rmdirSync } from 'node:fs';
+import { MachineNames } from '../../../agent/network/names/machine-names.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { confirm } from '../confirm.ts';
 import { removeAccounts } from './accounts.ts';
@@ -73,6 +74,8 @@ export class UninstallCommand extends MachineCommand {
     else this.say(consequence);
     await programs.stopAgent(agentDirectory(directory), { services: true });
     if (installed.length > 0) await services.remove();
+    // An agent that was not running has left them.
+    if (this.system.isRoot) await new MachineNames(agentDirectory(directory), this.system.root).remove();
     if (!hasData) return;
     // Unlike rmSync, rm follows no link that a surviving process puts in the place of a directory.
     this.system.run(

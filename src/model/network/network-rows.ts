@@ -23,8 +23,10 @@ export const networkRowSchemas = {
         port: z.int(),
         /** On every node. */
         publish: z.int().optional(),
-        /** `port` is published at this address only. `publish` is then absent: older proxies would open it at all addresses. */
-        address: z.string().optional(),
+        /** Published at one address. It replaces `publish`, which older proxies would open at all addresses. */
+        only: z.strictObject({ address: z.string(), port: z.int() }).optional(),
+        /** Its other numbers (`target` and the fixed `port`), which lead to `port` on machines that have names. */
+        aliases: z.array(z.int()).optional(),
       }),
     ),
     /**

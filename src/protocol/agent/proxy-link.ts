@@ -73,6 +73,8 @@ export const toProxySchema = z.discriminatedUnion('type', [
       }),
     ),
   }),
+  /** Whether the machine has the routed addresses of services. A restarted agent sends it once it knows. */
+  z.strictObject({ type: z.literal('names'), isRouted: z.boolean() }),
   /** The agent ends together with its services: the proxy ends when no other node is attached. */
   z.strictObject({ type: z.literal('detach') }),
 ]);

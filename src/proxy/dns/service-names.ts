@@ -2,11 +2,9 @@
 // of its port `http`.
 
 import type { Answer } from 'dns-packet';
-import { addressOfService } from '../../model/network/service-address.ts';
+import { addressOfService, serviceZone as zone } from '../../model/network/service-address.ts';
 import type { NetworkTable } from '../table.ts';
 import { type Question, rcodes, type Reply } from './messages.ts';
-
-const zone = 'orion';
 
 /** In seconds; short, because services come and go. */
 const ttl = 5;
@@ -62,7 +60,10 @@ function recordsOf(
     if (type === types.a || type === types.any) return [addressRecord(name)];
     const isOnIpv6 =
       ports.length > 0 &&
-      ports.every((port) => port.protocol === 'tcp' && port.publish === port.port && isOpenOnIpv6(port.port));
+      ports.every(
+        ({ protocol, port, publish, aliases }) =>
+          protocol === 'tcp' && publish === port && aliases === undefined && isOpenOnIpv6(port),
+      );
     return type === types.aaaa && isOnIpv6 ? [{ type: 'AAAA', name, ttl, data: '::1' }] : [];
   }
   const [protocol, portName, ...others] = labels.slice(0, -1).toReversed();

@@ -93,13 +93,26 @@ export function withUrls(assigned: Assigned, view: Pick<View, 'services' | 'tabl
   return { ...assigned, urls: Object.fromEntries(urls) };
 }
 
-const portsOf = (service: Service | undefined): NetworkRowOf['service']['ports'] =>
-  (service === undefined ? [] : servicePorts(service.spec)).map((asked, position) => {
+function portsOf(service: Service | undefined): NetworkRowOf['service']['ports'] {
+  const taken = new Set<string>();
+  return (service === undefined ? [] : servicePorts(service.spec)).map((asked, position) => {
     const { name, protocol, publish, address } = asked;
-    const port = portOnAddress(asked, position);
-    const published = address === undefined ? publish !== undefined && { publish } : { address };
-    return { name, protocol, port, ...published };
+    // Ports may share a published number at different addresses.
+    const port = portOnAddress(taken.has(`${protocol} ${publish}`) ? {} : asked, position);
+    taken.add(`${protocol} ${publish}`);
+    const aliases = [...new Set([asked.target, asked.port])].flatMap((one) =>
+      one === undefined || one === port ? [] : one,
+    );
+    return {
+      name,
+      protocol,
+      port,
+      ...(publish !== undefined &&
+        (address === undefined ? { publish } : { only: { address, port: publish } })),
+      ...(aliases.length > 0 && { aliases }),
+    };
   });
+}
 
 function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | undefined {
   const service = view.services.get(name);

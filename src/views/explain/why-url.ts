@@ -1,5 +1,6 @@
 // Explains why a URL fails: the route or service that it reaches, and the problems on the way. Computed from API objects, like why.ts.
 
+import { addressesOverlap, canonicalAddress } from '../../model/network/listening-address.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
 import { routeFor } from '../../model/network/route-choice.ts';
 import { coversHost } from '../../model/network/route-names.ts';
@@ -27,7 +28,7 @@ export interface UrlObjects {
 export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
   const isSecure = url.protocol === 'https:';
   const port = Number(url.port || (isSecure ? 443 : 80));
-  const published = publishedAt(port, objects.services);
+  const published = publishedAt(port, url.hostname, objects.services);
   if (published !== undefined) {
     const { name } = published.metadata;
     const unready = unreadyText(name, published);
@@ -65,10 +66,15 @@ export function whyUrl(url: URL, objects: UrlObjects): WhyUrl {
 const sleepNote = (service: Service | undefined): string =>
   service !== undefined && isAsleep(service.spec) ? `; ${sleepText(service.spec)}` : '';
 
-const publishedAt = (port: number, services: readonly Service[]): Service | undefined =>
-  services.find(({ spec }) =>
-    servicePorts(spec).some((one) => one.publish === port && one.protocol === 'tcp'),
+/** A host name may stand for any address. */
+function publishedAt(port: number, host: string, services: readonly Service[]): Service | undefined {
+  const address = canonicalAddress(host.replaceAll(/[[\]]/g, ''));
+  return services.find(({ spec }) =>
+    servicePorts(spec).some(
+      (one) => one.publish === port && one.protocol === 'tcp' && addressesOverlap(one.address, address),
+    ),
   );
+}
 
 /** Why clients do not accept the connection. */
 function certificateProblems(

@@ -5,6 +5,7 @@
 //     a session at this moment, and which commands are planned but not applied yet.
 
 import type { Condition } from '../../model/metadata.ts';
+import { namesProblemPrefix } from '../../model/network/service-address.ts';
 import type { Assignment, Event, Job, Node, Service } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
@@ -96,7 +97,11 @@ function whyService(service: Service, objects: WhyObjects): Why {
   return {
     kind: 'Service',
     name,
-    conditions: [...service.status.conditions, ...unserved(name, objects.nodes)],
+    conditions: [
+      ...service.status.conditions,
+      ...unserved(name, objects.nodes),
+      ...unnamed(service, own, objects.nodes),
+    ],
     missing: missingReplicas(service, assignments),
     bindings: bindingLines(service),
     app: appLines(service, objects),
@@ -107,16 +112,30 @@ function whyService(service: Service, objects: WhyObjects): Why {
 }
 
 /** Ports of a service that proxies cannot listen on: one condition, if there are any. */
-function unserved(service: string, nodes: readonly Node[]): readonly Condition[] {
+const unserved = (service: string, nodes: readonly Node[]): readonly Condition[] =>
+  proxyCondition('Published', `service ${service} `, nodes);
+
+/** Nodes on which its replicas cannot find their dependencies by name. */
+function unnamed(
+  { spec }: Service,
+  own: readonly Assignment[],
+  nodes: readonly Node[],
+): readonly Condition[] {
+  if (spec.dependsOn === undefined) return [];
+  const used = nodes.filter(({ metadata }) => own.some((one) => one.spec.node === metadata.name));
+  return proxyCondition('Names', namesProblemPrefix, used);
+}
+
+function proxyCondition(type: string, prefix: string, nodes: readonly Node[]): readonly Condition[] {
   const found = nodes.flatMap(({ metadata: { name }, status }) => {
-    const message = status.proxy?.problems?.find((problem) => problem.startsWith(`service ${service} `));
+    const message = status.proxy?.problems?.find((problem) => problem.startsWith(prefix));
     const condition = status.conditions.find(({ type }) => type === proxyType);
     return message === undefined || condition === undefined ? [] : [{ name, message, condition }];
   });
   const [first] = found;
   if (first === undefined) return [];
   const message = `on ${found.map(({ name }) => name).join(', ')}: ${first.message}`;
-  return [{ ...first.condition, type: 'Published', message }];
+  return [{ ...first.condition, type, message }];
 }
 
 function whyAssignment(assignment: Assignment, objects: WhyObjects): Why {

@@ -1,6 +1,7 @@
 // The URL of a started service.
 
 import { networkInterfaces } from 'node:os';
+import { isWildcard } from '../../../lib/address.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { isReady } from '../../../model/services/replica.ts';
@@ -23,6 +24,7 @@ export function urlOf(
   const urlAt = (address: string, number: number): string =>
     `${scheme}://${address.includes(':') ? `[${address}]` : address}:${number}`;
   if (port.publish !== undefined) {
+    if (port.address !== undefined && !isWildcard(port.address)) return urlAt(port.address, port.publish);
     const node = ready.find(isHere) ?? ready[0];
     return node === undefined ? undefined : urlAt(node.status.address, port.publish);
   }

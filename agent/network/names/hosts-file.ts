@@ -1,0 +1,64 @@
+// Keeps the names of services in a hosts file (hosts(5)): the machine's, or the one that an engine has mounted into a container.
+//
+// H1. Other lines are never changed.
+// H2. The file is edited in place, because it may be a mount point, and keeps its owner and security label. It is valid after each
+//     system call.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { isRoutedAddress } from '../../../src/model/network/service-address.ts';
+
+/** Addresses by host name. */
+export type Hosts = ReadonlyMap<string, string>;
+
+/** Any user can lock the machine's file, so the agent writes it anyway after this long. */
+const lockSeconds = 2;
+
+/**
+ * `text` with exactly `hosts` as its own lines. These end with the comment `mark`. Without a mark, every name of a service counts:
+ * engines copy them without comments.
+ */
+export function withHosts(text: string, hosts: Hosts, mark?: string): string {
+  const missing = new Map(hosts);
+  const kept = text.split(/(?<=\n)/).filter((line) => {
+    const [, address = '', name = '', comment] = /^(\S+)\s+(\S+\.orion)\s*(?:# (.*)\s*)?$/.exec(line) ?? [];
+    if (!isRoutedAddress(address) || (mark !== undefined && comment !== mark)) return true;
+    const isCurrent = hosts.get(name) === address;
+    if (isCurrent) missing.delete(name);
+    return isCurrent;
+  });
+  const added = [...missing].map(([name, address]) => `${address}\t${name}${mark ? ` # ${mark}` : ''}\n`);
+  const rest = kept.join('');
+  return rest + (added.length > 0 && /[^\n]$/.test(rest) ? '\n' : '') + added.join('');
+}
+
+/** Updates a file that was just opened for reading and writing. */
+export function writeHosts(file: number, hosts: Hosts, mark?: string): void {
+  const before = fs.readFileSync(file, 'latin1');
+  const after = withHosts(before, hosts, mark);
+  if (after === before) return;
+  const write = (text: string): boolean =>
+    fs.writeSync(file, text.padEnd(before.length, '\n'), 0, 'latin1') >= text.length; // H2
+  const isWhole = write(after);
+  if (!isWhole) write(before);
+  fs.ftruncateSync(file, isWhole ? after.length : before.length);
+  if (!isWhole) throw new Error('the disk is full');
+}
+
+/** Updates a file that several agents may share. Resolves with whether it had to. */
+export async function updateSharedHosts(path: string, hosts: Hosts, mark: string): Promise<boolean> {
+  if (hosts.size === 0 && !fs.existsSync(path)) return false;
+  const text = fs.readFileSync(path, 'latin1');
+  if (withHosts(text, hosts, mark) === text) return false;
+  const file = fs.openSync(path, 'r+');
+  try {
+    // Node has no flock(2). The lock belongs to the open file, so it lasts until that is closed here.
+    const locker = spawn('flock', ['-w', String(lockSeconds), '0'], { stdio: [file, 'ignore', 'ignore'] });
+    await once(locker, 'exit').catch(() => {});
+    writeHosts(file, hosts, mark);
+    return true;
+  } finally {
+    fs.closeSync(file);
+  }
+}
