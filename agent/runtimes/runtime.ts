@@ -189,11 +189,11 @@ export interface Runtime {
   healthcheckOf?(assigned: Assigned): ImageCheck | undefined;
   /** Creates the source of a mount, so that the program can write to it. Called after `obtain`. May throw. */
   createMountSource(assigned: Assigned, path: string): Promise<void>;
-  /** Copies `path` of the image into the empty `directory`, as its one entry, if the image has it. Called after `obtain`. May throw. */
+  /** Gives the empty `directory` the files, mode and owner of `path` in the image. False if the image lacks it. Called after `obtain`. May throw. */
   copyFromImage?(
     assigned: Assigned,
     copy: { readonly path: string; readonly directory: string },
-  ): Promise<void>;
+  ): Promise<boolean>;
   /** Whether root opens the sources of mounts, so that no other user needs their paths. Absent: false. */
   mountsAsRoot?(): boolean;
   /** Finds an earlier agent's start. `handle` comes from its record, if that has one. */

@@ -33,35 +33,25 @@ export interface Seeder {
 
 /** Creates `data` in the empty `directory`. Returns what the marker must record. */
 export async function seed(directory: string, seeder: Seeder): Promise<Pick<VolumeMarker, 'emptyFor'>> {
-  const { assigned, mount, runtime, user } = seeder;
+  const { assigned, runtime, user } = seeder;
   const data = join(directory, dataName);
   if (runtime.copyFromImage === undefined) {
     fs.mkdirSync(data, 0o755);
     if (user !== undefined) fs.chownSync(data, user.uid, user.gid);
     return {};
   }
-  const hasCopied = mount.subPath === undefined && (await copyImage(seeder, directory));
-  if (!hasCopied) await runtime.createMountSource(assigned, data);
+  await copyImage(seeder, directory);
   return isRoot() && isEmpty(data) ? { emptyFor: [assigned.service] } : {};
 }
 
-/** S1, S2. Creates `data` in the empty directory `staged`. False if the image has nothing at the target. */
-async function copyImage(
-  { assigned, mount: { target = '' }, runtime }: Seeder,
-  staged: string,
-): Promise<boolean> {
-  const data = join(staged, dataName);
-  // Root gives this directory to a rootless engine. Any other agent could not move the copy out of it.
-  const directory = isRoot() ? fs.mkdtempSync(join(staged, 'copy-')) : staged;
+/** S1, S2. Creates `data` in `staged`. False if the image has nothing for it: it then belongs to the container's user. */
+async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): Promise<boolean> {
+  const directory = join(staged, dataName);
+  await runtime.createMountSource(assigned, directory);
+  if (mount.target === undefined || mount.subPath !== undefined) return false;
   if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);
-  await runtime.copyFromImage?.(assigned, { path: target, directory });
-  const [copy] = fs.readdirSync(directory);
-  if (copy !== undefined) fs.renameSync(join(directory, copy), data);
-  if (directory !== staged) fs.rmdirSync(directory);
-  if (copy === undefined) return false;
-  if (!isDirectory(data))
-    throw new Error(`${target} is not a directory in the image ${assigned.workload.image}`);
-  if (isRoot()) await run('find', [data, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete']);
+  if ((await runtime.copyFromImage?.(assigned, { path: mount.target, directory })) !== true) return false;
+  if (isRoot()) await run('find', [directory, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete']);
   await run('sync', ['-f', staged]);
   return true;
 }

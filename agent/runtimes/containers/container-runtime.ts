@@ -136,10 +136,8 @@ export class ContainerRuntime implements Runtime {
     createDirectory(path, uid === 0 ? await this.#containers.ownerOf(assigned) : { uid, gid });
   }
 
-  async copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<void> {
-    const { uid, gid } = fs.statSync(this.#engine.socket);
-    if (uid !== 0 && process.getuid?.() === 0) fs.chownSync(copy.directory, uid, gid); // A rootless engine writes there.
-    await this.#containers.copyFromImage(assigned, copy);
+  copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<boolean> {
+    return this.#containers.copyFromImage(assigned, copy);
   }
 
   mountsAsRoot(): boolean {

@@ -139,10 +139,10 @@ export class Containers {
     }
   }
 
-  async copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<void> {
+  async copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<boolean> {
     const { Id } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
     const scratch = { Image: Id, Labels: this.#scratchLabels, remove: (id: string) => this.remove(id) };
-    await copyImagePath(this.#engine, scratch, copy);
+    return copyImagePath(this.#engine, scratch, copy);
   }
 
   /** Of a container that never runs. The next agent removes it, if this one could not. */

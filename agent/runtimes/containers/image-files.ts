@@ -1,84 +1,97 @@
-// Copies a path of an image to the node. The engine does it, between two containers that never run: it knows the ids of a rootless
-// setup, and confines the links of the image.
+// Copies a directory of an image to the node. The engine does it as for a new volume of its own, in a container that never runs: it
+// knows the ids of a rootless setup, and confines the links of the image. Why not its archive API: Podman drops the owners there.
 
 import { randomHex } from '../../../src/lib/hash.ts';
 import { agentLimits } from '../../limits.ts';
-import { type Engine, isStatus } from './engine.ts';
+import { type Engine, EngineError, isStatus } from './engine.ts';
 
-/** Go's mode bit for a symbolic link. */
+/** Go's mode bits. */
+const directoryBit = 2 ** 31;
 const linkBit = 2 ** 27;
 
 export interface ImageCopy {
   /** In the image. */
   readonly path: string;
-  /** On the node. It gets the copy as one entry. */
+  /** An empty directory of the node. It gets the files, the mode and the owner. */
   readonly directory: string;
 }
 
 export interface Scratch {
   readonly Image: string;
-  /** They let the agent find containers that it left behind. */
+  /** They let the next agent find a container that this one left behind. */
   readonly Labels: Readonly<Record<string, string>>;
   readonly remove: (container: string) => Promise<void>;
 }
 
-/** Does nothing if the image lacks the path. */
+/** False if the image lacks the path. Throws if that is not a directory. */
 export async function copyImagePath(
   engine: Engine,
-  { Image, Labels, remove }: Scratch,
+  scratch: Scratch,
   { path, directory }: ImageCopy,
-): Promise<void> {
-  const containers: string[] = [];
-  const create = async (route: string, body: object): Promise<string> => {
-    const { Id } = await engine.ask<{ readonly Id: string }>({ method: 'POST', path: route, body });
-    containers.push(Id);
-    return Id;
-  };
-  const plain = { Image, Entrypoint: ['true'], Labels };
-  try {
-    // Podman fills the image's own VOLUMEs only at a start, and would show them empty.
-    const source = (await engine.isPodman())
-      ? await create('/v4.0.0/libpod/containers/create', {
-          image: Image,
-          entrypoint: ['true'],
-          labels: Labels,
-          image_volume_mode: 'ignore',
-        })
-      : await create('/containers/create', plain);
-    const resolved = await resolve(engine, source, path);
-    if (resolved === undefined) return;
-    const Target = `/orion-${randomHex(8)}`;
-    const HostConfig = { Mounts: [{ Type: 'bind', Source: directory, Target }] };
-    const sink = await create('/containers/create', { ...plain, HostConfig });
-    const timeoutMs = agentLimits.imageAnswerMs;
-    const tar = await engine.open({ path: archiveOf(source, resolved), timeoutMs });
-    await engine.ask({
-      method: 'PUT',
-      path: `${archiveOf(sink, Target)}&copyUIDGID=false`, // Keeps the owners of the image.
-      data: tar,
-      headers: { 'content-type': 'application/x-tar' },
+): Promise<boolean> {
+  const { Image, Labels, remove } = scratch;
+  const timeoutMs = agentLimits.imageAnswerMs;
+  const withContainer = async <Result>(
+    route: string,
+    body: object,
+    use: (id: string) => Promise<Result>,
+  ): Promise<Result> => {
+    const { Id } = await engine.ask<{ readonly Id: string }>({
+      method: 'POST',
+      path: route,
+      body,
       timeoutMs,
     });
-  } finally {
-    for (const container of containers) await remove(container);
+    return use(Id).finally(() => remove(Id));
+  };
+  const missingProgram = `/orion-${randomHex(8)}`;
+  const plain = { Image, Entrypoint: [missingProgram], Labels };
+  const target = await withContainer('/containers/create', plain, (id) => resolve(engine, id, path));
+  if (target === undefined) return false;
+  // An anonymous volume that is a bind mount. Removing it leaves the files.
+  const Options = { type: 'none', o: 'bind', device: directory };
+  if (!(await engine.isPodman())) {
+    const Mounts = [
+      { Type: 'volume', Target: target, VolumeOptions: { DriverConfig: { Name: 'local', Options } } },
+    ];
+    return withContainer('/containers/create', { ...plain, HostConfig: { Mounts } }, () =>
+      Promise.resolve(true),
+    );
   }
+  const body = {
+    image: Image,
+    entrypoint: [missingProgram],
+    labels: Labels,
+    netns: { nsmode: 'none' },
+    image_volume_mode: 'ignore',
+    volumes: [
+      { Dest: target, Options: Object.entries(Options).map(([key, value]) => `volume-opt=${key}=${value}`) },
+    ],
+  };
+  await withContainer('/v4.0.0/libpod/containers/create', body, async (id) => {
+    try {
+      await engine.ask({ method: 'POST', path: `/v4.0.0/libpod/containers/${id}/init`, timeoutMs });
+    } catch (error) {
+      // Podman copies when it prepares a start, and looks for the program last.
+      if (!(error instanceof EngineError && error.message.includes(missingProgram))) throw error;
+    }
+  });
+  return true;
 }
 
-/** Follows a link within the image, as a mount would. Undefined if there is nothing. */
+/** The directory that `path` leads to within the image. Undefined if there is nothing. */
 async function resolve(engine: Engine, container: string, path: string): Promise<string | undefined> {
   try {
-    const { headers } = (await engine.open({ method: 'HEAD', path: archiveOf(container, path) })).resume();
+    const route = `/containers/${container}/archive?path=${encodeURIComponent(path)}`;
+    const { headers } = (await engine.open({ method: 'HEAD', path: route })).resume();
     const text = Buffer.from(String(headers['x-docker-container-path-stat']), 'base64').toString();
     const { mode, linkTarget } = JSON.parse(text) as { readonly mode: number; readonly linkTarget: string };
-    // Both engines give the end of a chain of links.
-    return (mode & linkBit) === 0 || linkTarget === path
-      ? path
-      : await resolve(engine, container, linkTarget);
+    // Both engines give the end of a chain of links. Docker gives the mode of the link, and Podman that of the end.
+    if (mode >= directoryBit) return linkTarget || path;
+    if ((mode & linkBit) !== 0 && linkTarget !== path) return await resolve(engine, container, linkTarget);
+    throw new Error(`${path} is not a directory in its image, so a volume cannot be mounted there`);
   } catch (error) {
     if (isStatus(error, 404)) return undefined;
     throw error;
   }
 }
-
-const archiveOf = (container: string, path: string): string =>
-  `/containers/${container}/archive?path=${encodeURIComponent(path)}`;
