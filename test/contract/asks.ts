@@ -28,6 +28,7 @@ export const routes = {
     routes: [{ name: routeName, host: 'old.example', redirect: 'https://example.org' }],
     // Its run stays pending, and so can be cancelled at any time.
     jobs: [{ name: 'task', path: '/', command: 'true', placement: { labels: { no: 'node' } } }],
+    volumes: [{ name: 'unused' }],
   },
 };
 
@@ -94,6 +95,8 @@ export function soundAsks(facts: {
     'get /api/runs/{name}/logs': named('task-1'),
     'get /api/routes/{name}': named(routeName),
     'delete /api/routes/{name}': named(routeName),
+    'get /api/volumes/{name}': named('unused'),
+    'delete /api/volumes/{name}': named('unused'),
     'get /api/archives/{digest}': ofArchive,
     'get /api/archives/{digest}/content': ofArchive,
     'put /api/archives/{digest}/content': {

@@ -141,6 +141,9 @@ test('objects come and change', async () => {
   await ask('post /api/apply', '200', { query: 'dryRun=true' });
   await ask('post /api/apply', '202');
   await ask('post /api/apply', '202', { body: routes });
+  await ask('post /api/apply', '409 CONFLICT', {
+    body: { ...routes, spec: { secrets: [{ name: 'key', random: 32 }] } },
+  }); // it is insecure
   await ask('post /api/jobs/{name}/run', '201');
   await ask('delete /api/runs/{name}', '200');
   for (const collection of ['jobs', 'runs']) await ask(`get /api/${collection}/{name}/logs`, '200');

@@ -121,6 +121,19 @@ test("a volume at an image's VOLUME replaces the binding of that", async () => {
   expect(world.processList()).toEqual(['0@n1:2']);
 });
 
+test('an app stays on the node of a volume, with the members that mount none', async () => {
+  const world = new VolumeWorld();
+  await world.deployAll({ db: { app: 'shop', ...mounting('data') }, web: { app: 'shop' } });
+  const node = world.nodeOf('data') ?? '';
+  await world.pullPlug(node);
+  expect([world.processList('db'), world.processList('web')]).toEqual([[], []]);
+  expect(world.condition('web', 'Placed')).toMatch(new RegExp(`^False .*${node}`));
+  expect(world.condition('web', 'Placed')).not.toContain('unbind');
+  world.connect(node);
+  await world.settle();
+  expect([world.processList('db'), world.processList('web')]).toEqual([[`0@${node}:1`], [`0@${node}:1`]]);
+});
+
 test('an agent that does not know volumes gets no replica with one', async () => {
   const world = new VolumeWorld();
   const capabilities = ownCapabilities.filter((one) => one !== 'volumes');

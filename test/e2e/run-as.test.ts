@@ -333,6 +333,32 @@ describe.skipIf(!canRun)('--run-as', () => {
     expect([fs.readdirSync(join(dataDir, 'sources')), fs.readdirSync(outside)]).toEqual([[], ['file']]);
   });
 
+  test('the user owns the data of a volume, but neither its marker nor its place, also after a conversion', async () => {
+    const dataDir = directoryOfNobody();
+    const old =
+      'mkdir -p volumes/old/data && touch volumes/old/data/file volumes/old/volume.json && ln -s /etc volumes/link';
+    runAsNobody('sh', '-c', `cd ${dataDir} && ${old}`);
+    const leader = await leaderWithHooks();
+    leader.capabilities += ',volumes';
+    await splitAgent(leader, { dataDir });
+    const claim = { name: 'new', uid: 'uid', epoch: 1 };
+    const replica = assigned(
+      'a',
+      shell('touch "$ORION_VOLUME_NEW/file"', { volumes: [{ volume: 'new' }], restart: 'never' }),
+    );
+    leader.desire({ ...replica, volumes: [{ ...claim, isNew: true }] });
+    await until('the volume is reported', () => leader.messages.some(({ type }) => type === 'volumes'));
+    leader.desire({ ...replica, volumes: [claim] });
+    await leader.status('a', { reason: 'COMPLETED' });
+    expect(exposedIn(join(dataDir, 'volumes'))).toEqual([
+      'new/data',
+      'new/data/file',
+      'old/data',
+      'old/data/file',
+    ]);
+    expect(fs.readdirSync(join(dataDir, 'volumes'))).toEqual(['new', 'old']);
+  });
+
   test('a data directory that the user could replace, or that holds other files, is refused', async () => {
     const leader = await gateway();
     const parent = directoryOfNobody();

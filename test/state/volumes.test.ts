@@ -187,15 +187,6 @@ test('another manifest reads a volume, but writes to it only if it lists it as e
   });
 });
 
-test('a renamed service gets the volume only if the old one is pruned or listed', () => {
-  const renamed = { services: [service('postgres')] };
-  expect(ready().refusal(applying('shop', renamed))).toBe('CONFLICT');
-  expect(ready().refusal(applying('shop', renamed, true))).toBeUndefined();
-  expect(
-    ready().refusal(applying('shop', { services: [service('db'), service('postgres')] })),
-  ).toBeUndefined();
-});
-
 function secure(): VolumeLab {
   const lab = ready();
   const authority = { certificate: '', fingerprint: '', expires: '' };

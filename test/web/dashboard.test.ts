@@ -33,6 +33,7 @@ const views: readonly (readonly [string, string | RegExp])[] = [
   ['/cluster', 'follower'],
   ['/cluster/peer-2/yaml', 'voter: true'],
   ['/runs', 'No runs yet'],
+  ['/volumes', 'No volumes'],
   ['/plugins', 'No plugins'],
   ['/audit', 'updated service/web'],
   ['/tokens', 'admin'],

@@ -1,9 +1,7 @@
 // Creates the volumes that manifests list or mount.
 //
-// M1. A volume belongs to the manifest that created it. Another one may read it, but writes to it only if it lists it as `external`:
-//     two apps that both call a volume `data` must not share it by accident.
-// M2. A new service does not write to the volume of one that its owner no longer lists, unless `prune` stops that one. After a rename,
-//     both would run on the same data.
+// A volume belongs to the manifest that created it. Another one may read it, but writes to it only if it lists it as `external`:
+// two apps that both call a volume `data` must not share it by accident.
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -24,11 +22,9 @@ interface Mention {
   readonly isExternal: boolean;
   /** It lists the volume as its own, or begins to write to it. */
   readonly isClaim: boolean;
-  /** It belongs to a service that does not exist yet. */
-  readonly isOfNewService: boolean;
 }
 
-export const createVolumes: SectionApplier = (overlay, { manifests, prune }) => {
+export const createVolumes: SectionApplier = (overlay, { manifests }) => {
   const mentions = manifests.flatMap((one, number) => mentionsIn(overlay, one, rootOf(manifests, number)));
   const changes = new Map<string, ObjectChange>();
   let count = overlay.sizeBefore('volume');
@@ -59,12 +55,8 @@ export const createVolumes: SectionApplier = (overlay, { manifests, prune }) => 
       `A cluster has at most ${volumeLimits.volumesMax} volumes: delete those that nothing mounts.`,
     );
   }
-  const listed = new Set(
-    mentions.length === 0 ? [] : manifests.flatMap(({ services }) => services.map(({ name }) => name)),
-  );
   const issues = mentions.flatMap((mention): Issue[] => {
-    const message =
-      accessProblem(overlay, mention) ?? (prune ? undefined : renameProblem(overlay, mention, listed));
+    const message = accessProblem(overlay, mention);
     return message === undefined ? [] : [{ path: mention.path, message }];
   });
   if (issues.length === 0) return { kind: 'applied', changes: [...changes.values()] };
@@ -92,7 +84,6 @@ function mentionsIn(overlay: Overlay, manifest: Manifest, root: string): readonl
           path: `${root}spec.${table}s[${at}].mounts`,
           isExternal: externals.has(name),
           isClaim: writesVolume(spec, name) && !writesVolume(before ?? {}, name),
-          isOfNewService: table === 'service' && before === undefined,
         };
       });
   return [
@@ -102,14 +93,12 @@ function mentionsIn(overlay: Overlay, manifest: Manifest, root: string): readonl
       path: `${root}spec.volumes[${at}].name`,
       isExternal: externals.has(name),
       isClaim: true,
-      isOfNewService: false,
     })),
     ...services.flatMap(mounted('service')),
     ...jobs.flatMap(mounted('job')),
   ];
 }
 
-/** M1. */
 function accessProblem(
   overlay: Overlay,
   { manifest, name, isExternal, isClaim }: Mention,
@@ -120,21 +109,4 @@ function accessProblem(
   const { owner } = volume.metadata;
   if (isExternal || !isClaim || owner === manifest.owner) return undefined;
   return `the volume "${name}" belongs to "${owner}": choose another name, or share its data with spec.volumes: [{ name: ${name}, external: true }]`;
-}
-
-/** M2. `listed`: the services of the request. */
-function renameProblem(
-  overlay: Overlay,
-  { manifest, name, isClaim, isOfNewService }: Mention,
-  listed: ReadonlySet<string>,
-): string | undefined {
-  if (!isClaim || !isOfNewService) return undefined;
-  const old = overlay.get('volume', name)?.status.usedBy.find((user) => {
-    const service = listed.has(user) ? undefined : overlay.get('service', user);
-    return service?.metadata.owner === manifest.owner && writesVolume(service.spec, name);
-  });
-  return (
-    old &&
-    `"${old}" writes to the volume "${name}", and is not listed any more: pass --prune to replace it, or list it to run both`
-  );
 }
