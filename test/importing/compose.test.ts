@@ -1,155 +1,298 @@
-// Compose files as manifests.
+// How the parts of a Compose file become a manifest, and what the comments say about the rest.
 
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
-import { importFile } from '../../src/cli/project/import/importing.ts';
-import { addressOfService } from '../../src/model/network/service-address.ts';
-import { folderWith, servicesIn } from './folder.ts';
+import { describe, expect, test } from 'vitest';
+import type { Cluster } from '../../src/cli/project/import/compose/translate/app.ts';
+import { namePattern } from '../../src/model/names.ts';
+import { differencesOf } from '../compose/compare.ts';
+import { appOf, type ComposeApp, storedApp } from './compose-app.ts';
 
-const imported = async (
-  compose: string,
-  files: Readonly<Record<string, string>> = {},
-  options: { profiles?: string[]; env?: Record<string, string> } = {},
-): Promise<string> => {
-  const directory = folderWith({ 'compose.yaml': compose, ...files });
-  return importFile(join(directory, 'compose.yaml'), {
-    environment: undefined,
-    profiles: [],
-    env: {},
-    ...options,
-  });
-};
-
-const shop = `
-x-logging: &logging
-  logging: { driver: json-file }
-services:
-  web:
-    <<: *logging
-    build: ./web
-    ports: ["8080:3000"]
-    environment: { API_URL: "http://api:4000" }
-    depends_on: { api: { condition: service_healthy } }
-  api:
-    build: { context: ./api }
-    environment:
-      - DATABASE_URL=postgres://shop:\${DB_PASSWORD:-secret}@db:5432/shop
-      - PORT=4000
-    healthcheck: { test: "curl -f http://localhost:4000/healthz || exit 1", interval: 10s, start_period: 1m30s }
-    deploy: { replicas: 2, resources: { limits: { cpus: '0.50', memory: 256M } } }
-    depends_on: [db]
-  db:
-    image: postgres:16
-    environment: { POSTGRES_PASSWORD: "\${DB_PASSWORD:-secret}" }
-    volumes: ["data:/var/lib/postgresql/data"]
-    healthcheck: { test: ["CMD-SHELL", "pg_isready -U postgres"] }
-volumes: { data: }
-`;
-
-const shopFiles = {
-  'web/package.json': '{"scripts":{"start":"node server.js"},"dependencies":{"express":"5"}}',
-  'web/package-lock.json': '{}',
-  'web/server.js': 'require("express")().listen(process.env.PORT)',
-  'api/api.py': '',
-  'api/requirements.txt': 'flask',
-  'api/Dockerfile': 'FROM python:3\nRUN pip install -r requirements.txt\nCMD ["python", "api.py"]\n',
-  '.env': 'DB_PASSWORD=abc\n',
-};
-
-test('folders run as processes, images as containers, and they find each other', async () => {
-  const { web, api, db } = servicesIn(await imported(shop, shopFiles));
-  expect(web).toMatchObject({
-    runtime: 'node',
-    entry: 'server.js',
-    build: 'npm ci --omit=dev',
-    ports: [{ name: 'http' }],
-    publish: { http: { port: 8080 } },
-    env: { API_URL: `http://${addressOfService('api')}:18000` },
-    dependsOn: ['api'],
-  });
-  expect(api).toMatchObject({
-    runtime: 'command',
-    command: ['.venv/bin/python', 'api.py'],
-    replicas: 2,
-    env: { DATABASE_URL: `postgres://shop:abc@${addressOfService('db')}:18000/shop` },
-    health: { ready: { http: '/healthz', everySeconds: 10 }, startSeconds: 90 },
-    resources: { limits: { cpu: 0.5, memory: 256 * 1024 ** 2 } },
-  });
-  expect(api?.env).not.toHaveProperty('PORT');
-  expect(db).toMatchObject({
-    runtime: 'container',
-    image: 'postgres:16',
-    ports: [{ target: 5432 }],
-    mounts: [{ source: '/srv/shop/data', target: '/var/lib/postgresql/data' }],
-    health: { ready: { command: ['sh', '-c', 'pg_isready -U postgres'] } },
-  });
+const clusterWith = (facts: Partial<Cluster> = {}): Cluster => ({
+  isSecure: true,
+  settings: new Set(),
+  localNodes: { kind: 'all' },
+  ...facts,
 });
 
-test('files with variables are named, and addresses in them are written beside', async () => {
-  const compose = `
-services:
-  web: { image: me/web, env_file: [.env.web], environment: { MODE: fast } }
-  cache: { image: redis }
-`;
-  const files = { '.env.web': 'TOKEN=abc\nCACHE_URL=redis://cache/0\n' };
-  const text = await imported(compose, files);
-  expect(text).not.toContain('abc');
-  expect(servicesIn(text)['web']?.env).toEqual({
-    MODE: 'fast',
-    TOKEN: 'abc',
-    CACHE_URL: `redis://${addressOfService('cache')}:18000/0`,
-  });
-  const withPort = await imported(compose, { '.env.web': 'PORT=80\nTOKEN=abc\n' });
-  expect(servicesIn(withPort)['web']?.env).toMatchObject({ TOKEN: 'abc' });
+test('names are valid and distinct, and do not depend on the order of the file', () => {
+  const titles = ['a_b', 'a-b', 'A.B', 'app', 'x'.repeat(70), `${'x'.repeat(70)}y`];
+  const namesOf = (some: readonly string[]): readonly string[] =>
+    appOf(Object.fromEntries(some.map((title) => [title, {}]))).names;
+  const names = namesOf(titles);
+  expect([names[1], names[3]]).toEqual(['app-a-b', 'app']);
+  expect(new Set(names.filter((name) => namePattern.test(name))).size).toBe(titles.length);
+  expect(namesOf(titles.toReversed())).toEqual(names.toReversed());
 });
 
-test('what has no counterpart stands in a comment with a remedy', async () => {
-  const text = await imported(`
-services:
-  db:
-    image: mysql
-    cap_add: [SYS_NICE]
-    restart: unless-stopped
-    volumes: [/var/lib/mysql]
-`);
-  expect(text).toMatch(/# Left out: cap_add .*; a program that needs more rights/);
-  expect(text).toContain('# Its files in /var/lib/mysql are lost with the container');
-  expect(servicesIn(text)['db']?.restart).toBe('always');
+test('a key that nothing reads gets a comment, at any depth, and an unknown one is urgent', () => {
+  const app = appOf(
+    {
+      web: {
+        enviroment: { A: 'b' },
+        'x-own': 1,
+        pids_limit: 9,
+        volumes: [{ type: 'volume', source: 'v', target: '/v', volume: { nocopy: true } }],
+      },
+    },
+    { volumes: { v: { colour: 'red' }, unused: { driver: 'other' } }, models: { a: { model: 'b' } } },
+  );
+  expect(app.summary.map((line) => /^(EDIT)?.*?Left out: ([\w.]+)/.exec(line)?.slice(1))).toEqual([
+    ['EDIT', 'volumes.v.colour'],
+    ['EDIT', 'models'],
+    ['EDIT', 'enviroment'],
+    [undefined, 'pids_limit'],
+    [undefined, 'volumes.volume.nocopy'],
+  ]);
 });
 
-test('services are taken from other files, and those of a profile when it is asked for', async () => {
-  const compose = `
-include: [more.yaml]
-services:
-  web: { extends: { file: base.yaml, service: app }, environment: { B: "2" } }
-  admin: { image: adminer, profiles: [tools] }
-`;
-  const files = {
-    'base.yaml': 'services:\n  app: { image: "nginx:${TAG:?which}", environment: { A: "1", B: "1" } }\n',
-    'more.yaml': 'services:\n  cache: { image: redis }\n',
-  };
-  const text = await imported(compose, files, { env: { TAG: 'alpine' } });
-  expect(Object.keys(servicesIn(text))).toEqual(['cache', 'web']);
-  expect(servicesIn(text)['web']).toMatchObject({ image: 'nginx:alpine', env: { A: '1', B: '2' } });
-  expect(text).toContain('# Left out: admin, which runs with --profile tools only.');
-  const withTools = await imported(compose, files, { profiles: ['tools'] });
-  expect(Object.keys(servicesIn(withTools))).toContain('admin');
-  expect(withTools).toContain('# The variable TAG is not set (which)');
+test('what a manifest cannot have is marked at its field', () => {
+  const app = appOf({ web: { volumes: ['/srv/a,b:/data'] } });
+  expect(() => app.manifest).toThrow(/not valid/);
+  expect(app.text).toMatch(/# EDIT: app-web\.mounts\[0\]\.source: .*commas\n\s*source: \/srv\/a,b/);
+});
+
+test('a line break in a value cannot leave its comment', () => {
+  const app = appOf({ web: { unknown: 'a\nspec: b\r- c' } }, { other: 'a\nkind: b' });
+  expect([app.names, app.edits.length]).toEqual([['app-web'], 2]);
 });
 
 test.each([
-  ['"8080:80"', { target: 80 }, { port: 8080 }],
-  ['{ target: 80, published: "8080" }', { target: 80 }, { port: 8080 }],
-  ['"5353:53/udp"', { target: 53 }, { port: 5353, protocol: 'udp' }],
-  ['"127.0.0.1:8080:80"', { target: 80 }, undefined],
-  ['80', { target: 80 }, undefined],
-])('ports: [%s]', async (port, inner, published) => {
-  const { web } = servicesIn(await imported(`services:\n  web:\n    image: x\n    ports: [${port}]\n`));
-  expect(web?.ports).toMatchObject([inner]);
-  expect(Object.values(web?.publish ?? {})).toEqual(published === undefined ? [] : [published]);
+  [{ command: 'a "b c"' }, undefined, ['a', 'b c']],
+  [{ entrypoint: '/start' }, ['/start'], []],
+  [{ entrypoint: ['/start'], command: ['a'] }, ['/start'], ['a']],
+  [{ entrypoint: [], command: 'a b' }, ['a', 'b'], []],
+  [{ command: [] }, undefined, []],
+])('%j runs as on the engine', (service, command, args) => {
+  const spec = appOf({ web: service }).service('web');
+  expect([spec.command, spec.args]).toEqual([command, args]);
 });
 
-test('a file that is none, or has a mistake, is refused with its place', async () => {
-  await expect(imported('a: 1')).rejects.toThrow('neither a Compose file');
-  await expect(imported('services:\n  web: { image: [\n')).rejects.toThrow(/compose.yaml:[23]: /);
+test('a command that Compose cuts at an operator is cut with a comment', () => {
+  const app = appOf({ web: { command: 'migrate && serve' } });
+  expect([app.service('web').args, app.summary]).toEqual([
+    ['migrate'],
+    [expect.stringContaining('&& serve')],
+  ]);
+});
+
+test('variables stay literal, and only those that an agent sets are dropped', () => {
+  const app = appOf({
+    web: {
+      ports: ['80:80'],
+      environment: { PORT: '1', A: '$${settings.x} $${secrets.y}', ORION_NODE_ID: 'n' },
+    },
+  });
+  expect(app.service('web').env).toEqual({ PORT: '1', A: '$${settings.x} ${secrets.y}' });
+  expect(app.service('web').secrets).toBeUndefined();
+  expect(app.summary).toEqual([expect.stringContaining('ORION_NODE_ID')]);
+});
+
+test('a container is left out with the one whose network it joins', () => {
+  const app = appOf({
+    last: { network_mode: 'service:loader' },
+    loader: { network_mode: 'service:vpn' },
+    vpn: { image: undefined, build: '.' },
+    stranger: { network_mode: 'container:elsewhere' },
+    web: { depends_on: ['vpn'] },
+  });
+  expect([app.names, app.edits.length, app.service('web').dependsOn]).toEqual([['app-web'], 4, undefined]);
+});
+
+test('a port that two services publish, and a very large range, need an edit', () => {
+  const app = appOf({
+    a: { ports: ['80:80', '80:80', '80:80/udp'] },
+    b: { ports: ['80:81', '10000-20000:10000-20000'] },
+  });
+  expect(app.service('a').ports.map(({ name }) => name)).toEqual(['tcp-80', 'udp-80']);
+  expect([app.service('b').ports, app.edits.length]).toEqual([[], 2]);
+});
+
+test('external volumes and shares need an edit, whose comment has no password', () => {
+  const share = { driver_opts: { type: 'cifs', o: 'user=me,password=hunter2', device: '//nas/films' } };
+  const app = appOf(
+    { web: { volumes: ['old:/old', 'films:/films'] } },
+    { volumes: { old: { external: true, name: 'legacy' }, films: share } },
+  );
+  expect(app.edits).toEqual([expect.stringContaining('legacy'), expect.stringContaining('//nas/films')]);
+  expect(app.text).not.toContain('hunter2');
+});
+
+describe('routes', () => {
+  const routed = (labels: Readonly<Record<string, string>>, cluster?: Cluster): ComposeApp => {
+    const named = Object.entries(labels).map(([name, value]) => `traefik.http.${name}=${value}`);
+    return appOf({ web: { expose: [80], labels: named } }, {}, cluster);
+  };
+  const site = { 'routers.site.rule': 'Host(`a.example.org`)' };
+  const admin = { 'routers.admin.rule': 'Host(`a.example.org`) && PathPrefix(`/admin`)' };
+
+  test('rules, TLS and known middlewares are translated', () => {
+    const app = storedApp('projects/traefik');
+    const to = { service: 'app-shop', port: 'tcp-8080' };
+    expect(app.routes).toEqual([
+      {
+        host: 'api.example.org',
+        path: '/v1',
+        ...to,
+        tls: 'off',
+        strip: true,
+        allow: ['10.0.0.0/8', '192.168.0.0/16'],
+      },
+      { host: 'shop.example.org', path: '/', ...to, tls: 'auto' },
+      { host: 'www.example.org', path: '/', ...to, tls: 'auto' },
+    ]);
+    expect(app.service('shop').container?.labels).toEqual({ owner: 'me' });
+  });
+
+  test.each<Record<string, string>>([
+    { 'routers.site.middlewares': 'login@file' },
+    { 'routers.site.middlewares': 'a', 'middlewares.a.basicAuth.users': 'me:hash' },
+    {
+      'routers.site.middlewares': 'a',
+      'middlewares.a.chain.middlewares': 'a,b',
+      'middlewares.b.forwardauth.address': 'x',
+    },
+    { 'routers.site.middlewares': 'a', 'middlewares.a.plugin.unknown.on': 'true' },
+    { 'routers.site.middlewares': 'a', 'middlewares.a.ipallowlist.sourcerange': '' },
+    { 'routers.site.entrypoints': 'vpn' },
+    { 'routers.site.tls.options': 'clients@file' },
+    { 'routers.site.rule': 'Host(`a.example.org`) && ClientIP(`10.0.0.0/8`)' },
+    { 'routers.site.rule': 'Host(`a.example.org`) && !PathPrefix(`/admin`)' },
+    { ...admin, 'routers.admin.middlewares': 'login@file' },
+    { 'routers.admin.rule': 'PathRegexp(`admin`)', 'routers.admin.middlewares': 'login@file' },
+    {
+      ...admin,
+      'routers.admin.tls': 'true',
+      'routers.admin.middlewares': 'a',
+      'middlewares.a.ipallowlist.sourcerange': '::1',
+    },
+  ])('a protection that is lost leaves no open route: %j', (labels) => {
+    const app = routed({ ...site, ...labels }, clusterWith({ isSecure: false }));
+    expect(app.routes).toEqual([]);
+    expect(app.edits).not.toEqual([]);
+  });
+
+  test('a protected host does not close another one, nor a redirect its HTTPS router', () => {
+    const app = routed({
+      ...site,
+      'routers.site.tls': 'true',
+      'routers.plain.rule': 'Host(`a.example.org`)',
+      'routers.plain.entrypoints': 'web',
+      'routers.plain.middlewares': 'redirect@file',
+      'routers.admin.rule': 'Host(`admin.example.org`)',
+      'routers.admin.middlewares': 'login@file',
+    });
+    expect(app.routes).toMatchObject([{ host: 'a.example.org', tls: 'auto' }]);
+  });
+
+  test('an app with its own proxy keeps its labels', () => {
+    const labels = { 'traefik.http.routers.a.rule': 'Host(`a.example.org`)' };
+    const app = appOf({ web: { expose: [80], labels }, proxy: { ports: ['80:80'] } });
+    expect([app.routes, app.service('web').container?.labels]).toEqual([[], labels]);
+  });
+});
+
+describe("Coolify's variables", () => {
+  test('become random secrets and a route', () => {
+    const app = storedApp('projects/coolify', { env: { SERVICE_URL_WIKI: 'https://wiki.example.org' } });
+    expect(app.manifest.sections?.secrets).toEqual([
+      { name: 'app-user-db', random: 16 },
+      { name: 'app-password-db', random: 32 },
+      { name: 'app-base64-64-wiki', random: 64 },
+    ]);
+    expect(app.service('wiki').secrets?.env?.['DB_URL']).toBe(
+      'postgres://${secrets.app-user-db}:${secrets.app-password-db}@db/wiki',
+    );
+    expect(app.routes).toMatchObject([{ host: 'wiki.example.org', port: 'tcp-3000', tls: 'auto' }]);
+    expect(app.service('db').health?.ready?.command).toEqual([
+      '/bin/sh',
+      '-c',
+      '"pg_isready" "-U" "${SERVICE_USER_DB}"',
+    ]);
+    expect(app.service('db').secrets?.env?.['SERVICE_USER_DB']).toBe('${secrets.app-user-db}');
+    expect(app.edits).toEqual([]);
+  });
+
+  test('keep the setting that they got while the cluster was insecure', () => {
+    const app = storedApp('projects/coolify', {}, clusterWith({ settings: new Set(['app-password-db']) }));
+    expect(app.service('db').env['POSTGRES_PASSWORD']).toBe('${settings.app-password-db}');
+  });
+
+  test('need an edit where nothing would replace them, or a login would be lost', () => {
+    expect(appOf({ db: { command: '--password $SERVICE_PASSWORD_DB' } }).edits).toHaveLength(1);
+    const app = appOf({
+      web: {
+        environment: ['SERVICE_FQDN_WEB_80'],
+        labels: ['traefik.http.middlewares.a.basicauth.users=me:hash'],
+      },
+    });
+    expect([app.routes, app.edits.length]).toEqual([[], 1]);
+  });
+});
+
+describe('passwords and files', () => {
+  const storedOf = ({ stored }: ComposeApp): object =>
+    Object.fromEntries(stored.map(({ kind, name, data }) => [`${kind}/${name}`, data]));
+
+  test('an import names the passwords, and what must be stored first', () => {
+    const app = storedApp('projects/files');
+    expect(app.summary).toContainEqual(expect.stringContaining('plain text: DB_PASSWORD, DB_URL.'));
+    expect(app.summary.join()).not.toMatch(/correct-horse|tok-12345/);
+    expect(app.edits).toEqual([
+      expect.stringContaining('orion secret set app-token'),
+      expect.stringContaining('orion setting set app-config-motd'),
+    ]);
+  });
+
+  test('a secure cluster on other machines gets passwords and small files as secrets', () => {
+    const app = storedApp('projects/files', {}, clusterWith({ localNodes: { kind: 'none' } }));
+    expect(storedOf(app)).toEqual({
+      'secret/app-web-db-password': 'correct-horse',
+      'secret/app-web-db-url': 'correct-horse',
+      'secret/app-db': 'battery-staple\n',
+      'secret/app-token': 'tok-12345',
+      'secret/app-web-etc-other-conf': 'listen 80;\n',
+      'secret/app-web-etc-site-conf': 'listen 80;\n',
+      'setting/app-config-motd': 'Hello from app',
+    });
+    expect(app.service('web').secrets?.env?.['DB_URL']).toBe(
+      'postgres://app:${secrets.app-web-db-url}@db/app',
+    );
+    expect([app.service('web').mounts, app.edits]).toEqual([undefined, []]);
+    expect(app.text).not.toContain('correct-horse');
+  });
+
+  test("an insecure cluster does not get a secret's file, nor any cluster a directory", () => {
+    const remote = clusterWith({ isSecure: false, localNodes: { kind: 'none' } });
+    const app = storedApp('projects/files', {}, remote);
+    expect(app.edits).toEqual([expect.stringContaining(join(app.directory, 'db.txt'))]);
+    expect(JSON.stringify(app.stored)).not.toContain('battery-staple');
+    expect(storedApp('cases/04-twice-on-one-folder', {}, remote).edits).toHaveLength(1);
+  });
+
+  test('an app with paths next to its file stays on the node of this machine', () => {
+    const localNodes = { kind: 'some', labels: { 'orion/node': 'pi-1' } } as const;
+    const app = storedApp('cases/06-missing-folder', {}, clusterWith({ localNodes }));
+    expect(app.service('notes').placement.labels).toEqual(localNodes.labels);
+  });
+});
+
+test('the comparison with Compose notices differences that no comment explains', () => {
+  const { manifest, text } = appOf({
+    web: { restart: 'always', environment: ['A=1'], ports: ['80:80'], pids_limit: 9 },
+  });
+  const web = {
+    image: 'app:2',
+    restart: 'always',
+    environment: { A: '2' },
+    ports: [{ host_ip: '127.0.0.1', published: '80', target: 80, protocol: 'tcp' }],
+    volumes: [{ type: 'bind', source: '/srv', target: '/data' }],
+    pids_limit: 9,
+    userns_mode: 'host',
+  };
+  const differences = differencesOf({ name: 'app', services: { web, db: { image: 'db' } } }, manifest, text);
+  const keys = (isCommented: boolean): unknown => [
+    ...new Set(differences.filter((one) => one.isCommented === isCommented).map(({ key }) => key)),
+  ];
+  expect(keys(false)).toEqual(['image', 'environment.A', 'ports', 'volumes', 'userns_mode', 'service']);
+  expect(keys(true)).toEqual(['pids_limit']);
 });

@@ -1,8 +1,10 @@
 // `orion import FILE`: converts a Compose file, a PM2 ecosystem file or a Procfile to a manifest.
 
 import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
 import { printable } from '../../../views/text.ts';
 import { OrionCommand } from '../../orion-command.ts';
+import { importCompose } from '../../project/import/compose/compose.ts';
 import { summaryOf, textOfDraft } from '../../project/import/draft.ts';
 import { draftOfFile } from '../../project/import/importing.ts';
 
@@ -12,22 +14,35 @@ export class ImportCommand extends OrionCommand {
     category: 'Services',
     description: 'Convert a Compose file, a PM2 ecosystem file or a Procfile to a manifest.',
     details:
-      'Prints the manifest. Comments in it list unsupported options and what to do about them. Paths are relative to the current directory, so save the manifest there. A JavaScript ecosystem file is evaluated in a process that can neither write files nor start programs.',
+      'Prints the manifest, and on standard error a summary of what needs attention. Comments in the manifest say what was left out or changed, and `EDIT:` marks where you must act. For Compose, FILE may be a directory; the override file and .env next to it are read, too. Paths are relative to the current directory, so save the manifest there. A JavaScript ecosystem file is evaluated in a process that can neither write files nor start programs.',
     examples: [
       ['From Compose', '$0 import compose.yaml > orion.yaml'],
       ['With the services of a profile', '$0 import compose.yaml --profile tools'],
+      ['Merge exactly these Compose files', '$0 import -f compose.yaml -f compose.prod.yaml'],
       ['From PM2, with env_production', '$0 import ecosystem.config.js --env production'],
     ] as [string, string][],
   };
 
-  file = Option.String({ name: 'FILE' });
+  given = Option.Rest({ name: 'FILE' });
+  files = Option.Array('-f,--file', [], {
+    description: 'Compose file to read without its override file; may be repeated',
+  });
+  name = Option.String('--name', { description: 'Name of the Compose project (default: as in Compose)' });
+  envFiles = Option.Array('--env-file', {
+    description: 'Variables for Compose, instead of .env; may be repeated',
+  });
   profiles = Option.Array('--profile', [], { description: 'Compose profile to include; may be repeated' });
   environment = Option.String('--env', { description: 'PM2 environment, such as production' });
 
   protected override async run(): Promise<void> {
-    const { profiles, environment, context } = this;
-    const draft = await draftOfFile(this.file, { profiles, environment, env: context.env });
-    this.print(textOfDraft(draft, this.file));
+    const { profiles, environment, name, envFiles, context } = this;
+    const paths = [...this.given, ...this.files];
+    const [first] = paths;
+    if (first === undefined) throw new OrionError('USAGE', 'name a file: orion import compose.yaml');
+    const isExact = this.files.length > 0 || paths.length > 1;
+    const options = { profiles, environment, name, envFiles, isExact, env: context.env };
+    const draft = isExact ? importCompose(paths, options) : await draftOfFile(first, options);
+    this.print(textOfDraft(draft, paths.join(' and ')));
     const summary = summaryOf(draft);
     this.say(summary.length === 0 ? 'Nothing needs attention.' : 'Needs attention (see the comments):');
     for (const line of summary) this.say(`  - ${printable(line)}`);

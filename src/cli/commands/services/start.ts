@@ -1,13 +1,16 @@
 // `orion start NAME|FILE|DIR|IMAGE`: runs a stopped service again, or something new without a manifest.
 
 import { Option } from 'clipanion';
-import { existsSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import type { OrionClient } from '../../../client/index.ts';
-import { OrionError } from '../../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
+import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Job, Service } from '../../../model/objects.ts';
+import { printable } from '../../../views/text.ts';
 import { parseCount, parseVariables } from '../../arguments.ts';
+import { confirm } from '../../confirm.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { imageProgram } from '../../project/detect/images.ts';
 import { startedJob } from '../../project/detect/job.ts';
@@ -16,23 +19,35 @@ import { programAt } from '../../project/detect/paths.ts';
 import type { Program } from '../../project/detect/program.ts';
 import { type PublishedPort, startedService } from '../../project/detect/service.ts';
 import { urlOf } from '../../project/detect/url.ts';
+import { importCompose } from '../../project/import/compose/compose.ts';
+import { isCompose } from '../../project/import/compose/file-names.ts';
+import {
+  documentOfDraft,
+  findingsOf,
+  type ManifestDraft,
+  namedPath,
+  summaryOf,
+} from '../../project/import/draft.ts';
 import { ManifestFiles } from '../../project/manifest-file.ts';
 import { findObject, objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
+import { clusterOf, prepareCluster } from './start-compose.ts';
 
 export class StartCommand extends FollowCommand {
   static override paths = [['start']];
   static override usage = {
     category: 'Services',
-    description: 'Start a stopped service, or run a program, directory or image without a manifest.',
+    description:
+      'Start a stopped service, or run a program, directory, image or Compose file without a manifest.',
     details:
-      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service that was started from another directory or image is replaced only if `--name` names it. `orion export` prints the manifest.',
+      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. `orion export` prints the manifest.',
     examples: [
       ['Run an app on port 3000 of every node', '$0 start app.js --port 3000'],
       ['Run two replicas of the project in this directory', '$0 start . --replicas 2'],
       ['Run an image that listens on port 80', '$0 start nginx:alpine --port 8080:80'],
+      ['Run a Compose app', '$0 start compose.yaml'],
       ['Run any other command', "$0 start ./api --command 'python3 api.py' --port 8000"],
       ['Run a job every night at 03:00', '$0 start backup.js --every "0 3 * * *"'],
       ['Start a stopped service', '$0 start hello'],
@@ -41,7 +56,7 @@ export class StartCommand extends FollowCommand {
 
   names = Option.Rest({ name: 'NAME|FILE|DIR|IMAGE', required: 1 });
   name = Option.String('--name', {
-    description: 'Name of the service (default: from the file, directory or image)',
+    description: 'Name of the service or Compose project (default: from the file, directory or image)',
   });
   port = Option.String('--port', {
     description: 'Port to publish on every node; add :PORT if the program listens on a fixed port',
@@ -56,6 +71,11 @@ export class StartCommand extends FollowCommand {
   timeZone = Option.String('--time-zone', {
     description: 'Time zone of --every (default: that of this machine)',
   });
+  profiles = Option.Array('--profile', [], { description: 'Compose profile to include; may be repeated' });
+  envFiles = Option.Array('--env-file', {
+    description: 'Variables for Compose, instead of .env; may be repeated',
+  });
+  yes = Option.Boolean('--yes', false, { description: 'Start an imported file although it needs edits' });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
@@ -67,6 +87,10 @@ export class StartCommand extends FollowCommand {
       throw new OrionError('USAGE', '--time-zone needs a schedule: add --every');
     const wishes = this.#wishes();
     const service = await findObject(client, 'services', serviceNameIn(first) ?? '');
+    if (service === undefined && (await this.#isCompose(client, first))) return this.#startCompose(client);
+    if (this.profiles.length > 0 || this.envFiles !== undefined) {
+      throw new OrionError('USAGE', '--profile and --env-file are for Compose files');
+    }
     if (service === undefined && this.names.length === 1) return this.#startNew(client, first);
     if (wishes.length > 0) {
       const message = `${objectName('service', first)} already exists, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;
@@ -90,6 +114,101 @@ export class StartCommand extends FollowCommand {
     const { name, port, replicas, env, command, build } = this;
     const given = { name, port, replicas, env, command, build };
     return Object.entries(given).flatMap(([option, value]) => (value === undefined ? [] : [`--${option}`]));
+  }
+
+  /** A directory stays a single program if options describe one, or if it was started as one before. */
+  async #isCompose(client: OrionClient, path: string): Promise<boolean> {
+    if (!isCompose(path)) return false;
+    const wishes = this.#wishes().filter((option) => option !== '--name');
+    if (!statSync(path).isDirectory()) {
+      if (wishes.length === 0) return true;
+      throw new OrionError(
+        'USAGE',
+        `${wishes.join(', ')} cannot change a Compose app: edit ${path}, or its .env`,
+      );
+    }
+    if (wishes.length > 0) return false;
+    let program: Program;
+    try {
+      program = this.#programOf(path);
+    } catch (error) {
+      if (isOrionError(error, 'USAGE')) return true;
+      throw error;
+    }
+    const existing = await findObject(client, 'services', this.name ?? program.name);
+    return existing === undefined || existing.spec.app !== undefined || !hasSameOrigin(existing, program);
+  }
+
+  async #startCompose(client: OrionClient): Promise<void> {
+    const { names, name, profiles, envFiles, context } = this;
+    const options = { name, profiles, envFiles, env: context.env, isExact: names.length > 1 };
+    const draft = importCompose(names, options, await clusterOf(client));
+    const say = (text: string): void => this.say(text);
+    await this.#startImported(client, draft, () => prepareCluster(client, draft, { env: context.env, say }));
+  }
+
+  /** Applies the manifest of an import. `prepare` runs once nothing speaks against that. */
+  async #startImported(
+    client: OrionClient,
+    draft: ManifestDraft,
+    prepare?: () => Promise<void>,
+  ): Promise<void> {
+    const given = this.names.join(' ');
+    const names = draft.services.map(({ name }) => name);
+    for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
+    if (names.length === 0 && (draft.jobs ?? []).length === 0) {
+      throw new OrionError('USAGE', `nothing in ${given} can be started: orion import ${given} says why`);
+    }
+    const existing = (await client.listAll('services')).items.filter(({ metadata }) =>
+      names.includes(metadata.name),
+    );
+    for (const { metadata, spec } of existing) {
+      const isSame =
+        (metadata.owner ?? metadata.name) === draft.name &&
+        (spec.app !== undefined) === (draft.together === true);
+      if (isSame || (this.name !== undefined && metadata.owner === draft.name)) continue;
+      const message = `${objectName('service', metadata.name)} exists, and was not started from ${given}: choose another name with --name`;
+      throw new OrionError('CONFLICT', message);
+    }
+    if (!this.yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {
+      await confirm(
+        this.context,
+        `${given} will not run as written; see EDIT above, and orion import ${given}`,
+      );
+    }
+    const response = await this.#filesOf(documentOfDraft(draft))
+      .then(async (files) => {
+        await prepare?.();
+        return applyFiles(client, files, { dryRun: false, prune: false });
+      })
+      .catch((error: unknown) => {
+        if (!isOrionError(error) || error.issues.length === 0) throw error;
+        // The user has no manifest to which lines could refer.
+        const issues = error.issues.map(({ path, message }) => ({ path: namedPath(draft, path), message }));
+        throw new OrionError(error.code, `${given} cannot be started:`, { issues, cause: error });
+      });
+    for (const { metadata, spec } of existing) if (spec.stopped === true) await client.start(metadata.name);
+    await this.show(this.outputFormat(), response, applyViews);
+    this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));
+    if (this.wait === false || names.length === 0) return;
+    await this.follow(client, names);
+    await this.#printUrls(client, names, ({ spec }) => servicePorts(spec)[0]?.publish !== undefined);
+  }
+
+  async #printUrls(
+    client: OrionClient,
+    names: readonly string[],
+    isWanted?: (service: Service) => boolean,
+  ): Promise<void> {
+    const format = this.outputFormat();
+    if (this.exitCode !== 0 || (format !== 'table' && format !== 'wide')) return;
+    const objects = await objectsNow(client, ['Service', 'Assignment', 'Node']);
+    for (const name of names) {
+      const service = objects.get('Service', name);
+      if (service === undefined || isWanted?.(service) === false) continue;
+      const url = urlOf(service, { nodes: objects.of('Node'), assignments: objects.of('Assignment') });
+      if (url !== undefined) this.print(`${url}\n`);
+    }
   }
 
   async #startNew(client: OrionClient, given: string): Promise<void> {
@@ -116,13 +235,7 @@ export class StartCommand extends FollowCommand {
     this.warn(warningsOf(response, files).filter((warning) => !warning.includes('stays so')));
     if (this.wait === false) return;
     await this.follow(client, [name]);
-    if (this.exitCode !== 0) return;
-    const objects = await objectsNow(client, ['Service', 'Assignment', 'Node']);
-    const service = objects.get('Service', name);
-    const url =
-      service && urlOf(service, { nodes: objects.of('Node'), assignments: objects.of('Assignment') });
-    if (url === undefined) return;
-    if (format === 'table' || format === 'wide') this.print(`${url}\n`);
+    await this.#printUrls(client, [name]);
   }
 
   async #startJob(client: OrionClient, given: string, schedule: readonly string[]): Promise<void> {

@@ -143,6 +143,10 @@ export function summaryOf(draft: ManifestDraft): readonly string[] {
   );
 }
 
+/** The path of an issue, with the name of its service instead of its position. */
+export const namedPath = ({ services }: ManifestDraft, path: string): string =>
+  path.replace(/^spec\.services\[(\d+)\]/, (whole, at: string) => services[Number(at)]?.name ?? whole);
+
 const marked = (urgency: Urgency, text: string): string => (urgency === 'todo' ? `EDIT: ${text}` : text);
 
 /** Maps imported names to unique, valid orion names. */

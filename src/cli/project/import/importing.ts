@@ -7,18 +7,16 @@ import { isRaw } from '../../../model/documents/raw.ts';
 import { foreignKind, foreignProgram } from '../../../model/manifest/foreign-files.ts';
 import { describeIssue } from '../../output/report.ts';
 import { textOfFile } from '../input-text.ts';
-import { importCompose } from './compose.ts';
+import { importCompose } from './compose/compose.ts';
+import { isCompose } from './compose/file-names.ts';
+import type { LoadOptions } from './compose/load/project.ts';
 import { type ManifestDraft, textOfDraft } from './draft.ts';
 import { importEcosystem } from './ecosystem.ts';
 import { importProcfile, processLine } from './procfile.ts';
 
-interface ImportOptions {
+interface ImportOptions extends LoadOptions {
   /** Of PM2: `production` for `env_production`. */
   readonly environment: string | undefined;
-  /** Of Compose. */
-  readonly profiles: readonly string[];
-  /** For variables in a Compose file. */
-  readonly env: Readonly<Record<string, string | undefined>>;
 }
 
 /** The manifest for `file`. Throws `USAGE` for a file of another kind, and MALFORMED for one with a mistake in its syntax. */
@@ -40,7 +38,7 @@ export async function draftOfFile(file: string, options: ImportOptions): Promise
 async function imported(file: string, options: ImportOptions): Promise<ManifestDraft> {
   switch (kindOf(file)) {
     case 'compose':
-      return importCompose(file, options);
+      return importCompose([file], options);
     case 'ecosystem':
       return importEcosystem(file, options.environment);
     case 'procfile':
@@ -54,6 +52,7 @@ async function imported(file: string, options: ImportOptions): Promise<ManifestD
 }
 
 function kindOf(file: string): 'compose' | 'ecosystem' | 'procfile' | undefined {
+  if (isCompose(file)) return 'compose';
   const name = basename(file);
   const { text } = textOfFile(file);
   if (/^Procfile/i.test(name)) return 'procfile';

@@ -1,0 +1,74 @@
+// `secrets` and `configs` of a service. Compose mounts those that are files. `orion start` stores them in the cluster,
+// where that keeps them at least as private.
+
+import { posix } from 'node:path';
+import { limits } from '../../../../../lib/limits.ts';
+import type { Field } from '../load/field.ts';
+import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
+import { hostMount, type Mount, smallTextAt, storedFile } from './host-paths.ts';
+import { validName } from './names.ts';
+
+export interface File {
+  readonly secret?: string;
+  readonly setting?: string;
+  readonly path: string;
+}
+
+export const filesOf = (member: Member, app: App): readonly (Mount | File)[] =>
+  (['secrets', 'configs'] as const).flatMap((section) =>
+    (member.service.get(section)?.items() ?? []).map((item) => fileOf(member, app, section, item)),
+  );
+
+function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: Field): Mount | File {
+  const { project, cluster, findings, unset } = app;
+  const isSecret = section === 'secrets';
+  const source = item.get('source');
+  if (source === undefined) throw item.error('it needs a "source"');
+  const key = source.text();
+  const definition = definitionOf(project, section, source);
+  const path = posix.resolve(isSecret ? '/run/secrets' : '/', item.get('target')?.text() ?? key);
+  const kind = isSecret ? 'secret' : 'setting';
+  const external = externalNameOf(definition, key);
+  if (external !== undefined) {
+    findings.todo(`${external} is external. Store it first: ${commandFor(kind, validName(external))}`);
+    return { [kind]: validName(external), path };
+  }
+  const title = isSecret ? key : `config ${key}`;
+  const file = definition.get('file');
+  if (file !== undefined) {
+    const data =
+      isSecret && cluster?.isSecure === true
+        ? smallTextAt(file.filePath(), limits.secretBytesMax)
+        : undefined;
+    if (data !== undefined) return storedFile(app, { title, path, data, isSecret });
+    if (isSecret && cluster === undefined)
+      member.draft.note(
+        'In a secure cluster, orion start stores the files of "secrets" as secrets.',
+        'mounts',
+      );
+    // In an insecure cluster everyone could read it, so it is not sent.
+    return hostMount(member, app, file, { target: path, readOnly: true }, { maySend: !isSecret });
+  }
+  const variable = definition.get('environment')?.text();
+  const data =
+    variable === undefined
+      ? definition.get('content')?.text()
+      : definition.place.origin.variables.get(variable);
+  if (data === undefined) {
+    throw definition.error(
+      variable === undefined
+        ? 'it needs "file", "environment" or "content"'
+        : `the variable ${variable} is not set`,
+    );
+  }
+  unset.checkText(data, app);
+  const stored = storedFile(app, { title, path, data, isSecret });
+  if (cluster === undefined) {
+    const what = variable === undefined ? `the content of ${key}` : `the value of ${variable}`;
+    findings.todo(`Store ${what} first, or let orion start do it: ${commandFor(kind, stored[kind] ?? '')}`);
+  } else if (stored[kind] === undefined)
+    findings.say(`The secret ${key} is a setting, which is not encrypted: orion cluster lock`);
+  return stored;
+}
+
+const commandFor = (kind: 'secret' | 'setting', name: string): string => `orion ${kind} set ${name} -f FILE`;

@@ -1,0 +1,123 @@
+// How many replicas of a service run, in which order services start, and when they are restarted.
+
+import type { Field } from '../load/field.ts';
+import type { App, Member } from './app.ts';
+
+const completion = 'service_completed_successfully';
+
+interface Dependency {
+  readonly title: string;
+  readonly condition: string;
+  readonly isRequired: boolean;
+  readonly field: Field;
+}
+
+/** `links` and `volumes_from` imply a dependency. So does a joined namespace, but orion knows that itself. */
+function dependenciesOf(service: Field): readonly Dependency[] {
+  const implied = ['links', 'volumes_from']
+    .flatMap((key) => service.get(key)?.items() ?? [])
+    .filter((field) => !field.text().startsWith('container:'))
+    .map((field) => ({
+      title: field.text().split(':')[0] ?? '',
+      condition: 'service_started',
+      isRequired: true,
+      field,
+    }));
+  const written = (service.get('depends_on')?.entries() ?? []).map(([title, field]) => ({
+    title,
+    condition: field.get('condition')?.text() ?? 'service_started',
+    isRequired: field.get('required')?.flag() ?? true,
+    field,
+  }));
+  return [...new Map([...implied, ...written].map((one) => [one.title, one])).values()];
+}
+
+/** The titles of the services that others wait for until they have ended. Throws INVALID for a cycle. */
+export function oneShotStepsOf({ project }: App): ReadonlySet<string> {
+  const all = new Map([...project.services].map(([title, service]) => [title, dependenciesOf(service)]));
+  const done = new Set<string>();
+  const visit = (title: string, chain: readonly string[]): void => {
+    for (const next of done.has(title) ? [] : (all.get(title) ?? [])) {
+      const path = [...chain, next.title];
+      if (chain.includes(next.title))
+        throw next.field.error(`these services wait for each other: ${path.join(', ')}`);
+      visit(next.title, path);
+    }
+    done.add(title);
+  };
+  for (const title of all.keys()) visit(title, [title]);
+  return new Set(
+    [...all.values()].flat().flatMap(({ title, condition }) => (condition === completion ? [title] : [])),
+  );
+}
+
+export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string>): void {
+  const { title, service, draft } = member;
+  const counts = [service.get('scale'), service.get('deploy')?.get('replicas')].map((field) =>
+    field?.number(),
+  );
+  const replicas = counts.find((count) => count !== undefined);
+  if (replicas !== 1) draft.set('replicas', replicas);
+  const mode = service.get('deploy')?.get('mode')?.text() ?? 'replicated';
+  if (mode !== 'replicated') draft.say(`Left out: deploy.mode: ${mode}. An app runs on one node.`);
+  setRestart(member, steps.has(title));
+  setDependencies(member, app, steps);
+}
+
+function setRestart({ service, draft }: Member, isStep: boolean): void {
+  const short = service.get('restart')?.text();
+  const written = service.get('deploy')?.get('restart_policy')?.get('condition')?.text() ?? short;
+  const isOff = written === undefined || /^(?:no|none|false|)$/.test(written);
+  if (isStep) {
+    draft.set('restart', 'never');
+    draft.note(
+      'A one-shot step: the services that depend on it start once it has exited with status 0.',
+      'restart',
+    );
+    if (!isOff)
+      draft.say(`Left out: restart: ${written}. If it fails: orion restart ${draft.name}`, 'restart');
+  } else if (written === undefined) {
+    draft.note('It has no restart policy in Compose. orion restarts it whenever it exits.');
+  } else if (isOff || written.startsWith('on-failure')) {
+    draft.set('restart', 'on-failure');
+    if (written !== 'on-failure') {
+      draft.note(`Compose has "restart: ${written}". orion restarts it after every failure.`, 'restart');
+    }
+  } else if (!['always', 'unless-stopped', 'any'].includes(written)) {
+    throw (service.get('restart') ?? service).error(
+      `"${written}" is not a restart policy: write always, unless-stopped, on-failure or "no"`,
+    );
+  }
+}
+
+function setDependencies(
+  { service, draft }: Member,
+  { project, members }: App,
+  steps: ReadonlySet<string>,
+): void {
+  const names = dependenciesOf(service).flatMap(({ title, condition, isRequired, field }) => {
+    const other = members.get(title);
+    if (other === undefined) {
+      const profile = project.inactive.get(title)?.[0];
+      if (isRequired && !project.services.has(title)) {
+        throw field.error(
+          profile === undefined
+            ? `there is no service "${title}"`
+            : `"${title}" runs only with --profile ${profile}`,
+        );
+      }
+      draft.add(isRequired ? 'check' : 'note', `It does not wait for ${title}, which is left out.`);
+      return [];
+    }
+    if (!isRequired) draft.note(`It waits for ${title}, although Compose does not require it.`, 'dependsOn');
+    if (
+      condition === 'service_started' &&
+      (steps.has(title) || other.service.get('healthcheck') !== undefined)
+    ) {
+      const state = steps.has(title) ? 'has ended' : 'is ready';
+      draft.note(`It waits until ${title} ${state}; Compose waits only until that has started.`, 'dependsOn');
+    }
+    return [other.draft.name];
+  });
+  if (names.length > 0) draft.set('dependsOn', names);
+}

@@ -1,0 +1,63 @@
+// Adds the routes that labels and variables ask for.
+
+import type { App, Member } from './app.ts';
+import { portAt } from './ports.ts';
+
+interface Route {
+  readonly host?: string | undefined;
+  readonly path: string;
+  readonly tls?: string;
+  readonly [option: string]: unknown;
+}
+
+/** A member that publishes a port on which nodes would serve routes: the app brings its own proxy. */
+export const proxyOf = ({ members }: App): Member | undefined =>
+  [...members.values()].find(({ ports }) =>
+    ports.some(({ publish, protocol }) => protocol === undefined && (publish === 80 || publish === 443)),
+  );
+
+/** `target`: the port of `member` that serves it. False if it is left out. */
+export function addRoute(
+  app: App,
+  member: Member,
+  target: number,
+  { host, path, ...options }: Route,
+): boolean {
+  const { routes, cluster, findings, members } = app;
+  const place = `${host ?? '*'}${path}`;
+  const leaveOut = (why: string): false => {
+    member.draft.todo(`Left out: the route ${place}, because ${why}.`);
+    return false;
+  };
+  const { network } = member.container;
+  const owner =
+    network === undefined
+      ? member
+      : [...members.values()].find(({ draft }) => network === `service:${draft.name}`);
+  const proxy = proxyOf(app);
+  if (proxy !== undefined) return leaveOut(`${proxy.title} publishes port 80 or 443`);
+  if (owner === undefined || owner.container['network'] !== undefined)
+    return leaveOut('it is not on the network of the app');
+  if (options.tls !== undefined && cluster?.isSecure === false)
+    return leaveOut('TLS needs a secure cluster: orion cluster lock');
+  const service = owner.draft.name;
+  const port = portAt(owner, target);
+  const other = routes.find((route) => route['host'] === host && (route['path'] ?? '/') === path);
+  if (other !== undefined) {
+    return (
+      (other['service'] === service && other['port'] === port) ||
+      leaveOut(`it already leads to ${String(other['service'])}`)
+    );
+  }
+  if (options.tls !== undefined && cluster === undefined) {
+    findings.say('"tls: auto" needs a secure cluster; in another one, remove it.', 'spec', 'routes');
+  }
+  routes.push({
+    ...(host !== undefined && { host }),
+    ...(path !== '/' && { path }),
+    service,
+    port,
+    ...options,
+  });
+  return true;
+}

@@ -1,0 +1,42 @@
+// Compose's durations and sizes.
+
+import type { Field } from '../load/field.ts';
+
+const unitSeconds: Readonly<Record<string, number>> = {
+  ns: 1e-9,
+  us: 1e-6,
+  µs: 1e-6,
+  ms: 0.001,
+  s: 1,
+  m: 60,
+  h: 3_600,
+  d: 86_400,
+  w: 604_800,
+};
+
+/** Of `1m30s` or `500ms`. */
+export function secondsOf(field: Field): number {
+  const text = field.text();
+  const parts = [...text.matchAll(/(\d+\.?\d*|\.\d+)([nuµm]?s|[mhdw])/gy)];
+  if (text !== '0' && (text === '' || parts.map(([whole]) => whole).join('') !== text)) {
+    throw field.error(`"${text}" is not a duration: write it with a unit, such as 30s or 1m30s`);
+  }
+  return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitSeconds[unit] ?? 0), 0);
+}
+
+/** Of `512m` or `1.5GB`. All units are binary. */
+export function bytesOf(field: Field): number {
+  const [, count, unit] = /^(-1|\d+\.?\d*) ?(?:([kmgt])i?)?b?$/i.exec(field.text()) ?? [];
+  if (count === undefined) throw field.error(`"${field.text()}" is not a size: write 512m or 2g`);
+  return Math.floor(
+    Number(count) * 1024 ** (unit === undefined ? 0 : 'kmgt'.indexOf(unit.toLowerCase()) + 1),
+  );
+}
+
+/** As a manifest has it; undefined for a size that stands for no limit. */
+export function sizeOf(field: Field | undefined): string | number | undefined {
+  const bytes = field === undefined ? 0 : bytesOf(field);
+  if (bytes <= 0) return undefined;
+  const power = [3, 2, 1].find((one) => bytes % 1024 ** one === 0);
+  return power === undefined ? bytes : `${bytes / 1024 ** power}${'KMG'.charAt(power - 1)}i`;
+}

@@ -1,0 +1,3 @@
+services:
+  site:
+    environment: { MODE: override }

@@ -1,0 +1,3 @@
+services:
+  site:
+    image: registry.example.org/app:1

@@ -1,0 +1,4 @@
+services:
+  site:
+    environment: { MODE: production }
+    volumes: ["./data:/data"]
