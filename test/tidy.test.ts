@@ -129,6 +129,7 @@ const renamers = [
   'agent/secrets/secret-files.ts',
   'agent/sources/versions.ts',
   'agent/users/memory-directory.ts',
+  'agent/volumes/',
   'src/cli/install/accounts.ts',
   'src/cli/install/program.ts',
   'src/server/offline/restore.ts',

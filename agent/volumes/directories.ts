@@ -56,6 +56,10 @@ export class VolumeDirectories {
     fs.chmodSync(this.pathOf(name), 0o711);
   }
 
+  closePath(name: string): void {
+    fs.chmodSync(this.pathOf(name), 0o700);
+  }
+
   /** D1. `fill` creates `data` in the directory that it is given, and returns the marker. */
   async create(name: string, fill: (directory: string) => Promise<VolumeMarker>): Promise<void> {
     await this.stage(name, async (staged) => {

@@ -129,6 +129,7 @@ export class Volumes {
     const marker = directories.markerOf(name);
     if (marker?.uid === uid || (marker === undefined && directories.hasData(name))) {
       // An earlier attempt created it, or an operator put data there.
+      if (marker === undefined) directories.closePath(name);
       if (marker?.epoch !== epoch) directories.mark(name, { ...marker, format: 1, uid, epoch });
       return undefined;
     }

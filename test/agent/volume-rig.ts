@@ -46,22 +46,14 @@ export class VolumeRig {
     return { ...assigned(id, workload), service: id, volumes: [volume] };
   }
 
-  /** Resolves with the next report of this kind that names `uid`. */
-  reported(kind: 'created' | 'removed', uid = claim.uid): Promise<unknown> {
+  /** Resolves at the next report of this kind that names `uid`. */
+  async reported(kind: 'created' | 'removed', uid = claim.uid): Promise<void> {
     const from = this.leader.messages.length;
-    return until(`the volume is reported as ${kind}`, () => {
-      const failed = this.leader.messages
+    await until(`the volume is reported as ${kind}`, () =>
+      this.leader.messages
         .slice(from)
-        .find((one) => one.type === 'status' && one.state === 'failed');
-      return (
-        failed ??
-        this.leader.messages
-          .slice(from)
-          .find((one) => one.type === 'volumes' && one[kind].some((volume) => volume.uid === uid))
-      );
-    }).then((message) => {
-      if (message.type !== 'volumes') throw new Error(JSON.stringify(message));
-    });
+        .some((one) => one.type === 'volumes' && one[kind].some((volume) => volume.uid === uid)),
+    );
   }
 
   /** Runs a replica on a new volume, and resolves with its report once it has ended. */

@@ -6,6 +6,7 @@ import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { script, temporaryDirectory } from './rig.ts';
 import { handleOf, RuntimeRig, runtimeSuite } from './runtime-suite.ts';
+import { VolumeRig } from './volume-rig.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'orion-wasm-'));
 afterAll(() => rmSync(directory, { recursive: true, force: true }));
@@ -55,6 +56,16 @@ test('a WebAssembly program changes only the folders that are mounted for it to 
     ['new', 'old'],
     ['old'],
   ]);
+});
+
+test('a WebAssembly program mounts volumes', async () => {
+  const rig = await VolumeRig.start();
+  const volumes = [
+    { volume: 'db', target: '/data' },
+    { volume: 'db', target: '/fixed', subPath: 'fixed', readOnly: true as const },
+  ];
+  await rig.create('files', program('files', { volumes }, temporaryDirectory()));
+  expect(readdirSync(rig.data, { recursive: true }).toSorted()).toEqual(['fixed', 'new']);
 });
 
 test('a WebAssembly program gets no more memory than its limit', async () => {

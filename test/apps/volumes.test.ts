@@ -90,6 +90,18 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     await lab.apply('notes', { services: [] });
     await deploy('notes', { mounts });
     expect((await lab.exec('notes', 'ls /state')).stdout).toBe('mine\n');
+    const reader = {
+      name: 'reader',
+      image,
+      command: ['cat', '/in/mine'],
+      mounts: [
+        { volume: 'notes', target: '/in', readOnly: true },
+        { volume: 'out', target: '/out' },
+      ],
+    };
+    await lab.apply('reader', { jobs: [reader] });
+    expect((await lab.orion('run', 'reader')).stdout).toContain('seed');
+    await lab.apply('reader', { services: [] });
     const volume = JSON.parse((await lab.orion('get', 'volume', 'notes', '-o', 'json')).stdout) as Volume;
     expect(volume.status).toMatchObject({ phase: 'ready', node: 'pi-1' });
 

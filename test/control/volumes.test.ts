@@ -134,6 +134,14 @@ test('an app stays on the node of a volume, with the members that mount none', a
   expect([world.processList('db'), world.processList('web')]).toEqual([[`0@${node}:1`], [`0@${node}:1`]]);
 });
 
+test('a new volume does not keep its service on a node that cannot run the image', async () => {
+  const world = new VolumeWorld();
+  world.nodeFault = ({ spec }) =>
+    spec.node === 'n1' ? { reason: 'IMAGE_FAILED', message: 'wrong architecture' } : undefined;
+  await world.deploy({ ...mounting('data'), replicas: 2 });
+  expect([world.processList(), world.nodeOf('data')]).toEqual([['0@n2:1', '1@n2:1'], 'n2']);
+});
+
 test('an agent that does not know volumes gets no replica with one', async () => {
   const world = new VolumeWorld();
   const capabilities = ownCapabilities.filter((one) => one !== 'volumes');

@@ -152,6 +152,40 @@ test.skipIf(!canHost)(
 );
 
 test.skipIf(!canHost)(
+  'a volume outlives uninstall, and the next installation does not start empty beside it',
+  async () => {
+    const hosts = await Hosts.start(['pi-1']);
+    open.push(hosts);
+    const machine = new Machine(hosts.box('pi-1'));
+    const command = `[sh, -c, 'id -un >> "$ORION_VOLUME_NOTES/starts"; exec sleep 1000']`;
+    machine.put(
+      '/home/ann/orion.yaml',
+      manifest.replace(/runtime: .*/, `path: /, command: ${command}, mounts: [{ volume: notes }] }`),
+    );
+    const volume = '/var/lib/orion/agent/volumes/notes';
+    const install = async (): Promise<void> => {
+      expect((await machine.type('orion cluster init')).exitCode).toBe(0);
+      await until(
+        'the cluster takes volumes',
+        async () => (await machine.type('orion apply -f orion.yaml')).exitCode === 0,
+      );
+    };
+    const untilShows = (line: string, text: string): Promise<unknown> =>
+      until(`${line} shows ${text}`, async () => (await machine.type(line)).stdout.includes(text));
+
+    await install();
+    await untilShows(`cat ${volume}/data/starts`, 'orion\n');
+    expect((await machine.type('orion uninstall --data --yes')).stderr).toContain('--volumes');
+    await install();
+    await untilShows('orion get replicas -o json', 'VOLUME_MISSING');
+    await machine.type(`rm ${volume}/volume.json`);
+    await untilShows(`cat ${volume}/data/starts`, 'orion\norion\n');
+    expect((await machine.type('orion uninstall --data --volumes --yes')).exitCode).toBe(0);
+    expect(machine.files('/var/lib')).toEqual([]);
+  },
+);
+
+test.skipIf(!canHost)(
   'in a terminal, Ctrl-C leaves services running, and the same line starts the box again',
   async () => {
     const hosts = await Hosts.start(['pi-1']);

@@ -2,13 +2,14 @@
 //
 // P1. Volumes that are mounted together get the same node: that of a `ready` one, else that to which a user is bound, else that of a
 //     user's replica. Without any of these, a volume is `pending`.
-// P2. Each service and job lists the nodes of its volumes, so that `boundNode` needs no other row.
+// P2. Each service and job lists the nodes of its volumes, so that `boundNode` needs no other row. A volume that has its node
+//     only from replicas which cannot start there is left out, so that they may try another.
 // P3. Each replica lists the uid and epoch of those of its volumes that are on its node.
 
 import { asService } from '../../model/jobs/jobs.ts';
 import type { Assignment, Job, Service, Volume } from '../../model/objects.ts';
 import { bindingOf } from '../../model/services/binding.ts';
-import { isLive } from '../../model/services/replica.ts';
+import { isFaultOfNode, isLive } from '../../model/services/replica.ts';
 import type { VolumeClaim } from '../../model/services/volume-schema.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -16,6 +17,13 @@ import { same } from '../../server/state/same.ts';
 
 /** By the name of a volume: the services and jobs that mount it. */
 type Users = ReadonlyMap<string, readonly Service[]>;
+
+/** Where volumes that are not ready belong. */
+interface Site {
+  readonly node: string | undefined;
+  /** P2. */
+  readonly isFaulty?: boolean;
+}
 
 const hasVolumes = ({ spec, status }: Service | Job): boolean =>
   (spec.volumes ?? status.volumes) !== undefined;
@@ -29,20 +37,23 @@ export function placeVolumes(overlay: Overlay): void {
   for (const service of owners.map(serviceOf)) {
     for (const name of volumeNamesOf(service.spec)) users.set(name, [...(users.get(name) ?? []), service]);
   }
-  const nodes = new Map<string, string | undefined>();
+  const sites = new Map<string, Site>();
   for (const volume of overlay.volumes()) {
     const { metadata, status } = volume;
-    if (status.phase !== 'ready' && !nodes.has(metadata.name)) {
+    if (status.phase !== 'ready' && !sites.has(metadata.name)) {
       const group = groupOf(overlay, metadata.name, users);
-      const node = nodeOf(overlay, group, users);
-      for (const name of group) nodes.set(name, node);
+      const site = siteOf(overlay, group, users);
+      for (const name of group) sites.set(name, site);
     }
     const usedBy = (users.get(metadata.name) ?? []).map((one) => one.metadata.name);
-    const next = { ...(status.phase === 'ready' ? status : moved(status, nodes.get(metadata.name))), usedBy };
+    const next = {
+      ...(status.phase === 'ready' ? status : moved(status, sites.get(metadata.name)?.node)),
+      usedBy,
+    };
     if (!same(status, next)) overlay.put('volume', { ...volume, status: next });
   }
   for (const owner of owners) {
-    updateOwner(overlay, owner);
+    updateOwner(overlay, owner, sites);
     for (const replica of overlay.assignmentsOfService(serviceOf(owner).metadata.name))
       updateReplica(overlay, replica);
   }
@@ -68,22 +79,26 @@ function groupOf(overlay: Overlay, first: string, users: Users): readonly string
 }
 
 /** P1. */
-function nodeOf(overlay: Overlay, group: readonly string[], users: Users): string | undefined {
+function siteOf(overlay: Overlay, group: readonly string[], users: Users): Site {
   const volumes = group.flatMap((name) => overlay.get('volume', name) ?? []);
   const ready = volumes.find(({ status }) => status.phase === 'ready');
-  if (ready !== undefined) return ready.status.node;
+  if (ready !== undefined) return { node: ready.status.node };
   const services = [...new Set(group.flatMap((name) => users.get(name) ?? []))];
   const bound = services
     .flatMap(
       (service) => service.status.bindings?.filter((one) => one === bindingOf(service, one.index)) ?? [],
     )
     .find(({ released }) => released !== true);
-  if (bound !== undefined) return bound.node;
-  const nodes = services
+  if (bound !== undefined) return { node: bound.node };
+  const replicas = services
     .flatMap(({ metadata }) => overlay.assignmentsOfService(metadata.name))
-    .filter((replica) => isLive(replica) && group.some((name) => mountsVolume(replica.spec.workload, name)))
-    .map(({ spec }) => spec.node);
-  return nodes.find((node) => volumes.some(({ status }) => status.node === node)) ?? nodes[0];
+    .filter((replica) => isLive(replica) && group.some((name) => mountsVolume(replica.spec.workload, name)));
+  const isFaulty = replicas.every(isFaultOfNode);
+  const nodes = replicas.filter((one) => isFaulty || !isFaultOfNode(one)).map(({ spec }) => spec.node);
+  return {
+    node: nodes.find((node) => volumes.some(({ status }) => status.node === node)) ?? nodes[0],
+    isFaulty,
+  };
 }
 
 /** V4. */
@@ -94,10 +109,10 @@ function moved(status: Volume['status'], node: string | undefined): Omit<Volume[
 }
 
 /** P2. */
-function updateOwner(overlay: Overlay, owner: Service | Job): void {
+function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<string, Site>): void {
   const volumes = volumeNamesOf(owner.spec).flatMap((name) => {
     const node = overlay.get('volume', name)?.status.node;
-    return node === undefined ? [] : [{ name, node }];
+    return node === undefined || sites.get(name)?.isFaulty === true ? [] : [{ name, node }];
   });
   if (same(owner.status.volumes ?? [], volumes)) return;
   if (owner.kind === 'Job') overlay.put('job', { ...owner, status: withVolumes(owner.status, volumes) });
