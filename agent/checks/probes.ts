@@ -2,6 +2,7 @@
 
 import type { Check } from '../../src/model/services/health.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { hasOwnNetwork } from '../runtimes/containers/container-network.ts';
 import type { BesideEnd, Runtime } from '../runtimes/runtime.ts';
 import { httpProbe, tcpProbe } from './loopback-probes.ts';
 import type { Probe } from './probe.ts';
@@ -23,8 +24,10 @@ function portProbe(
   { assigned, ports }: Pick<Running, 'assigned' | 'ports'>,
 ): Probe | undefined {
   const port = ports[name];
-  const declared = assigned.workload.ports.find((one) => one.name === name);
-  return port === undefined ? undefined : tcpProbe(port, declared?.target !== undefined);
+  const { workload } = assigned;
+  return port === undefined
+    ? undefined
+    : tcpProbe(port, workload.runtime === 'container' && hasOwnNetwork(workload));
 }
 
 /**
@@ -36,8 +39,14 @@ export function probeOf(check: Check, running: Running): Probe | undefined {
   if (check.message !== undefined) return messageProbe(check.message, running);
   if (check.tcp !== undefined) return portProbe(check.tcp, running);
   const { http: path, port: asked = assigned.workload.ports[0]?.name ?? '', headers = {} } = check;
-  const port = typeof asked === 'number' ? asked : ports[asked];
+  const port = typeof asked === 'number' ? portOnNode(asked, running) : ports[asked];
   return path === undefined || port === undefined ? undefined : httpProbe({ port, path, headers });
+}
+
+/** In an app, a number means the port of the container. */
+function portOnNode(port: number, { assigned: { workload }, ports }: Running): number | undefined {
+  const declared = workload.ports.find(({ target }) => target === port);
+  return workload.app === undefined || declared === undefined ? port : ports[declared.name];
 }
 
 /** The output of a passing command is not read, unless its first failure must be reported (`isFirstReported`). */

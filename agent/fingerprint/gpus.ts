@@ -1,10 +1,11 @@
-// Detects the machine's GPUs and measures their load: NVIDIA's through nvidia-smi, others through /sys.
+// Detects the machine's GPUs and measures their load: NVIDIA's cards through nvidia-smi, others through /sys.
 //
 // G1. Order and ids are stable while the hardware is unchanged, because replicas are assigned GPUs by them.
 // G2. If nvidia-smi fails once, its previous result is used.
 
 import { execFile } from 'node:child_process';
 import { isErrno } from '../files.ts';
+import { findJetson, jetsonId } from './jetson.ts';
 import { type MeasuredGpu, usageOf } from './measured-gpu.ts';
 import { findRenderers } from './renderers.ts';
 
@@ -35,7 +36,14 @@ export class Gpus {
   }
 
   async #scanAll(): Promise<void> {
-    [this.#nvidia, this.#others] = await Promise.all([this.#askDriver(), findRenderers(this.#root)]);
+    const root = this.#root;
+    const [cards, jetson, others] = await Promise.all([
+      this.#askDriver(),
+      findJetson(root),
+      findRenderers(root),
+    ]);
+    this.#nvidia = cards;
+    this.#others = cards.length > 0 ? others : [...jetson, ...others];
   }
 
   #askDriver(): Promise<readonly MeasuredGpu[]> {
@@ -65,6 +73,8 @@ function gpuOf(line: string): readonly MeasuredGpu[] {
   return [{ gpu, usage: usageOf(id, { load, memory: used && used * mebibyte, celsius }) }];
 }
 
+export const isNvidia = (id: string): boolean => id.startsWith('GPU-') || id === jetsonId;
+
 /** Variables that restrict a program to the GPUs `ids`, out of `all`. */
 export function gpuVariables(
   ids: readonly string[],
@@ -76,6 +86,7 @@ export function gpuVariables(
     variables['CUDA_VISIBLE_DEVICES'] = nvidia.join(',');
     variables['NVIDIA_VISIBLE_DEVICES'] = nvidia.join(','); // For containers that it starts.
   }
+  if (ids.includes(jetsonId)) variables['NVIDIA_VISIBLE_DEVICES'] = 'all';
   for (const [vendor, variable] of [
     ['amd', 'ROCR_VISIBLE_DEVICES'],
     ['intel', 'ZE_AFFINITY_MASK'],

@@ -47,7 +47,8 @@ export class Inventory {
   helloFor(known: ReadonlySet<Capability>): Pick<Extract<AgentUp, { type: 'hello' }>, 'runtimes' | 'facts'> {
     this.#reported = this.#current;
     const runtimes = this.#installed.filter((name) => known.has('runtimes') || isFirstRuntime(name));
-    return { runtimes, ...(known.has('hardware') && { facts: this.#facts }) };
+    const { devices: _devices, ...older } = this.#facts;
+    return { runtimes, ...(known.has('hardware') && { facts: known.has('apps') ? this.#facts : older }) };
   }
 
   get #facts(): MachineFacts {

@@ -1,4 +1,4 @@
-// What the machine offers to workloads: runtime versions, GPUs and disks.
+// What the machine offers to workloads: runtime versions, GPUs, disks and devices.
 
 import { delimiter, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -7,6 +7,7 @@ import type { GpuUsage, MachineFacts } from '../../src/model/scheduling/machine-
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { Interpreters } from '../runtimes/interpreters.ts';
 import type { SystemUser } from '../users/users.ts';
+import { listDevices } from './devices.ts';
 import { findDisks } from './disks.ts';
 import { Gpus, gpuVariables } from './gpus.ts';
 
@@ -20,6 +21,7 @@ export class Machine {
   readonly interpreters: Interpreters;
   readonly #gpus = new Gpus();
   #disks: MachineFacts['disks'] = [];
+  #devices: string[] = [];
 
   /** `linksDirectory` is the agent's directory for links to programs. */
   constructor(linksDirectory: string, user?: SystemUser) {
@@ -32,6 +34,7 @@ export class Machine {
       arch: process.arch,
       gpus: this.#gpus.all.slice(0, listMax).map(({ gpu }) => gpu),
       disks: this.#disks,
+      devices: this.#devices,
       runtimes: this.interpreters.versions.slice(0, listMax),
     };
   }
@@ -39,6 +42,7 @@ export class Machine {
   /** Also finds software that was installed since the last scan. */
   async look(): Promise<void> {
     const gpus = Promise.race([this.#gpus.look(), sleep(driverMs, undefined, { ref: false })]);
+    this.#devices = listDevices();
     [this.#disks] = await Promise.all([findDisks(), this.interpreters.search(), gpus]);
   }
 

@@ -3,7 +3,7 @@
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import type { Gpu } from '../../src/model/scheduling/machine-facts.ts';
-import { type MeasuredGpu, usageOf } from './measured-gpu.ts';
+import { type MeasuredGpu, numberOf, textOf, usageOf } from './measured-gpu.ts';
 
 const vendors: Readonly<Record<string, Gpu['vendor']>> = { '0x1002': 'amd', '0x8086': 'intel' };
 /** nvidia-smi reports more about these. */
@@ -70,15 +70,6 @@ async function listedModel(vendor: string, number: string, root: string): Promis
   }
   return undefined;
 }
-
-const numberOf = (text: string | undefined): number | undefined =>
-  text !== undefined && /^\d+$/.test(text) ? Number(text) : undefined;
-
-const textOf = async (path: string): Promise<string | undefined> =>
-  fs.promises.readFile(path, 'utf8').then(
-    (text) => text.trim(),
-    () => undefined,
-  );
 
 const namesIn = async (directory: string): Promise<readonly string[]> =>
   fs.promises.readdir(directory).then(

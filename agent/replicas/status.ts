@@ -2,7 +2,7 @@
 // Sequence numbers increase across agent restarts, because the agent's start count forms their upper part.
 
 import { unreachable } from '../../src/lib/assert.ts';
-import type { ReplicaReason } from '../../src/model/services/replica.ts';
+import { type ReplicaReason, warningPrefix } from '../../src/model/services/replica.ts';
 import type { Replica } from '../../src/protocol/agent/agent-directory.ts';
 import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import type { HealthReport } from '../checks/replica-health.ts';
@@ -71,6 +71,13 @@ export function withIsolation(status: Status, { assigned }: Replica, desired: As
 
 export function withWait(status: Status, wait: WaitReport | undefined): Status {
   return wait === undefined ? status : { ...status, reason: 'WAITING' satisfies ReplicaReason, ...wait };
+}
+
+/** Adds them to the message of a running replica, one on each line. */
+export function withWarnings(status: Status, warnings: readonly string[] = []): Status {
+  if (status.state !== 'running' || warnings.length === 0) return status;
+  const lines = warnings.map((warning) => warningPrefix + warning.replaceAll('\n', ' '));
+  return { ...status, ...shortened([status.message ?? [], lines].flat().join('\n')) };
 }
 
 /** For a peer of the first release, which rejects unknown fields. */

@@ -10,7 +10,7 @@ import type { Logs } from '../logs/logs.ts';
 import { earlyMountStep, mountStep } from '../mounts/mount-step.ts';
 import type { ServiceNames } from '../network/names/service-names.ts';
 import { proxyStep } from '../network/proxy-step.ts';
-import { filesStep, imageStep, runtimeStep } from '../runtimes/runtime-step.ts';
+import { filesStep, imageStep, namespaceStep, runtimeStep } from '../runtimes/runtime-step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import { sourceStep } from '../sources/source-step.ts';
 import type { Sources } from '../sources/sources.ts';
@@ -53,6 +53,7 @@ export function replicaSteps(dependencies: StepDependencies): readonly ReplicaSt
     holdStep,
     // The old replica has stopped, if it had to.
     proxyStep(dependencies.names),
+    namespaceStep(runtimes),
     portStep(ports),
     filesStep(runtimes),
     mounts,

@@ -36,7 +36,7 @@ import type { Lease } from './lease.ts';
 import type { PortBook } from './ports.ts';
 import type { Records } from './records.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
-import { statusOf, type Status, withIsolation, withWait } from './status.ts';
+import { statusOf, type Status, withIsolation, withWait, withWarnings } from './status.ts';
 import type { Launch, ReplicaStep } from './step.ts';
 import { Waits } from './waits.ts';
 
@@ -173,6 +173,7 @@ export class Supervisor {
     every(timing.adoptedPollMs, () => this.#pollAdopted());
     every(timing.stoppingPollMs, () => this.#pollStopping());
     every(timing.adoptedPollMs, () => this.#pollLease());
+    every(timing.adoptedPollMs, () => this.#pollFaults());
     this.#timers.push(setTimeout(() => this.#gate.open(), timing.launchHoldMs));
   }
 
@@ -581,6 +582,15 @@ export class Supervisor {
     }
   }
 
+  #pollFaults(): void {
+    for (const unit of this.#units.values()) {
+      const { phase, assigned } = unit.replica;
+      if (phase.kind !== 'starting' && phase.kind !== 'running') continue;
+      const fault = this.#runtimeOf(unit).faultOf?.(assigned);
+      if (fault !== undefined) this.#onUnhealthy(assigned.assignmentId, phase.process, fault);
+    }
+  }
+
   /** The main process has exited: kills its leftovers, then waits for its last output to reach the log. */
   async #onEnded(unit: Unit, process: Handle): Promise<void> {
     const live = processOf(unit.replica.phase);
@@ -679,6 +689,7 @@ export class Supervisor {
     if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
     const image = this.#runtimeOf(unit).imageOf?.(replica.assigned);
     if (image !== undefined) unit.status = { ...unit.status, image };
+    unit.status = withWarnings(unit.status, this.#runtimeOf(unit).warningsOf?.(replica.assigned));
     this.#options.onStatus(unit.status);
   }
 

@@ -1,5 +1,6 @@
 // Replica steps that the workload's runtime carries out.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { failureIf, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from './runtimes.ts';
 
@@ -9,6 +10,21 @@ export const imageStep = (runtimes: Runtimes): ReplicaStep => ({
   async run({ replica: { assigned }, isWanted, onProgress, waitFor }) {
     const pull = runtimes[assigned.workload.runtime].obtain?.(assigned, isWanted, onProgress);
     return pull && failureIf('IMAGE_FAILED', await waitFor('its image', pull));
+  },
+});
+
+const pollMs = 100;
+
+/** Waits for the containers whose namespaces it shares. */
+export const namespaceStep = (runtimes: Runtimes): ReplicaStep => ({
+  name: 'namespaces',
+  run({ replica: { assigned }, isWanted, waitFor }) {
+    const awaited = (): string | undefined => runtimes[assigned.workload.runtime].awaitedBy?.(assigned);
+    const wait = async (): Promise<void> => {
+      while (awaited() !== undefined && isWanted()) await sleep(pollMs);
+    };
+    const what = awaited();
+    return what === undefined ? undefined : waitFor(what, wait());
   },
 });
 

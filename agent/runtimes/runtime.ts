@@ -185,6 +185,12 @@ export interface Runtime {
   imageVolumesOf?(assigned: Assigned): readonly string[];
   /** The image of a replica that was started or found. */
   imageOf?(assigned: Assigned): ReplicaImage | undefined;
+  /** What a start is missing although the service asks for it, such as a memory limit that the kernel does not support. */
+  warningsOf?(assigned: Assigned): readonly string[];
+  /** What a start has to wait for, such as "the container of vpn". Undefined if nothing. Polled. */
+  awaitedBy?(assigned: Assigned): string | undefined;
+  /** Why a running replica has to be restarted. Undefined if it need not. Polled. */
+  faultOf?(assigned: Assigned): string | undefined;
   /** The check of that image, if it applies. */
   healthcheckOf?(assigned: Assigned): ImageCheck | undefined;
   /** Creates the source of a mount, so that the program can write to it. Called after `obtain`. May throw. */

@@ -358,6 +358,7 @@ const nodeSchema = z.strictObject({
         .optional()
         .describe('CPU architecture, such as x64 or arm64. Absent at feature level 1.'),
       disks: z.array(diskFactsSchema).min(1).optional().describe('Its disks, if its agent detected any.'),
+      devices: z.array(z.string()).optional().describe('Its device files, and links to them.'),
       capabilities: z
         .array(z.string())
         .optional()

@@ -2,7 +2,7 @@
 //
 //   const lab = await AppLab.start();                 // or AppLab.start({ nodes: 2 })
 //   await lab.apply('shop', { together: true, services: [{ name: 'web', image, ports: [...] }] });
-//   await lab.cluster.untilRuns('web', 1);
+//   await lab.replicaOf('web');
 //   await lab.exec('web', 'wget -qO- db');
 //   await lab.fetch(lab.stranger, `http://${lab.node.box.address}:8080/`);
 //   await lab.close();
@@ -14,6 +14,8 @@ import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
+import type { Assignment } from '../../src/model/objects.ts';
+import { isReady } from '../../src/model/services/replica.ts';
 import { findProgram, noContainers, TestEngine } from '../agent/containers/engine.ts';
 import type { Outcome } from '../cli/terminal.ts';
 import type { Cluster } from '../e2e/cluster.ts';
@@ -128,6 +130,19 @@ export class AppLab {
     });
     const body = await response.text();
     if (!response.ok) throw new Error(`the manifest ${owner} is refused: ${body}`);
+  }
+
+  /** Resolves when the one replica of a service is ready. Throws with its message once it has failed repeatedly. */
+  async replicaOf(service: string): Promise<Assignment> {
+    const replica = await this.cluster.until(`${service} is ready`, async () => {
+      const all = await this.cluster.list<Assignment>('assignments');
+      const own = all.filter(({ spec }) => spec.service === service);
+      const found = own.find(({ status }) => status.state === 'failed' && status.restarts > 1);
+      if (found !== undefined || (own.length === 1 && own.every(isReady))) return found ?? own[0];
+      throw new Error(JSON.stringify(own.map(({ status }) => status)));
+    });
+    if (!isReady(replica)) throw new Error(`${service} fails: ${replica.status.message}`);
+    return replica;
   }
 
   /** Runs a shell script in the container of a service. */

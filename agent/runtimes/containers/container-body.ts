@@ -1,16 +1,19 @@
 // Builds the engine's create request from an assignment.
 //
-// B1. If no port has a `target`, the container uses the host network, like a process: it reaches other services on loopback and
-//     listens on PORT itself. Otherwise it has its own network, and its ports are published on loopback.
+// B1. A field that is undefined is not sent, so the default of the image or the engine applies.
 // B2. Its processes carry the replica's mark (process-table.ts), so the agent, guards and metrics find them without the engine.
 //     Setting the mark makes Podman drop its default ulimits, so the agent's own are passed, as for processes.
 // B3. The engine's copy of the output is bounded, even while no agent reads it.
 
 import { existsSync } from 'node:fs';
+import { cpus } from 'node:os';
 import { posix } from 'node:path';
 import type { Workload } from '../../../src/model/objects.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { agentLimits } from '../../limits.ts';
+import { devicesPart } from './container-devices.ts';
+import { type NetworkOptions, networkPart } from './container-network.ts';
+import { securityPart } from './container-security.ts';
 
 export interface ContainerBody {
   readonly Image: string;
@@ -19,12 +22,22 @@ export interface ContainerBody {
   readonly [field: string]: unknown;
 }
 
+/** Fields of the request and of its `HostConfig`, and warnings for the user about them. */
+export interface BodyPart {
+  readonly config?: object | undefined;
+  readonly host?: object | undefined;
+  readonly warnings?: readonly string[] | undefined;
+}
+
 /** Labels that identify an agent's containers. */
 export const labelNames = {
   agent: 'orion.agent',
   assignment: 'orion.assignment',
   service: 'orion.service',
   replica: 'orion.replica',
+  app: 'orion.app',
+  /** The ids of the containers whose namespaces it shares. */
+  owners: 'orion.owners',
   /** On a hook's container, which ends with its agent: the id of that agent process. */
   command: 'orion.command',
   /** `removable` if its anonymous volumes are removed with it, otherwise `adopted`. Containers of released agents lack it. */
@@ -42,13 +55,14 @@ export interface Mounted {
   readonly source: string;
   readonly target: string;
   readonly readOnly?: boolean | undefined;
+  /** The agent created it, so the engine may change its SELinux label. */
+  readonly isOwn?: boolean | undefined;
 }
 
 /** Names of volumes by their path in the container. */
 export type VolumeNames = Readonly<Record<string, string>>;
 
-export interface BodyOptions {
-  readonly assigned: Assigned;
+export interface BodyOptions extends Omit<NetworkOptions, 'isHook'> {
   /** A name or an id. */
   readonly image: string;
   readonly volumes: VolumeNames;
@@ -56,11 +70,8 @@ export interface BodyOptions {
   readonly disablesCheck: boolean;
   /** See `labelNames`. */
   readonly hasAdoptedVolumes: boolean;
-  readonly ports: Readonly<Record<string, number>>;
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
-  /** The names of services, as `HOST:IP`. */
-  readonly serviceHosts?: readonly string[] | undefined;
   /** B2. */
   readonly ulimits: readonly Ulimit[];
   /** The workload's mounts, verified by mounts/guard.ts. */
@@ -71,72 +82,49 @@ export interface BodyOptions {
   readonly command?: string | undefined;
 }
 
-/** B1. */
-export const hasOwnNetwork = ({ ports }: Pick<Workload, 'ports'>): boolean =>
-  ports.some(({ target }) => target !== undefined);
-
-/** The ports as seen inside the container. */
-export const innerPorts = (
-  { ports: declared }: Pick<Workload, 'ports'>,
-  ports: Readonly<Record<string, number>>,
-): Readonly<Record<string, number>> => ({
-  ...ports,
-  ...Object.fromEntries(
-    declared.flatMap(({ name, target }) => (target === undefined ? [] : [[name, target] as const])),
-  ),
-});
-
-export function bodyOf(options: BodyOptions): ContainerBody {
-  const {
-    assigned,
-    image,
-    volumes,
-    disablesCheck,
-    hasAdoptedVolumes,
-    variables,
-    agentId,
-    ulimits,
-    files,
-    command: run,
-  } = options;
-  const { service, index, assignmentId, workload } = assigned;
-  const { path, command, args, container, resources } = workload;
+/** Throws if the node lacks a device or a file that an option names. */
+export function bodyOf(options: BodyOptions): {
+  readonly body: ContainerBody;
+  readonly warnings: readonly string[];
+} {
+  const { assigned, engine, image, volumes, disablesCheck, variables } = options;
+  const { workload } = assigned;
+  const { path, command, args, container = {}, resources } = workload;
   const { cpu, memory } = resources.limits ?? {};
-  return {
+  const isHook = options.command !== undefined;
+  const network = networkPart({ ...options, isHook });
+  const devices = devicesPart(assigned, engine);
+  const mounts = options.mounts.map((mount) => ({
+    ...mount,
+    isOwn: workload.volumes?.some(({ target }) => target === mount.target),
+  }));
+  const body = {
     Image: image,
     ...(disablesCheck && { Healthcheck: { Test: ['NONE'] } }),
     // Without a command, the image's runs.
-    ...(command !== undefined && { Entrypoint: command }),
+    Entrypoint: command,
     ...((command !== undefined || args.length > 0) && { Cmd: args }),
     ...(path !== '/' && { WorkingDir: path }),
-    ...(container?.user !== undefined && { User: container.user }),
+    User: container.user,
+    ...(!isHook && { Tty: hasTerminal(workload), OpenStdin: container.stdin }),
     ...(workload.run?.input !== undefined && { OpenStdin: true, AttachStdin: true, StdinOnce: true }),
     Env: Object.entries(variables).map(([name, value]) => `${name}=${value}`),
-    Labels: {
-      [labelNames.agent]: agentId,
-      [labelNames.assignment]: assignmentId,
-      [labelNames.service]: service,
-      [labelNames.replica]: `${service}-${index}`,
-      [labelNames.volumes]: hasAdoptedVolumes ? 'adopted' : 'removable',
-      ...(run !== undefined && { [labelNames.command]: run }),
-    },
-    ...networkOf(options),
+    Labels: { ...(!isHook && container.labels), ...labelsOf(options) },
+    ...network.config,
     HostConfig: {
-      ...hostNetworkOf(options),
-      Mounts: [
-        ...Object.entries(volumes).map(([path, name]) => ({ Type: 'volume', Source: name, Target: path })),
-        ...[...options.mounts, ...files].map(({ source, target, readOnly = false }) => ({
-          Type: 'bind',
-          Source: source,
-          Target: target,
-          ReadOnly: readOnly,
-        })),
-      ],
-      // A device file in a mount would give process services the disks of the node.
-      ...(assigned.mountRules !== undefined && { CapDrop: ['MKNOD'] }),
-      Ulimits: ulimits,
-      ...gpusOf(assigned),
-      ...(cpu !== undefined && { NanoCpus: Math.round(cpu * 1e9) }),
+      ...network.host,
+      ...devices.host,
+      ...securityPart(assigned, engine).host,
+      ...mountsOf(volumes, [...mounts, ...options.files, ...devices.mounts]),
+      Tmpfs: tmpfsOf(workload),
+      ShmSize: container.shmSize,
+      ReadonlyRootfs: container.readOnly,
+      Init: container.init,
+      Sysctls: container.sysctls,
+      GroupAdd: [...new Set([...(container.groups ?? []), ...devices.groups])],
+      Ulimits: ulimitsOf(options),
+      // Docker refuses more cores than the machine has.
+      NanoCpus: cpu && Math.round(Math.min(cpu, cpus().length) * 1e9),
       // No swap: a replica at its limit would slow down the whole machine instead of being killed.
       ...(memory !== undefined && { Memory: memory, MemorySwap: memory }),
       LogConfig: {
@@ -145,47 +133,65 @@ export function bodyOf(options: BodyOptions): ContainerBody {
       },
     },
   };
+  return { body, warnings: [...(network.warnings ?? []), ...(devices.warnings ?? [])] };
 }
 
-/** A port does not declare its protocol, so both are published, such as `8080/tcp` and `8080/udp`. */
-const protocols = ['tcp', 'udp'];
+/** A terminal would not pass on the end of a job's input. */
+export const hasTerminal = ({ container, run }: Workload): boolean =>
+  container?.tty === true && run?.input === undefined;
 
-function publishedOf({ assigned, ports }: BodyOptions): readonly (readonly [inner: string, port: number])[] {
-  const { workload } = assigned;
-  const inner = innerPorts(workload, ports);
-  return workload.ports.flatMap(({ name }) =>
-    protocols.map((protocol) => [`${inner[name]}/${protocol}`, ports[name] ?? 0] as const),
-  );
-}
-
-function networkOf(options: BodyOptions): object {
-  const { service, index, workload } = options.assigned;
-  if (!hasOwnNetwork(workload)) return {};
-  const exposed = publishedOf(options).map(([inner]) => [inner, {}]);
-  return { Hostname: `${service}-${index}`.slice(0, 63), ExposedPorts: Object.fromEntries(exposed) };
-}
-
-function hostNetworkOf(options: BodyOptions): object {
-  if (!hasOwnNetwork(options.assigned.workload)) return { NetworkMode: 'host' };
-  const bindings: Record<string, object[]> = {};
-  for (const [inner, port] of publishedOf(options)) {
-    (bindings[inner] ??= []).push({ HostIp: '127.0.0.1', HostPort: String(port) });
-  }
-  return { PortBindings: bindings, ExtraHosts: options.serviceHosts };
-}
-
-/** NVIDIA GPUs are selected by id. Others share their devices, and variables select among them (agent/fingerprint/gpus.ts). */
-function gpusOf({ gpus = [] }: Assigned): object {
-  const nvidia = gpus.filter((id) => id.startsWith('GPU-'));
-  const devices =
-    gpus.length > nvidia.length ? ['/dev/dri', '/dev/kfd'].filter((path) => existsSync(path)) : [];
+function labelsOf(options: BodyOptions): Readonly<Record<string, string>> {
+  const { assigned, agentId, hasAdoptedVolumes, command } = options;
+  const { service, index, assignmentId, workload } = assigned;
+  const owners = Object.values(options.owners).join(',');
   return {
-    ...(nvidia.length > 0 && {
-      DeviceRequests: [{ Driver: 'nvidia', DeviceIDs: nvidia, Capabilities: [['gpu']] }],
-    }),
-    ...(devices.length > 0 && {
-      Devices: devices.map((path) => ({ PathOnHost: path, PathInContainer: path, CgroupPermissions: 'rwm' })),
-    }),
+    [labelNames.agent]: agentId,
+    [labelNames.assignment]: assignmentId,
+    [labelNames.service]: service,
+    [labelNames.replica]: `${service}-${index}`,
+    [labelNames.volumes]: hasAdoptedVolumes ? 'adopted' : 'removable',
+    ...(workload.app !== undefined && { [labelNames.app]: workload.app }),
+    ...(owners !== '' && { [labelNames.owners]: owners }),
+    ...(command !== undefined && { [labelNames.command]: command }),
+  };
+}
+
+function ulimitsOf({ assigned, ulimits }: BodyOptions): readonly Ulimit[] {
+  const asked = assigned.workload.container?.ulimits ?? {};
+  return [
+    ...ulimits.filter(({ Name }) => !Object.hasOwn(asked, Name)),
+    ...Object.entries(asked).map(([Name, limit]) =>
+      typeof limit === 'number'
+        ? { Name, Soft: limit, Hard: limit }
+        : { Name, Soft: limit.soft, Hard: limit.hard },
+    ),
+  ];
+}
+
+/** Only `Binds` can relabel. It has no way to write a colon, and lets Docker create a missing source, so it is not used otherwise. */
+export function mountsOf(
+  volumes: VolumeNames,
+  mounted: readonly Mounted[],
+  hasSelinux = existsSync('/sys/fs/selinux/enforce'),
+): { readonly Binds: readonly string[]; readonly Mounts: readonly object[] } {
+  const relabelled = mounted.filter(
+    ({ source, target, isOwn }) => hasSelinux && isOwn === true && !`${source}${target}`.includes(':'),
+  );
+  return {
+    Binds: relabelled.map(
+      ({ source, target, readOnly }) => `${source}:${target}:${readOnly ? 'ro' : 'rw'},z`,
+    ),
+    Mounts: [
+      ...Object.entries(volumes).map(([path, name]) => ({ Type: 'volume', Source: name, Target: path })),
+      ...mounted
+        .filter((one) => !relabelled.includes(one))
+        .map(({ source, target, readOnly = false }) => ({
+          Type: 'bind',
+          Source: source,
+          Target: target,
+          ReadOnly: readOnly,
+        })),
+    ],
   };
 }
 

@@ -31,7 +31,7 @@ export function writeContainerFiles(
   const mount = (from: string, path: string): string => {
     const target = placeInContainer(workingDirectory, path);
     const source = join(from, hash128(target));
-    mounted.push({ source, target, readOnly: true });
+    mounted.push({ source, target, readOnly: true, isOwn: true });
     return source;
   };
   for (const { path, data } of files) {

@@ -11,9 +11,14 @@ export interface Listed {
   readonly Labels: Readonly<Record<string, string>>;
 }
 
+/** The value of `filters` in a query. */
+export const agentFilter = (agentId: string): string =>
+  encodeURIComponent(JSON.stringify({ label: [`${labelNames.agent}=${agentId}`] }));
+
 /** Includes those that have exited. Throws EngineError or EngineGone. */
 export async function listContainers(engine: Engine, agentId: string): Promise<readonly Listed[]> {
-  const filters = encodeURIComponent(JSON.stringify({ label: [`${labelNames.agent}=${agentId}`] }));
-  const all = await engine.ask<readonly Listed[]>({ path: `/containers/json?all=1&filters=${filters}` });
+  const all = await engine.ask<readonly Listed[]>({
+    path: `/containers/json?all=1&filters=${agentFilter(agentId)}`,
+  });
   return all.filter(({ Labels }) => Labels[labelNames.agent] === agentId);
 }

@@ -18,7 +18,17 @@ export interface ContainerRun {
   readonly process?: Handle;
   /** The machine's count of OOM kills before the container started. */
   readonly memoryKills?: number;
+  /** The containers whose namespaces it shares. */
+  readonly owners?: readonly NamespaceOwner[];
+  /** What the engine or the agent could not do as the service asks. */
+  readonly warnings?: readonly string[];
   readonly end?: ContainerEnd;
+}
+
+export interface NamespaceOwner {
+  readonly service: string;
+  readonly container: string;
+  readonly process: Handle;
 }
 
 export interface ContainerEnd {

@@ -9,12 +9,15 @@
 // C4. The handle is the container's first process. If that exited before the agent could inspect it, the handle is an impossible
 //     process.
 // C5. At startup, the agent removes containers that have its label but no replica. It never touches any other.
+// C6. A container that shares a namespace with another one, its owner, starts only while that runs, and is restarted when that has
+//     ended. Until then it keeps the old namespace, which the engine has disconnected.
 
 import * as fs from 'node:fs';
 import { constants } from 'node:os';
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
+import { joinedServicesOf } from '../../../src/model/services/container-options.ts';
 import type { ReplicaImage } from '../../../src/model/services/image-pin.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { isErrno } from '../../files.ts';
@@ -42,7 +45,8 @@ import {
   type StartOptions,
 } from '../runtime.ts';
 import { runCommandContainer } from './command-container.ts';
-import { type ContainerRun, readRun, writeRun } from './container-run.ts';
+import { hasTerminal } from './container-body.ts';
+import { type ContainerRun, type NamespaceOwner, readRun, writeRun } from './container-run.ts';
 import { Containers } from './containers.ts';
 import { EngineChoice } from './engine-choice.ts';
 import { killerOf } from './engine-kill.ts';
@@ -75,7 +79,16 @@ export class ContainerRuntime implements Runtime {
     this.#choice = new EngineChoice({ directory, agentId, sockets, hasVolumes: () => volumes.hasAny });
     this.#engine = engine;
     this.#images = images;
-    this.#containers = new Containers({ engine, images, volumes }, options);
+    this.#containers = new Containers(
+      {
+        engine,
+        images,
+        volumes,
+        ownersOf: (assigned) => this.#ownersOf(assigned),
+        endOf: (container) => [...this.#live.values()].find((one) => one.container === container)?.over,
+      },
+      options,
+    );
   }
 
   async isInstalled(): Promise<boolean> {
@@ -157,6 +170,22 @@ export class ContainerRuntime implements Runtime {
     return this.#containers.useOf(assignmentId)?.healthcheck;
   }
 
+  warningsOf({ assignmentId }: Assigned): readonly string[] {
+    return this.#live.get(assignmentId)?.run.warnings ?? [];
+  }
+
+  /** C6. */
+  awaitedBy(assigned: Assigned): string | undefined {
+    const missing = joinedServicesOf(assigned.workload).find((one) => !this.#ownerOf(assigned, one));
+    return missing && `the container of ${missing}`;
+  }
+
+  /** C6. */
+  faultOf({ assignmentId }: Assigned): string | undefined {
+    const ended = this.#live.get(assignmentId)?.run.owners?.find(({ process }) => !isAlive(process));
+    return ended && `it shared a namespace with a container of ${ended.service}, which has ended`;
+  }
+
   async find(assigned: Assigned, handle: Handle | undefined): Promise<Found> {
     const { assignmentId } = assigned;
     const run = readRun(this.#options.runFileOf(assignmentId));
@@ -186,6 +215,8 @@ export class ContainerRuntime implements Runtime {
 
   signal(assigned: Assigned, handle: Handle, asked: NodeJS.Signals): boolean {
     if (!isAlive(handle)) return false;
+    const live = this.#live.get(assigned.assignmentId);
+    if (live !== undefined) live.isStopping = true;
     const ofImage =
       asked === 'SIGTERM' ? this.#containers.useOf(assigned.assignmentId)?.stopSignal : undefined;
     const signal = ofImage ?? asked;
@@ -328,6 +359,7 @@ export class ContainerRuntime implements Runtime {
     if (known?.container === container) return known;
     if (handle === undefined) throw new Error('a container that is watched has a process');
     const live = new LiveContainer({
+      assigned,
       engine: this.#engine,
       container,
       handle,
@@ -337,6 +369,7 @@ export class ContainerRuntime implements Runtime {
         engine: this.#engine,
         container,
         logPath: run.logPath,
+        hasTerminal: hasTerminal(workload),
         logFile: this.#logFileOf(assigned),
         positionFile: this.#containers.positionFileOf(assignmentId),
       }),
@@ -344,6 +377,23 @@ export class ContainerRuntime implements Runtime {
     });
     this.#live.set(assignmentId, live);
     return live;
+  }
+
+  /** C6. Throws if one does not run. */
+  #ownersOf(assigned: Assigned): readonly NamespaceOwner[] {
+    return joinedServicesOf(assigned.workload).map((service) => {
+      const owner = this.#ownerOf(assigned, service);
+      if (owner === undefined) throw new Error(`no container of ${service} runs on this node`);
+      return { service, container: owner.container, process: owner.handle };
+    });
+  }
+
+  /** Of several, the one of the newest revision with the lowest index. */
+  #ownerOf({ workload: { app } }: Assigned, service: string): LiveContainer | undefined {
+    return [...this.#live.values()]
+      .filter(({ assigned }) => assigned.service === service && assigned.workload.app === app)
+      .filter(({ handle, isStopping }) => !isStopping && isAlive(handle))
+      .toSorted(({ assigned: a }, { assigned: b }) => b.revision - a.revision || a.index - b.index)[0];
   }
 
   #containerOf({ assignmentId }: Assigned): string | undefined {

@@ -12,17 +12,18 @@ import { inputOf } from '../../replicas/attempt.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
-import {
-  bodyOf,
-  hasOwnNetwork,
-  innerPorts,
-  labelNames,
-  type Ulimit,
-  type VolumeNames,
-} from './container-body.ts';
+import { AppNetworks } from './app-networks.ts';
+import { bodyOf, labelNames, type Ulimit, type VolumeNames } from './container-body.ts';
 import { shareWithEngine, writeContainerFiles } from './container-files.ts';
 import { type Listed, listContainers } from './container-list.ts';
-import { type ContainerRun, type ImageUse, readImageUse, writeImageUse } from './container-run.ts';
+import { hasOwnNetwork, innerPorts, needsGateway } from './container-network.ts';
+import {
+  type ContainerRun,
+  type ImageUse,
+  type NamespaceOwner,
+  readImageUse,
+  writeImageUse,
+} from './container-run.ts';
 import { type Engine, EngineError, EngineGone, isStatus } from './engine.ts';
 import { imageCheckOf, stopSignalOf } from './image-defaults.ts';
 import { copyImagePath, type ImageCopy } from './image-files.ts';
@@ -44,12 +45,19 @@ const pollMs = 50;
 
 interface Made {
   readonly Id: string;
+  readonly Warnings?: readonly string[] | null;
 }
+
+type Created = Required<Pick<ContainerRun, 'container' | 'owners' | 'warnings'>>;
 
 interface Parts {
   readonly engine: Engine;
   readonly images: Images;
   readonly volumes: ImageVolumes;
+  /** C6 of container-runtime.ts. Throws if one does not run. */
+  readonly ownersOf: (assigned: Assigned) => readonly NamespaceOwner[];
+  /** Resolves when a replica's container has ended and its log is complete. Undefined for any other. */
+  readonly endOf: (container: string) => Promise<void> | undefined;
 }
 
 /** What the image contributes to a container. */
@@ -62,6 +70,11 @@ export class Containers {
   readonly #engine: Engine;
   readonly #images: Images;
   readonly #volumes: ImageVolumes;
+  readonly #networks: AppNetworks;
+  readonly #ownersOf: Parts['ownersOf'];
+  readonly #endOf: Parts['endOf'];
+  /** By id. Docker refuses a second removal while one is in flight. */
+  readonly #removals = new Map<string, Promise<void>>();
   readonly #options: RuntimeOptions;
   readonly #mountGuard: MountGuard;
   /** Identifies this agent process, with which hook containers end. */
@@ -69,10 +82,13 @@ export class Containers {
   #adoption: Promise<void> | undefined;
   #isPruned = false;
 
-  constructor({ engine, images, volumes }: Parts, options: RuntimeOptions) {
+  constructor({ engine, images, volumes, ownersOf, endOf }: Parts, options: RuntimeOptions) {
     this.#engine = engine;
     this.#images = images;
     this.#volumes = volumes;
+    this.#networks = new AppNetworks(engine, options.agentId);
+    this.#ownersOf = ownersOf;
+    this.#endOf = endOf;
     this.#options = options;
     this.#mountGuard = new MountGuard(options.agentId);
   }
@@ -90,11 +106,13 @@ export class Containers {
     begin: (run: ContainerRun) => void,
   ): Promise<ContainerRun> {
     const { assignmentId, workload } = assigned;
-    await this.remove(this.#nameOf(assigned, assignmentId)); // C1
-    const base = await this.#baseOf(assigned);
-    const { facts, volumes } = base;
-    await this.#refuseSecondWriter(assigned, volumes);
-    const container = await this.#make(assigned, ports, base);
+    const { facts, volumes, created } = await this.#withNetwork(assigned, async () => {
+      await this.remove(this.#nameOf(assigned, assignmentId)); // C1
+      const base = await this.#baseOf(assigned);
+      await this.#refuseSecondWriter(assigned, base.volumes);
+      return { ...base, created: await this.#make(assigned, ports, base) };
+    });
+    const { container } = created;
     const stopSignal = stopSignalOf(workload, facts);
     const healthcheck = imageCheckOf(workload, facts);
     writeImageUse(this.#useFileOf(assignmentId), {
@@ -103,7 +121,7 @@ export class Containers {
       ...(stopSignal !== undefined && { stopSignal }),
       ...(healthcheck !== undefined && { healthcheck }),
     });
-    const run = { format: 1, boot: bootId, container, memoryKills: memoryKills() } as const;
+    const run = { format: 1, boot: bootId, ...created, memoryKills: memoryKills() } as const;
     begin(run);
     new LogPositionFile(this.positionFileOf(assignmentId)).begin();
     fs.closeSync(fs.openSync(this.#options.logFileOf(assignmentId), 'a', 0o600));
@@ -218,11 +236,46 @@ export class Containers {
   async remove(container: string): Promise<void> {
     await this.#adopt();
     try {
-      const v = removesVolumes(await this.#stateOf(container));
-      await this.#engine.ask({ method: 'DELETE', path: `/containers/${container}?force=1&v=${v}` });
+      const state = await this.#stateOf(container);
+      const { Id } = state;
+      const removal = this.#removals.get(Id) ?? this.#remove(state).finally(() => this.#removals.delete(Id));
+      this.#removals.set(Id, removal);
+      await removal;
     } catch (error) {
-      if (!isStatus(error, 404)) throw error;
+      if (isStatus(error, 404)) return;
+      this.#isPruned = false;
+      throw error;
     }
+  }
+
+  async #remove(state: ContainerState): Promise<void> {
+    const { Id, Config } = state;
+    const isOfApp = Config?.Labels?.[labelNames.app] !== undefined;
+    // Podman keeps a container as long as another one shares its namespaces. The supervisor stops those (C6).
+    for (const other of isOfApp ? await listContainers(this.#engine, this.#options.agentId) : []) {
+      if (other.Labels[labelNames.owners]?.includes(Id) !== true) continue;
+      await this.#endOf(other.Id);
+      await this.remove(other.Id);
+    }
+    await this.#engine.ask({
+      method: 'DELETE',
+      path: `/containers/${Id}?force=1&v=${removesVolumes(state)}`,
+    });
+    if (isOfApp) this.#removeUnusedNetworks();
+  }
+
+  /** Keeps the network of its app during `create`, which may remove the app's last container first. */
+  async #withNetwork<T>({ workload: { app } }: Assigned, create: () => Promise<T>): Promise<T> {
+    try {
+      return await this.#networks.hold(app, create);
+    } catch (error) {
+      if (app !== undefined) this.#removeUnusedNetworks();
+      throw error;
+    }
+  }
+
+  #removeUnusedNetworks(): void {
+    this.#networks.removeUnused().catch(() => (this.#isPruned = false));
   }
 
   positionFileOf(assignmentId: string): string {
@@ -248,19 +301,27 @@ export class Containers {
     return `orion-${service.replace('/', '-')}-${index}-${hash128(`${this.#options.agentId} ${place}`).slice(0, 12)}`;
   }
 
-  async #make(assigned: Assigned, ports: Readonly<Record<string, number>>, base: Base): Promise<string> {
-    const { agentId, nodeId, machine, names } = this.#options;
+  async #make(assigned: Assigned, ports: Readonly<Record<string, number>>, base: Base): Promise<Created> {
+    const { agentId, nodeId, machine } = this.#options;
     const { workload } = assigned;
-    // Loopback addresses are unreachable from a separate network.
-    const told = hasOwnNetwork(workload) ? { ...assigned, urls: names?.routedUrls(assigned.urls) } : assigned;
     const inner = innerPorts(workload, ports);
-    const variables = variablesOf({ assigned: told, ports: inner, agentId, nodeId, machine }, {});
+    const variables = variablesOf(
+      { assigned: this.#withUsableUrls(assigned), ports: inner, agentId, nodeId, machine },
+      {},
+    );
     return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId });
   }
 
+  /** Loopback addresses are unreachable from a separate network. */
+  #withUsableUrls(assigned: Assigned): Assigned {
+    const { workload, urls } = assigned;
+    const isOnNode = !hasOwnNetwork(workload) && (workload.container?.network ?? 'host') === 'host';
+    return isOnNode ? assigned : { ...assigned, urls: this.#options.names?.routedUrls(urls) };
+  }
+
   /**
-   * Creates a container for a hook's command, on the host network, with `extra` variables added to the service's. Returns its
-   * id and a cleanup function.
+   * Creates a container for a hook's command, with `extra` variables added to the service's. It has no ports, so outside an app it is on
+   * the node's network. Returns its id and a cleanup function.
    */
   async makeCommand(
     { assigned, ports, argv }: BesideOptions,
@@ -269,24 +330,27 @@ export class Containers {
     const { agentId, nodeId, secrets, machine } = this.#options;
     const base = await this.#baseOf(assigned);
     const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
-    const asked = { ...assigned, workload: { ...assigned.workload, ports: known } };
+    const workload = { ...assigned.workload, command: [...argv], args: [], ports: [] };
+    const hook = this.#withUsableUrls({ ...assigned, workload });
+    const asked = { ...hook, workload: { ...assigned.workload, ports: known } };
     const own = variablesOf({ assigned: asked, ports, agentId, nodeId, machine }, {});
     const { [assignmentVariable]: _assignment, ...variables } = own;
-    const workload = { ...assigned.workload, command: [...argv], args: [], ports: [] };
     const place = `${assigned.assignmentId}-${randomHex(4)}`;
     const removeFiles = (): void => {
       this.removeFiles(place);
       fs.rmSync(secrets.filesOf(place), { recursive: true, force: true });
     };
     try {
-      const container = await this.#create({
-        assigned: { ...assigned, workload },
-        ports: {},
-        base,
-        variables: { ...variables, ...extra },
-        place,
-        command: this.#id,
-      });
+      const { container } = await this.#withNetwork(hook, () =>
+        this.#create({
+          assigned: hook,
+          ports: {},
+          base,
+          variables: { ...variables, ...extra },
+          place,
+          command: this.#id,
+        }),
+      );
       const remove = (): Promise<void> => this.remove(container).finally(removeFiles);
       return { container, remove };
     } catch (error) {
@@ -295,7 +359,7 @@ export class Containers {
     }
   }
 
-  /** `place` names the container and the directories of its files. Returns its id. */
+  /** `place` names the container and the directories of its files. */
   async #create(options: {
     readonly assigned: Assigned;
     readonly ports: Readonly<Record<string, number>>;
@@ -304,7 +368,7 @@ export class Containers {
     readonly place: string;
     /** See `labelNames`. */
     readonly command?: string;
-  }): Promise<string> {
+  }): Promise<Created> {
     const { assigned, ports, base, variables, place, command } = options;
     const { facts, volumes } = base;
     const { agentId, secrets } = this.#options;
@@ -318,8 +382,17 @@ export class Containers {
     // From level 3 on, the agent runs the checks. Podman 4.3 would keep a timer even for a check that is disabled.
     const hasCheck = (facts.Config?.Healthcheck?.Test?.length ?? 0) > 1;
     const disablesCheck = hasCheck && workload.level !== undefined && !(await this.#engine.isPodman());
-    const body = bodyOf({
+    const engine = await this.#engine.kind();
+    const app = hasOwnNetwork(workload) ? workload.app : undefined;
+    const ofNetwork = app === undefined ? [] : await this.#networks.provide(app);
+    const appNetwork = app && this.#networks.nameOf(app);
+    const owners = this.#ownersOf(assigned);
+    const { body, warnings } = bodyOf({
       assigned,
+      engine,
+      appNetwork,
+      gateway: needsGateway(workload, engine) ? await this.#gatewayOf(assigned, appNetwork) : undefined,
+      owners: Object.fromEntries(owners.map(({ service, container }) => [service, container])),
       image: facts.Id,
       volumes,
       hasAdoptedVolumes: hasAdopted(volumes),
@@ -327,21 +400,25 @@ export class Containers {
       ports,
       variables,
       agentId,
-      serviceHosts: this.#options.names?.extraHosts,
+      serviceHosts: this.#options.names?.extraHosts ?? [],
       ulimits,
       mounts: this.#mountGuard.mountsOf(assigned, this.#engine.socket),
       files: files.mounted,
       command,
     });
-    const path = `/containers/create?name=${this.#nameOf(assigned, place)}`;
+    const path = await this.#engine.versioned(`/containers/create?name=${this.#nameOf(assigned, place)}`);
     const opening = secrets.writeRequest(assigned);
     shareWithEngine(files, this.#engine.socket, this.#options.machine.user);
-    if (opening === undefined) {
-      return (await this.#engine.ask<Made>({ method: 'POST', path, body })).Id;
-    }
-    const { socket } = this.#engine;
-    const call = { kind: 'create', socket, opening, path, body, files: files.secrets } as const;
-    return (JSON.parse(await text(await callWithSecrets(call))) as Made).Id;
+    const call = { kind: 'create', socket: this.#engine.socket, path, body, files: files.secrets } as const;
+    const { Id, Warnings } =
+      opening === undefined
+        ? await this.#engine.ask<Made>({ method: 'POST', path, body })
+        : (JSON.parse(await text(await callWithSecrets({ ...call, opening }))) as Made);
+    return { container: Id, owners, warnings: [...ofNetwork, ...warnings, ...(Warnings ?? [])] };
+  }
+
+  async #gatewayOf({ workload }: Assigned, appNetwork: string | undefined): Promise<string | undefined> {
+    return hasOwnNetwork(workload) ? this.#networks.gatewayOf(appNetwork ?? 'bridge') : '127.0.0.1';
   }
 
   /** B2 of container-body.ts. */
@@ -424,6 +501,7 @@ export class Containers {
       const isNeeded = command === undefined ? fs.existsSync(runFileOf(assignmentId)) : command === this.#id;
       if (!isNeeded) await this.remove(Id);
     }
+    await this.#networks.removeUnused();
     this.#isPruned = true;
   }
 }

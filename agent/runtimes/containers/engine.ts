@@ -1,6 +1,6 @@
 // A client for the machine's container engine, Docker or Podman, using the Docker API on its socket.
 //
-// E1. Unversioned paths select the engine's newest API. Only features of both Docker 20.10 and Podman 4.3 are used.
+// E1. Requests name a version of the API, so that a newer engine does not change their meaning. Only features of both Docker 20.10 and Podman 4.3 are used.
 // E2. Each request has its own connection, because the engine may restart at any time.
 
 import { request, type IncomingMessage } from 'node:http';
@@ -37,11 +37,35 @@ export interface EngineRequest {
   readonly isBackground?: boolean;
 }
 
+export interface EngineKind {
+  /** Podman's version, such as 4.3.1. Undefined for Docker. */
+  readonly podman: string | undefined;
+}
+
+export function isPodmanBefore({ podman }: EngineKind, major: number, minor: number): boolean {
+  if (podman === undefined) return false;
+  const [own = 0, ownMinor = 0] = podman.split('.').map(Number);
+  return own === major ? ownMinor < minor : own < major;
+}
+
+interface Reply {
+  readonly response?: IncomingMessage;
+  readonly socket?: Duplex;
+}
+
+interface Negotiated extends EngineKind {
+  readonly socket: string;
+  /** Such as `/v1.41`. Empty if the engine names no version. */
+  readonly prefix: string;
+}
+
 const answerMs = 60_000;
+/** E1: the API 1.44, of Docker 25. An engine that lacks it gets the nearest version that it has. */
+const preferredMinor = 44;
 
 export class Engine {
   readonly #find: () => string | undefined;
-  #kind: { readonly socket: string; readonly isPodman: boolean } | undefined;
+  #negotiated: Negotiated | undefined;
 
   /** `find` returns the socket's path. An engine may be installed while the agent runs. */
   constructor(find: () => string | undefined) {
@@ -55,14 +79,19 @@ export class Engine {
     return path;
   }
 
-  /** Asks once for each socket. Throws EngineError or EngineGone. */
+  /** Throws EngineError or EngineGone. */
+  kind(): Promise<EngineKind> {
+    return this.#negotiate({});
+  }
+
+  /** Throws EngineError or EngineGone. */
   async isPodman(): Promise<boolean> {
-    const { socket } = this;
-    if (this.#kind?.socket !== socket) {
-      const { headers } = (await this.open({ path: '/_ping' })).resume();
-      this.#kind = { socket, isPodman: headers['libpod-api-version'] !== undefined };
-    }
-    return this.#kind.isPodman;
+    return (await this.kind()).podman !== undefined;
+  }
+
+  /** E1: `path` with the version, for requests that another process sends. Throws EngineError or EngineGone. */
+  async versioned(path: string): Promise<string> {
+    return (await this.#negotiate({})).prefix + path;
   }
 
   /** Returns the response as JSON. Throws EngineError or EngineGone. */
@@ -87,10 +116,40 @@ export class Engine {
     throw new EngineError(response?.statusCode ?? 500, 'the engine gives no connection to the program');
   }
 
-  async #send(asked: EngineRequest): Promise<{
-    readonly response?: IncomingMessage;
-    readonly socket?: Duplex;
-  }> {
+  /** Asks once for each socket, and again after the engine was replaced. */
+  async #negotiate(asked: Pick<EngineRequest, 'timeoutMs' | 'isBackground'>): Promise<Negotiated> {
+    const { socket } = this;
+    if (this.#negotiated?.socket === socket) return this.#negotiated;
+    const { timeoutMs = answerMs, isBackground = false } = asked;
+    const { headers } = (await this.open({ path: '/_ping', timeoutMs, isBackground })).resume();
+    let minor = minorOf(headers['api-version']);
+    if (minor !== undefined && minor > preferredMinor) {
+      const { MinAPIVersion } = await this.ask<{ readonly MinAPIVersion?: string }>({
+        path: `/v1.${minor}/version`,
+        timeoutMs,
+        isBackground,
+      });
+      minor = Math.max(preferredMinor, minorOf(MinAPIVersion) ?? 0);
+    }
+    const podman = headers['libpod-api-version']?.toString();
+    return (this.#negotiated = { socket, podman, prefix: minor === undefined ? '' : `/v1.${minor}` });
+  }
+
+  async #send(asked: EngineRequest): Promise<Reply> {
+    if (/^\/(_ping|v\d)/.test(asked.path)) return this.#request(asked);
+    const send = async (): Promise<Reply> =>
+      this.#request({ ...asked, path: (await this.#negotiate(asked)).prefix + asked.path });
+    try {
+      return await send();
+    } catch (error) {
+      const isReplaced = isStatus(error, 400) && /version \S+ is too (old|new)/.test(messageOf(error));
+      if (isReplaced || error instanceof EngineGone) this.#negotiated = undefined;
+      if (isReplaced && asked.data === undefined) return send();
+      throw error;
+    }
+  }
+
+  async #request(asked: EngineRequest): Promise<Reply> {
     const {
       method = 'GET',
       path,
@@ -153,6 +212,11 @@ export class Engine {
       else pipeline(data, sent, () => {}); // The request reports errors.
     });
   }
+}
+
+function minorOf(version: unknown): number | undefined {
+  const minor = /^1\.(\d+)$/.exec(String(version))?.[1];
+  return minor === undefined ? undefined : Number(minor);
 }
 
 /** Extracts the message from an error response. */

@@ -8,6 +8,7 @@
 import * as fs from 'node:fs';
 import { join, posix } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
+import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { keptVolumesSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { makeDirectory, readWhole, writeWhole } from '../../files.ts';
@@ -117,5 +118,6 @@ const normalised = (path: string): string => posix.resolve('/', path);
 /** A mount of a parent directory covers nothing: engines mount a volume on top of it. */
 function uncovered({ workload }: Assigned, declared: readonly string[]): readonly string[] {
   const covered = new Set(workload.mounts?.map(({ target }) => normalised(target)));
+  for (const path of Object.keys(tmpfsOf(workload))) covered.add(normalised(path));
   return [...new Set(declared.map(normalised))].filter((path) => !covered.has(path));
 }

@@ -56,7 +56,9 @@ interface Pull {
 /** One line of the engine's response. */
 interface Progress {
   readonly id?: string;
+  /** Deprecated, but the only one in some responses of Podman. */
   readonly error?: string;
+  readonly errorDetail?: { readonly message?: string };
   readonly progressDetail?: { readonly current?: number; readonly total?: number };
 }
 
@@ -221,7 +223,7 @@ export class Images {
     }
   }
 
-  #ask(assigned: Assigned, image: string, signal: AbortSignal): Promise<Readable> {
+  async #ask(assigned: Assigned, image: string, signal: AbortSignal): Promise<Readable> {
     const { name, version } = parseImageName(image);
     const path = `/images/create?fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(version)}`;
     const credentials = assigned.workload.container?.credentials;
@@ -229,7 +231,8 @@ export class Images {
     if (credentials === undefined || opening === undefined) {
       return this.#engine.open({ method: 'POST', path, signal, timeoutMs: agentLimits.imageAnswerMs });
     }
-    return callWithSecrets({ kind: 'pull', socket: this.#engine.socket, opening, path, credentials }, signal);
+    const call = { socket: this.#engine.socket, opening, path: await this.#engine.versioned(path) };
+    return callWithSecrets({ kind: 'pull', ...call, credentials }, signal);
   }
 }
 
@@ -245,8 +248,8 @@ async function followPull(
   let failure: string | undefined;
   const take = (line: string): void => {
     if (line.trim() === '') return;
-    const { id = '', error, progressDetail } = JSON.parse(line) as Progress;
-    failure ??= error;
+    const { id = '', error, errorDetail, progressDetail } = JSON.parse(line) as Progress;
+    failure ??= errorDetail?.message || error;
     const { current = 0, total = 0 } = progressDetail ?? {};
     if (total > 0) layers.set(id, { current, total });
     if (layers.size === 0 || performance.now() - reportedMs < agentLimits.imageNoteMs) return;

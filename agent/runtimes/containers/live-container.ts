@@ -3,6 +3,7 @@
 // The engine's wait endpoint is not used, because Podman 4.3 spends a thirtieth of a core on each container that is waited for.
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { isErrno } from '../../files.ts';
 import { agentLimits } from '../../limits.ts';
 import { isAlive } from '../process/process-table.ts';
@@ -19,6 +20,7 @@ const dyingMs = 2_000;
 
 /** The engine's description of a container. */
 export interface ContainerState {
+  readonly Id: string;
   readonly LogPath?: string;
   /** Its id. */
   readonly Image: string;
@@ -38,6 +40,7 @@ export interface ContainerState {
 }
 
 export interface LiveOptions {
+  readonly assigned: Assigned;
   readonly engine: Engine;
   readonly container: string;
   readonly handle: Handle;
@@ -52,6 +55,8 @@ export class LiveContainer {
   readonly #options: LiveOptions;
   /** Resolves when its exit status and all its output are known, or cannot be found out. */
   readonly over: Promise<void>;
+  /** It was asked to stop. */
+  isStopping = false;
   #isOver = false;
   #end: ContainerEnd | undefined;
   #isDropped = false;
@@ -67,6 +72,14 @@ export class LiveContainer {
 
   get container(): string {
     return this.#options.container;
+  }
+
+  get assigned(): Assigned {
+    return this.#options.assigned;
+  }
+
+  get run(): ContainerRun {
+    return this.#options.run;
   }
 
   get handle(): Handle {

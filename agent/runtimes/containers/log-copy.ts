@@ -18,6 +18,7 @@ export interface LogCopyOptions {
   readonly container: string;
   /** Podman's own log file, if the agent may read it (log-entries.ts). */
   readonly logPath: string | undefined;
+  readonly hasTerminal: boolean;
   readonly logFile: string;
   /** See log-position.ts. */
   readonly positionFile: string;
@@ -72,12 +73,13 @@ export class LogCopy {
   }
 
   async #entriesFrom({ second, place }: LogPosition, follow: boolean): Promise<AsyncIterable<Batch>> {
-    const { engine, container, logPath } = this.#options;
+    const { engine, container, logPath, hasTerminal } = this.#options;
     const { signal } = this.#following;
     if (logPath !== undefined) return entriesOfFile(logPath, place, follow ? signal : undefined);
     const query = `stdout=1&stderr=1&timestamps=1&since=${second}${follow ? '&follow=1' : ''}`;
     const path = `/containers/${container}/logs?${query}`;
-    return entriesOfStream(await engine.open({ path, isBackground: follow, ...(follow && { signal }) }));
+    const stream = await engine.open({ path, isBackground: follow, ...(follow && { signal }) });
+    return entriesOfStream(stream, hasTerminal);
   }
 
   /** `arrived`: P2 of log-position.ts. */

@@ -29,16 +29,33 @@ export interface Batch {
 
 const secondOf = (time: string): number => Math.floor(Date.parse(time) / 1_000) || 0;
 
-/** Each is a frame: `2026-12-22T12:20:47.411532077Z TEXT`. */
-export async function* entriesOfStream(stream: Readable): AsyncGenerator<Batch> {
+/** Each is a frame, or a line if the container has a terminal: `2026-12-22T12:20:47.411532077Z TEXT`. */
+export async function* entriesOfStream(stream: Readable, hasTerminal: boolean): AsyncGenerator<Batch> {
+  if (hasTerminal) return yield* entriesOfLines(stream);
   const frames = new Frames();
+  for await (const piece of stream)
+    yield { entries: frames.push(piece as Buffer).map(({ data }) => entryOf(data)) };
+}
+
+function entryOf(data: Buffer): Entry {
+  const end = data.indexOf(' ');
+  return { second: secondOf(data.toString('latin1', 0, end)), text: data.subarray(end + 1) };
+}
+
+/** A longer line is cut. */
+const lineCharsMax = 1_024 ** 2;
+
+async function* entriesOfLines(stream: Readable): AsyncGenerator<Batch> {
+  const batchOf = (lines: readonly string[]): Batch => ({
+    entries: lines.map((line) => entryOf(Buffer.from(line, 'latin1'))),
+  });
+  let rest = '';
   for await (const piece of stream) {
-    const entries = frames.push(piece as Buffer).map(({ data }) => {
-      const end = data.indexOf(' ');
-      return { second: secondOf(data.toString('latin1', 0, end)), text: data.subarray(end + 1) };
-    });
-    yield { entries };
+    const lines = (rest + (piece as Buffer).toString('latin1')).split('\n');
+    rest = (lines.pop() ?? '').slice(0, lineCharsMax);
+    yield batchOf(lines.map((line) => `${line}\n`));
   }
+  if (rest !== '') yield batchOf([rest]);
 }
 
 /** Interval for polling a file. */

@@ -187,7 +187,9 @@ export function variablesOf(
 ): Record<string, string> {
   const environment: Record<string, string> = { ...inherited, ...assigned.workload.env };
   for (const name of secretNamesOf(assigned.workload)) delete environment[name];
-  for (const [i, { name }] of assigned.workload.ports.entries()) {
+  for (const [i, { name, target }] of assigned.workload.ports.entries()) {
+    // In an app, as under Compose, the program chooses the port that `target` names.
+    if (assigned.workload.app !== undefined && target !== undefined) continue;
     const port = String(present(ports[name], 'every port of the workload was chosen'));
     if (i === 0) environment['PORT'] = port;
     environment[`PORT_${name.toUpperCase().replaceAll('-', '_')}`] = port;

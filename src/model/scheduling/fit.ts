@@ -8,6 +8,7 @@ import { mebibytes } from '../quantity.ts';
 import { specBytesOf } from '../services/references.ts';
 import { isReserving } from '../services/replica.ts';
 import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
+import { missingDevices } from './devices.ts';
 import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { isSchedulable } from './node.ts';
 import { hasAllLabels, missingLabels, unmetTerms } from './placement.ts';
@@ -148,6 +149,17 @@ const hasGpus: FitFilter = {
     `needs ${spec.placement.gpus ?? 0}, has ${free.gpus.length} free of ${status.capacity.gpus?.length ?? 0}`,
 };
 
+const hasDevices: FitFilter = {
+  name: 'devices',
+  concerns: ({ spec }) => spec.devices !== undefined,
+  check: ({ spec }, node) => spec.devices === undefined || missingDevices(spec, node).length === 0,
+  explain: (count) => `${count} node(s) lack the devices`,
+  detail: ({ spec }, node) => {
+    const missing = missingDevices(spec, node);
+    return missing.length === 0 ? 'has all' : `lacks ${missing.join(' ')}`;
+  },
+};
+
 const matchesWhere: FitFilter = {
   name: 'where',
   concerns: ({ spec }) => spec.placement.where !== undefined,
@@ -207,6 +219,7 @@ const fitFilters: readonly FitFilter[] = [
   hasRuntime,
   hasLabels,
   matchesWhere,
+  hasDevices,
   isApart,
   hasCpu,
   hasMemory,
@@ -266,6 +279,7 @@ export const fitKey = ({ metadata, spec }: Asking): string =>
     spec.resources,
     spec.placement,
     spec.everyNode,
+    spec.devices,
     isJob({ metadata, spec }),
     demandingFields(spec),
   ]);

@@ -1,13 +1,14 @@
-// What an agent detects about its machine besides cores and memory: GPUs, disks and runtimes.
+// What an agent detects about its machine besides cores and memory: GPUs, disks, devices and runtimes.
 
 import { z } from 'zod';
+import { devicesMax } from './devices.ts';
 
 export const gpuSchema = z.strictObject({
   id: z
     .string()
     .max(128)
     .describe(
-      'How replicas address it: the UUID for NVIDIA, otherwise the device file, such as /dev/dri/renderD128.',
+      'How replicas address it: the UUID for NVIDIA, jetson, or the device file, such as /dev/dri/renderD128.',
     ),
   vendor: z.enum(['nvidia', 'amd', 'intel', 'other']).describe('Its vendor.'),
   model: z.string().max(128).describe('Its name.'),
@@ -43,6 +44,8 @@ export const machineFactsSchema = z.strictObject({
     .array(runtimeVersionSchema)
     .max(64)
     .describe('Each version of each runtime; the default version comes first.'),
+  /** Only to peers with `apps`. */
+  devices: z.array(z.string().max(256)).max(devicesMax).optional(),
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
   lacks: z.array(z.string().max(256)).max(16).optional(),
 });

@@ -11,6 +11,11 @@ export const namespaceOptions = ['network', 'pid', 'ipc'] as const;
 export const joinedServiceOf = (mode: unknown): string | undefined =>
   typeof mode === 'string' ? /^service:(.+)$/.exec(mode)?.[1] : undefined;
 
+/** The services whose namespaces it shares. */
+export const joinedServicesOf = ({ container }: Program): readonly string[] => [
+  ...new Set(namespaceOptions.flatMap((option) => joinedServiceOf(container?.[option]) ?? [])),
+];
+
 /** The options that agents have without the capability `apps`. */
 const basicOptions: ReadonlySet<string> = new Set(['pull', 'credentials', 'user', 'healthcheck']);
 

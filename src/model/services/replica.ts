@@ -178,3 +178,6 @@ export const isReasonOfNode = (reason = ''): boolean =>
 
 /** In the message of an exited replica, separates the exit description from its last lines of output. */
 export const lastLinesHeading = '; it wrote last:\n';
+
+/** In the message of a running replica, begins a line about something that its node could not do as asked. */
+export const warningPrefix = 'warning: ';

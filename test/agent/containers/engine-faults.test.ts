@@ -37,7 +37,9 @@ async function play(
 ): Promise<{ readonly server: Server; readonly socket: string }> {
   const socket = join(temporaryDirectory(), 'engine.sock');
   const server = createServer(({ url = '' }, response) => {
-    const answer = Object.entries(answers).find(([path]) => url.startsWith(path))?.[1];
+    const answer = Object.entries({ '/_ping': saying('OK'), ...answers }).find(([path]) =>
+      url.startsWith(path),
+    )?.[1];
     if (answer === undefined) response.writeHead(404).end('{"message":"it is not there"}');
     else answer(response);
   });
@@ -56,7 +58,6 @@ const saying =
 
 test('an agent fetches the image of a service before a replica starts, and tells why it cannot', async () => {
   const { socket } = await play({
-    '/_ping': saying('OK'),
     '/containers/json': saying([]),
     '/images/create?fromImage=me%2Fweb&tag=3': saying({ error: 'manifest unknown' }),
   });
@@ -70,7 +71,6 @@ test('an agent fetches the image of a service before a replica starts, and tells
 
 test('a replica says that it waits for its image', async () => {
   const { socket } = await play({
-    '/_ping': saying('OK'),
     '/containers/json': saying([]),
     '/images/create': (response) => response.flushHeaders(),
   });
@@ -86,7 +86,6 @@ test('a start is guarded before the engine hears of it, and no longer once it ha
   let onAsked = (_response: ServerResponse): void => {};
   const asked = new Promise<ServerResponse>((resolve) => (onAsked = resolve));
   const { socket } = await play({
-    '/_ping': saying('OK'),
     '/info': saying({}),
     '/version': saying({}),
     '/containers/json': saying([]),
@@ -132,7 +131,6 @@ test('a hook that is ended while its container starts is stopped once it runs', 
 
 test('of a hook whose container cannot be made nothing is left', async () => {
   const { socket } = await play({
-    '/_ping': saying('OK'),
     '/containers/json': saying([]),
     '/images/': saying({}),
     '/containers/create': (response) => void response.writeHead(400).end('{"message":"no such folder"}'),
@@ -165,7 +163,9 @@ test('an upload that its user breaks off ends at the engine, too', async () => {
   const { server, socket } = await play({ '/files': () => {} });
   const data = new PassThrough();
   data.write('a part');
-  const answer = new Engine(() => socket).ask({ method: 'PUT', path: '/files', data });
+  const engine = new Engine(() => socket);
+  await engine.kind();
+  const answer = engine.ask({ method: 'PUT', path: '/files', data });
   await once(server, 'request');
   data.destroy();
   await expect(answer).rejects.toThrow(EngineGone);

@@ -37,6 +37,7 @@ const commands = [
   'sh',
   'sleep',
 ];
+const helperDirectories = ['/usr/libexec/podman', '/usr/lib/podman'];
 const more = ['stty', 'tail', 'tar', 'touch', 'true'];
 
 export const findProgram = (name: string): string | undefined =>
@@ -122,7 +123,7 @@ export class TestEngine {
 
   async remove(): Promise<void> {
     await this.stop();
-    this.podman('rm', '--all', '--force', '--time', '0');
+    this.podman('rm', '--all', '--force', '--depend', '--time', '0');
     this.#endMonitors();
     unmountBelow(this.directory);
     rmSync(this.directory, { recursive: true, force: true });
@@ -156,6 +157,27 @@ export class TestEngine {
     };
   }
 
+  /**
+   * All Podmans of root would share one DNS server, which listens in the network namespace of the first. So netavark gets another
+   * directory for it. Returns the directory of the wrapper.
+   */
+  #wrapNetavark(): string {
+    const directory = join(this.directory, 'helpers');
+    const netavark = helperDirectories.map((one) => join(one, 'netavark')).find((path) => existsSync(path));
+    mkdirSync(directory);
+    const script = `#!/bin/sh
+for word; do
+  shift
+  [ "$word" = /run/containers/networks ] && word='${directory}/state'
+  set -- "$@" "$word"
+done
+exec '${netavark}' "$@"
+`;
+    mkdirSync(join(directory, 'state'));
+    if (netavark !== undefined) writeFileSync(join(directory, 'netavark'), script, { mode: 0o755 });
+    return directory;
+  }
+
   async #prepare(): Promise<void> {
     // As much as this machine permits.
     const conf = `[containers]
@@ -164,6 +186,7 @@ default_ulimits = ["nofile=1024:1024", "nproc=1024:1024"]
 runtime = "runc"
 cgroup_manager = "cgroupfs"
 events_logger = "file"
+helper_binaries_dir = ${JSON.stringify([this.#wrapNetavark(), ...helperDirectories])}
 [network]
 network_config_dir = "${join(this.directory, 'networks')}"
 `;

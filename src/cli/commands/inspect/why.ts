@@ -6,7 +6,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import type { Job } from '../../../model/objects.ts';
 import { dependencyFailed, dependencyMissing } from '../../../model/services/dependencies.ts';
 import { isRevert, stoppedReason } from '../../../model/services/progress.ts';
-import { isWaiting } from '../../../model/services/replica.ts';
+import { isWaiting, warningPrefix } from '../../../model/services/replica.ts';
 import { sleepingReason } from '../../../model/services/sleep.ts';
 import { type JobWhy, whyJob } from '../../../views/explain/why-job.ts';
 import { type WhyUrl, whyUrl } from '../../../views/explain/why-url.ts';
@@ -211,7 +211,7 @@ const replicaColumns: readonly Column<ReplicaState>[] = [
   { title: 'REASON', cell: (one) => one.reason },
   {
     title: 'LAST FAILURE',
-    cell: (one) => (isWaiting(one) ? '' : (one.message.split('\n')[0] ?? '')),
+    cell: (one) => (isWaiting(one) || isWarning(one.message) ? '' : (one.message.split('\n')[0] ?? '')),
     isCut: true,
   },
 ];
@@ -222,13 +222,15 @@ const waits = (replicas: readonly ReplicaState[]): string =>
     .map(({ assignment, message }) => `  ${assignment}: ${printable(message)}\n`)
     .join('');
 
-/** The lines that failed replicas wrote last. */
+const isWarning = (line: string): boolean => line.startsWith(warningPrefix);
+
+/** The lines that failed replicas wrote last, and the warnings of running ones. */
 function lastWords(replicas: readonly ReplicaState[]): string {
   return replicas
     .flatMap(({ index, message }) =>
       message
         .split('\n')
-        .slice(1)
+        .filter((line, at) => at > 0 || isWarning(line))
         .map((line) => `  ${index} | ${printable(line)}\n`),
     )
     .join('');

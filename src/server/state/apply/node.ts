@@ -59,6 +59,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       runtimes: [...command.runtimes],
       ...(facts !== undefined && statusOfMachine(facts)),
       ...(overlay.level >= 3 && facts?.engineProblem !== undefined && { engineProblem: facts.engineProblem }),
+      ...(overlay.level >= 3 && facts?.devices !== undefined && { devices: facts.devices }),
       ...(overlay.level >= 3 && facts?.lacks !== undefined && { lacks: facts.lacks }),
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),

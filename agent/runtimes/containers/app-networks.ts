@@ -1,0 +1,128 @@
+// The private networks of apps: a bridge of the engine for each app on this node, with the engine's name resolution.
+//
+// N1. A network belongs to one agent, so several agents and clusters can share an engine.
+// N2. It exists while the app has a container here, or one is being created. That is read from the engine, so it also holds after a crash.
+// N3. Creations and removals take turns. Docker would create two networks of one name, and remove one whose containers have not started yet.
+
+import { messageOf } from '../../../src/lib/errors.ts';
+import { hash128 } from '../../../src/lib/hash.ts';
+import { closeBridge, forgetBridge } from './bridge-firewall.ts';
+import { labelNames } from './container-body.ts';
+import { agentFilter, listContainers } from './container-list.ts';
+import { type Engine, isStatus } from './engine.ts';
+import { podmanNamesProblem } from './podman-names.ts';
+
+interface Network {
+  readonly Name: string;
+  readonly Labels?: Readonly<Record<string, string>> | null;
+  readonly IPAM?: { readonly Config?: readonly { readonly Gateway?: string }[] | null };
+}
+
+export class AppNetworks {
+  readonly #engine: Engine;
+  readonly #agentId: string;
+  /** N2: one entry for each container that is being created. */
+  readonly #holds = new Set<{ readonly app: string }>();
+  /** N3. */
+  #turn: Promise<unknown> = Promise.resolve();
+
+  constructor(engine: Engine, agentId: string) {
+    this.#engine = engine;
+    this.#agentId = agentId;
+  }
+
+  nameOf(app: string): string {
+    return `orion-${app}-${this.#idOf(app)}`;
+  }
+
+  /** Keeps the network of `app`, if it has one, until `work` has ended. */
+  async hold<T>(app: string | undefined, work: () => Promise<T>): Promise<T> {
+    if (app === undefined) return work();
+    const hold = { app };
+    this.#holds.add(hold);
+    try {
+      return await work();
+    } finally {
+      this.#holds.delete(hold);
+    }
+  }
+
+  /** Creates the network unless it exists. Call within `hold`. Returns warnings for the user. */
+  provide(app: string): Promise<readonly string[]> {
+    return this.#inTurn(async () => {
+      if ((await this.#find(this.nameOf(app))) === undefined) await this.#create(app);
+      const firewall = await closeBridge(this.#bridgeOf(app));
+      // Docker has its own name resolution, and does not forward to its bridges.
+      if (!(await this.#engine.isPodman())) return [];
+      return [await podmanNamesProblem(this.#engine), firewall].filter((problem) => problem !== undefined);
+    });
+  }
+
+  /** The address of this node on a network of the engine. */
+  async gatewayOf(network: string): Promise<string | undefined> {
+    return (await this.#find(network))?.IPAM?.Config?.[0]?.Gateway;
+  }
+
+  /** N2. Throws EngineError or EngineGone. */
+  removeUnused(): Promise<void> {
+    return this.#inTurn(async () => {
+      const used = new Set([...this.#holds].map(({ app }) => app));
+      const path = `/networks?filters=${agentFilter(this.#agentId)}`;
+      const networks = await this.#engine.ask<readonly Network[]>({ path });
+      if (networks.length === 0) return;
+      for (const { Labels } of await listContainers(this.#engine, this.#agentId))
+        used.add(Labels[labelNames.app] ?? '');
+      for (const { Name, Labels } of networks) {
+        const app = Labels?.[labelNames.app] ?? '';
+        if (used.has(app) || Name !== this.nameOf(app)) continue;
+        await this.#engine.ask({ method: 'DELETE', path: `/networks/${Name}` });
+        await forgetBridge(this.#bridgeOf(app));
+      }
+    });
+  }
+
+  async #create(app: string): Promise<void> {
+    const body = {
+      Name: this.nameOf(app),
+      Driver: 'bridge',
+      CheckDuplicate: true,
+      Labels: { [labelNames.agent]: this.#agentId, [labelNames.app]: app },
+      Options: { 'com.docker.network.bridge.name': this.#bridgeOf(app) },
+    };
+    try {
+      await this.#engine.ask({ method: 'POST', path: '/networks/create', body });
+    } catch (error) {
+      const message = messageOf(error);
+      const hint = /address pool|free subnet/.test(message)
+        ? ': the engine has no address range left. Remove unused networks, or set smaller "default-address-pools" in /etc/docker/daemon.json, such as [{"base": "10.200.0.0/16", "size": 24}] (Podman: default_subnet_pools in containers.conf)'
+        : '';
+      throw new Error(`the network of the app ${app} cannot be created${hint} (${message})`, {
+        cause: error,
+      });
+    }
+  }
+
+  async #find(name: string): Promise<Network | undefined> {
+    try {
+      return await this.#engine.ask<Network>({ path: `/networks/${name}` });
+    } catch (error) {
+      if (isStatus(error, 404)) return undefined;
+      throw error;
+    }
+  }
+
+  /** The name of an interface has at most 15 characters. */
+  #bridgeOf(app: string): string {
+    return `orion${this.#idOf(app)}`;
+  }
+
+  #idOf(app: string): string {
+    return hash128(`${this.#agentId} ${app}`).slice(0, 10);
+  }
+
+  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+    const done = this.#turn.then(work);
+    this.#turn = done.catch(() => {});
+    return done;
+  }
+}

@@ -1,0 +1,109 @@
+// The network of a container, and the namespaces that it shares.
+//
+// O1. `container.network` decides. Without it, a container of an app is on the app's network, and one with a `target` port on the engine's
+//     default bridge. Any other uses the node's network, like a process: it reaches other services on loopback and listens on PORT itself.
+// O2. On a bridge, its declared ports are published on loopback only, for the proxy and the health checks.
+
+import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
+import type { Workload } from '../../../src/model/objects.ts';
+import { joinedServiceOf } from '../../../src/model/services/container-options.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { BodyPart } from './container-body.ts';
+import { type EngineKind, isPodmanBefore } from './engine.ts';
+
+type Ports = Readonly<Record<string, number>>;
+
+/** The ids of running containers, by the service that `service:NAME` names. */
+export type Owners = Readonly<Record<string, string>>;
+
+export interface NetworkOptions {
+  readonly assigned: Assigned;
+  readonly ports: Ports;
+  readonly engine: EngineKind;
+  /** The name of its app's network, if it is on that. */
+  readonly appNetwork: string | undefined;
+  /** The node's address as the container sees it. Needed only if `needsGateway`. */
+  readonly gateway: string | undefined;
+  readonly owners: Owners;
+  /** The names of services, as `HOST:IP`. On the node's network it has them from the node's own file. */
+  readonly serviceHosts: readonly string[];
+  /** A hook's container answers under no name of its service. */
+  readonly isHook: boolean;
+}
+
+/** O1: whether it is on a bridge. */
+export const hasOwnNetwork = ({ app, container, ports }: Workload): boolean =>
+  container?.network === undefined && (app !== undefined || ports.some(({ target }) => target !== undefined));
+
+/** The ports as seen inside the container. */
+export const innerPorts = ({ ports: declared }: Pick<Workload, 'ports'>, ports: Ports): Ports => ({
+  ...ports,
+  ...Object.fromEntries(
+    declared.flatMap(({ name, target }) => (target === undefined ? [] : [[name, target] as const])),
+  ),
+});
+
+export const needsGateway = ({ container }: Workload, engine: EngineKind): boolean =>
+  engine.podman !== undefined && (container?.extraHosts ?? container?.dns) !== undefined;
+
+export function networkPart(options: NetworkOptions): BodyPart {
+  const { assigned, owners, appNetwork } = options;
+  const { workload } = assigned;
+  const { network = 'host', pid, ipc, hostname } = workload.container ?? {};
+  const modeOf = (mode: string): string => {
+    const owner = joinedServiceOf(mode);
+    return owner === undefined ? mode : `container:${owners[owner]}`;
+  };
+  const ipcMode = ipc ?? (workload.app === undefined ? undefined : 'shareable');
+  const { host: resolver, warnings } = resolverPart(options);
+  const host = { ...resolver, PidMode: pid && modeOf(pid), IpcMode: ipcMode && modeOf(ipcMode) };
+  if (!hasOwnNetwork(workload))
+    return { config: { Hostname: hostname }, host: { ...host, NetworkMode: modeOf(network) } };
+  const PortBindings = bindingsOf(options);
+  const replica = `${assigned.service.replace('/', '-')}-${assigned.index}`.slice(0, 63);
+  return {
+    config: {
+      Hostname: options.isHook ? undefined : (hostname ?? replica),
+      ExposedPorts: Object.fromEntries(Object.keys(PortBindings).map((inner) => [inner, {}])),
+      NetworkingConfig: appNetwork && { EndpointsConfig: { [appNetwork]: { Aliases: aliasesOf(options) } } },
+    },
+    host: { ...host, NetworkMode: appNetwork, PortBindings },
+    warnings,
+  };
+}
+
+function aliasesOf({ assigned: { service, workload }, isHook }: NetworkOptions): readonly string[] {
+  const { aliases = [], hostname } = workload.container ?? {};
+  const names = [jobNameOf(service) ?? service, ...aliases, ...(hostname === undefined ? [] : [hostname])];
+  // Podman looks up the lower-case form of a name.
+  return isHook ? [] : [...new Set(names.map((name) => name.toLowerCase()))];
+}
+
+/** O2. A port of a workload does not declare its protocol, so both are published, such as `8080/tcp` and `8080/udp`. */
+function bindingsOf({ assigned: { workload }, ports }: NetworkOptions): Readonly<Record<string, object[]>> {
+  const inner = innerPorts(workload, ports);
+  const bindings: Record<string, object[]> = {};
+  for (const { name } of workload.ports) {
+    const binding = { HostIp: '127.0.0.1', HostPort: String(ports[name] ?? 0) };
+    for (const protocol of ['tcp', 'udp']) (bindings[`${inner[name]}/${protocol}`] ??= []).push(binding);
+  }
+  return bindings;
+}
+
+function resolverPart({ assigned, engine, appNetwork, gateway, serviceHosts }: NetworkOptions): BodyPart {
+  const { dns, dnsSearch, extraHosts: own = [] } = assigned.workload.container ?? {};
+  const node = (isPodmanBefore(engine, 5, 0) && gateway) || 'host-gateway';
+  const hosts = own.map((entry) => entry.replace(/:host-gateway$/, `:${node}`));
+  // With any entry of its own, Docker omits those of the node's file.
+  if (hasOwnNetwork(assigned.workload) || own.length > 0) hosts.push(...serviceHosts);
+  // Otherwise `db` would mean a host in one of these domains before it means the container.
+  const ownDomains = engine.podman !== undefined && appNetwork !== undefined ? ['dns.podman'] : [];
+  const DnsSearch = dnsSearch && [...ownDomains, ...dnsSearch];
+  const host = { Dns: dns, DnsSearch, ExtraHosts: hosts.length > 0 ? hosts : undefined };
+  if (dns === undefined || appNetwork === undefined || !isPodmanBefore(engine, 4, 4)) return { host };
+  // These versions would replace the DNS server that knows the names of the app.
+  return {
+    host: { ...host, Dns: [gateway, ...dns] },
+    warnings: ["Podman before 4.4 asks the node's DNS servers before those of container.dns"],
+  };
+}

@@ -1,0 +1,31 @@
+// The privileges of a container: capabilities and security options.
+
+import { readFileSync } from 'node:fs';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { BodyPart } from './container-body.ts';
+import type { EngineKind } from './engine.ts';
+
+/** Throws if a seccomp profile cannot be read. */
+export function securityPart({ workload, mountRules }: Assigned, engine: EngineKind): BodyPart {
+  const { privileged, capAdd = [], capDrop = [], securityOptions = [] } = workload.container ?? {};
+  const CapAdd = capAdd.map(capabilityOf);
+  const CapDrop = capDrop.map(capabilityOf);
+  const isDecided =
+    privileged === true || [...CapAdd, ...CapDrop].some((one) => ['ALL', 'MKNOD'].includes(one));
+  // A device file in a mount would give process services the disks of the node.
+  if (mountRules !== undefined && !isDecided) CapDrop.push('MKNOD');
+  const options = engine.podman === undefined ? forDocker(securityOptions) : { SecurityOpt: securityOptions };
+  return { host: { Privileged: privileged, CapAdd, CapDrop, ...options } };
+}
+
+const capabilityOf = (name: string): string => name.toUpperCase().replace(/^CAP_/, '');
+
+/** Docker leaves two options to its client: `systempaths`, and reading a seccomp profile. */
+function forDocker(options: readonly string[]): object {
+  const others = options.filter((option) => !/^systempaths[=:]unconfined$/.test(option));
+  const SecurityOpt = others.map((option) => {
+    const profile = /^seccomp[=:](\/.*)$/.exec(option)?.[1];
+    return profile === undefined ? option : `seccomp=${readFileSync(profile, 'utf8')}`;
+  });
+  return { SecurityOpt, ...(others.length < options.length && { MaskedPaths: [], ReadonlyPaths: [] }) };
+}
