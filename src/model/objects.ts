@@ -428,7 +428,7 @@ export const replicaReportShape = {
     .string()
     .optional()
     .describe(
-      'An upper-case code, such as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXIT_UNKNOWN, SET_NOT_SAVED, NODE_DOWN.',
+      'An upper-case code, such as CRASH_LOOP, UNHEALTHY, NOT_READY, SPAWN_FAILED, HOOK_FAILED, STOPPED, OOM, EXIT_UNKNOWN, SET_NOT_SAVED, VOLUME_MISSING, NODE_DOWN.',
     ),
   message: z.string().optional().describe('A description of the failure, with its last log lines.'),
 };

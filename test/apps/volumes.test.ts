@@ -100,7 +100,7 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
       ],
     };
     await lab.apply('reader', { jobs: [reader] });
-    expect((await lab.orion('run', 'reader')).stdout).toContain('seed');
+    expect((await lab.orion('run', 'reader', '--follow')).stdout).toContain('seed');
     await lab.apply('reader', { services: [] });
     const volume = JSON.parse((await lab.orion('get', 'volume', 'notes', '-o', 'json')).stdout) as Volume;
     expect(volume.status).toMatchObject({ phase: 'ready', node: 'pi-1' });
