@@ -15,24 +15,30 @@ import type { Node, Secret } from '../../../model/objects.ts';
 import { makeDirectories } from '../../../platform/fs/directories.ts';
 import { contextFileOf, type Environment } from '../../connection/context-file.ts';
 import { objectName } from '../../kinds.ts';
-import type { ComposeDraft } from '../../project/import/compose/compose.ts';
+import { type ComposeDraft, importCompose } from '../../project/import/compose/compose.ts';
+import type { LoadOptions } from '../../project/import/compose/load/project.ts';
 import type { Cluster, Stored } from '../../project/import/compose/translate/app.ts';
 import { findObject } from '../inspect/observe.ts';
 
 /** Keeps an app on the node that has its files. The value is the name of that node. */
 const nodeLabel = 'orion/node';
 
-export async function clusterOf(client: OrionClient): Promise<Cluster> {
+/** Imports a Compose project for the cluster of `client`. */
+export async function importFor(
+  client: OrionClient,
+  paths: readonly string[],
+  options: LoadOptions,
+): Promise<ComposeDraft> {
   const [{ mode }, settings, nodes] = await Promise.all([
     client.security(),
     client.listAll('settings'),
     client.listAll('nodes'),
   ]);
-  return {
+  return importCompose(paths, options, {
     isSecure: mode === 'locked',
     settings: new Set(settings.items.map(({ metadata }) => metadata.name)),
     localNodes: localNodesOf(nodes.items),
-  };
+  });
 }
 
 function localNodesOf(nodes: readonly Node[]): Cluster['localNodes'] {

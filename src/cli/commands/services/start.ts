@@ -19,7 +19,6 @@ import { programAt } from '../../project/detect/paths.ts';
 import type { Program } from '../../project/detect/program.ts';
 import { type PublishedPort, startedService } from '../../project/detect/service.ts';
 import { urlOf } from '../../project/detect/url.ts';
-import { importCompose } from '../../project/import/compose/compose.ts';
 import { isCompose } from '../../project/import/compose/file-names.ts';
 import {
   documentOfDraft,
@@ -33,7 +32,6 @@ import { findObject, objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
-import { clusterOf, prepareCluster } from './start-compose.ts';
 
 export class StartCommand extends FollowCommand {
   static override paths = [['start']];
@@ -142,7 +140,8 @@ export class StartCommand extends FollowCommand {
   async #startCompose(client: OrionClient): Promise<void> {
     const { names, name, profiles, envFiles, context } = this;
     const options = { name, profiles, envFiles, env: context.env, isExact: names.length > 1 };
-    const draft = importCompose(names, options, await clusterOf(client));
+    const { importFor, prepareCluster } = await import('./start-compose.ts');
+    const draft = await importFor(client, names, options);
     const say = (text: string): void => this.say(text);
     await this.#startImported(client, draft, () => prepareCluster(client, draft, { env: context.env, say }));
   }

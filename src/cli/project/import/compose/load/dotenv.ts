@@ -12,7 +12,7 @@ interface Options extends Omit<Scope, 'errorOf'> {
   readonly isRaw?: boolean;
 }
 
-const blank = /(?:\s+|#.*)/y;
+const blank = /(?:\s+|#[^\n]*)/y;
 const head = /(?:export[^\S\n]+)?([^=:\n]*)([=:]?)/y;
 const rawHead = /([^=\n]*)(=?)/y;
 const restOfLine = /[^\n]*/y;

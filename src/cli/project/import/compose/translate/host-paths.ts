@@ -19,7 +19,7 @@ export interface Mount {
 }
 
 const engineSocket = /\/(?:docker|podman)\.sock$/;
-const systemPath = /^\/(?:$|(?:dev|etc|lib|proc|run|sys|usr|var\/(?:run|log))(?:\/|$))/;
+const onEveryNode = /^\/(?:|etc|etc\/localtime|proc|sys|dev)$/;
 
 /** `orion start` sends a small read-only file that no node has, unless `maySend` is false. */
 export function hostMount(
@@ -44,8 +44,11 @@ export function hostMount(
     !field.text().startsWith('/') ||
     (app.project.directory !== '/' && isWithin(source, [app.project.directory]));
   if (!isBeside) {
-    if (place.readOnly === true && !systemPath.test(source))
-      draft.note(`${source} must exist on its node: orion creates no read-only source.`, 'mounts');
+    if (place.readOnly === true && !onEveryNode.test(source)) {
+      // Many Compose files mount /etc/timezone, which recent distributions lack.
+      const urgency = source === '/etc/timezone' ? 'check' : 'note';
+      draft.add(urgency, `${source} must exist on its node: orion creates no read-only source.`, 'mounts');
+    }
     return mount;
   }
   const content = contentAt(source);

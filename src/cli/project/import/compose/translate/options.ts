@@ -128,8 +128,11 @@ function setDevices({ service, draft, placement }: Member): void {
     if (others !== '')
       draft.say(`Left out: the GPU capabilities ${others}. Set NVIDIA_DRIVER_CAPABILITIES in env.`);
   }
-  if (service.get('runtime')?.content === 'nvidia' && service.get('runtime')?.text() && wanted.length === 0)
-    wanted.push('all');
+  const runtime = service.get('runtime');
+  if (runtime?.content === 'nvidia') {
+    runtime.accept();
+    if (wanted.length === 0) wanted.push('all');
+  }
   const gpus = wanted.reduce<number>((sum, one) => sum + (typeof one === 'number' ? one : 1), 0);
   if (gpus === 0) return;
   placement['gpus'] = gpus;

@@ -4,8 +4,8 @@ import { addressesOverlap, canonicalAddress } from '../../../../../model/network
 import type { Field } from '../load/field.ts';
 import type { App, Member, Port } from './app.ts';
 
-/** Each port costs a socket on every node. */
-const rangePortsMax = 256;
+/** Of one service. Each port costs a socket on every node. */
+const portsMax = 512;
 
 export function setPorts(member: Member, app: App): void {
   const { service, draft, container } = member;
@@ -19,7 +19,7 @@ export function setPorts(member: Member, app: App): void {
   for (const item of exposed?.items() ?? []) {
     const [range = '', protocol = 'tcp'] = item.text().split('/');
     const targets = numbersOf(item.part(range));
-    if (targets.length <= rangePortsMax && isProtocol(protocol))
+    if (member.ports.length + targets.length <= portsMax && isProtocol(protocol))
       for (const target of targets) portAt(member, target, protocol);
     else draft.note(`Left out: expose: ${item.text()}. The containers of this app reach every port anyway.`);
   }
@@ -40,9 +40,9 @@ function addPublished(member: Member, { members }: App, item: Field): void {
   const protocol = item.get('protocol')?.text().toLowerCase() ?? 'tcp';
   const address = addressOf(item.get('host_ip'));
   const written = `${target.text()}/${protocol}`;
-  if (targets.length > rangePortsMax || !isProtocol(protocol)) {
+  if (ports.length + targets.length > portsMax || !isProtocol(protocol)) {
     return draft.todo(
-      `Left out: the ports ${written}. orion publishes TCP and UDP, up to ${rangePortsMax} ports in a range: use container.network: host.`,
+      `Left out: the ports ${written}. orion publishes TCP and UDP, up to ${portsMax} ports for a service: use container.network: host.`,
     );
   }
   if (numbers.length === 0) {
