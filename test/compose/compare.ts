@@ -1,6 +1,7 @@
 // Compares a parsed manifest with the project that Compose resolved. It uses no code of the import: each key of a Compose
 // service is either equal to what the manifest stores, or a comment on that service or on the file names it.
 
+import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { Manifest, ManifestService } from '../../src/model/command.ts';
 import { askedIn } from '../../src/model/manifest/manifest.ts';
@@ -141,7 +142,7 @@ class Comparison {
     );
   }
 
-  /** `word`: what a comment must contain to explain a difference. */
+  /** `word`: what a comment must contain to explain a difference; NUL if no comment may. */
   #same(key: string, expected: unknown, actual: unknown, word = key): void {
     const plain = (value: unknown): unknown =>
       value === undefined ? value : JSON.parse(JSON.stringify(value));
@@ -155,7 +156,7 @@ class Comparison {
     key: string,
     expected: ReadonlyMap<string, string>,
     actual: readonly string[],
-    extra = (_: string): string => '\0',
+    extra: (item: string) => string = () => '\0',
   ): void {
     for (const [item, word] of expected)
       this.#same(
@@ -215,10 +216,9 @@ class Comparison {
     const policy = textOf(long ?? short ?? 'no').replace(/^(unless-stopped|any)$/, 'always');
     this.#same('restart', policy.replace(/^(no|none)$/, 'never'), spec.restart);
     this.#same('one-shot step', isStep, spec.restart === 'never', '\0');
-    const joined = [spec.container?.network, spec.container?.pid, spec.container?.ipc];
+    const joined = new Set([spec.container?.network, spec.container?.pid, spec.container?.ipc]);
     const needed = Object.keys(mapOf(this.#take('depends_on'))).filter(
-      (other) =>
-        spec.dependsOn?.includes(nameOf(other)) === true || !joined.includes(`service:${nameOf(other)}`),
+      (other) => spec.dependsOn?.includes(nameOf(other)) === true || !joined.has(`service:${nameOf(other)}`),
     );
     this.#sameItems(
       'depends_on',
@@ -394,7 +394,10 @@ class Comparison {
     const { project, nameOf } = this.#subject;
     const expected = new Map<string, string>();
     const add = (source: string, target: Json | undefined, isReadOnly: boolean, word: string): void => {
-      expected.set(`${source.replace(/(?<=.)\/$/, '')} at ${textOf(target)}${isReadOnly ? ' ro' : ''}`, word);
+      expected.set(
+        `${posix.normalize(source).replace(/(?<=.)\/$/, '')} at ${textOf(target)}${isReadOnly ? ' ro' : ''}`,
+        word,
+      );
     };
     const tmpfs = listOf(this.#take('tmpfs')).map(textOf);
     for (const { type, source, target, read_only: readOnly, ...others } of listOf(this.#take('volumes')).map(
@@ -430,7 +433,7 @@ class Comparison {
         this.#same('external volume', source, undefined, 'external volume');
       for (const [option, value] of Object.entries(options)) {
         if (option !== 'create_host_path')
-          this.#same(`volumes.${option}`, value, undefined, value === true ? option : `${textOf(value)}`);
+          this.#same(`volumes.${option}`, value, undefined, value === true ? option : textOf(value));
       }
     }
     for (const one of tmpfs)

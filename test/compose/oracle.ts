@@ -10,7 +10,7 @@ export interface JsonMap {
   readonly [key: string]: Json | undefined;
 }
 
-export type Verdict =
+type Verdict =
   | { readonly kind: 'accepted'; readonly project: JsonMap }
   | { readonly kind: 'refused'; readonly why: string };
 

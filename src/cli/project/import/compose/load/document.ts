@@ -51,8 +51,8 @@ export function fieldOf(
       return new Field(new Map(entries), place, { tag });
     }
     const written = document.writtenAt(path);
-    const text =
-      written === undefined ? String(value as string) : given === undefined ? plainText(written) : written;
+    const source = written ?? (typeof value === 'string' ? value : JSON.stringify(value));
+    const text = written !== undefined && given === undefined ? plainText(written) : source;
     const filled = interpolate(text, {
       valueOf: (name) => origin.variables.get(name),
       whenUnset,

@@ -60,11 +60,11 @@ export function setLifecycle(member: Member, app: App, steps: ReadonlySet<string
   if (replicas !== 1) draft.set('replicas', replicas);
   const mode = service.get('deploy')?.get('mode')?.text() ?? 'replicated';
   if (mode !== 'replicated') draft.say(`Left out: deploy.mode: ${mode}. An app runs on one node.`);
-  setRestart(member, steps.has(title));
+  setRestart(member, app, steps.has(title));
   setDependencies(member, app, steps);
 }
 
-function setRestart({ service, draft }: Member, isStep: boolean): void {
+function setRestart({ service, draft }: Member, { members }: App, isStep: boolean): void {
   const short = service.get('restart')?.text();
   const written = service.get('deploy')?.get('restart_policy')?.get('condition')?.text() ?? short;
   const isOff = written === undefined || /^(?:no|none|false|)$/.test(written);
@@ -77,7 +77,12 @@ function setRestart({ service, draft }: Member, isStep: boolean): void {
     if (!isOff)
       draft.say(`Left out: restart: ${written}. If it fails: orion restart ${draft.name}`, 'restart');
   } else if (written === undefined) {
-    draft.note('It has no restart policy in Compose. orion restarts it whenever it exits.');
+    // Among services that have a policy, one without is probably meant to exit.
+    const isException = [...members.values()].some((other) => other.service.get('restart') !== undefined);
+    draft.add(
+      isException ? 'check' : 'note',
+      'It has no restart policy in Compose. orion restarts it whenever it exits; a one-shot step needs the policy never.',
+    );
   } else if (isOff || written.startsWith('on-failure')) {
     draft.set('restart', 'on-failure');
     if (written !== 'on-failure') {

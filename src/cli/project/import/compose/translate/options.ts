@@ -80,11 +80,13 @@ export function setOptions(member: Member, { project, members }: App): void {
   setDevices(member);
 }
 
+const coresOf = (field: Field | undefined): number | undefined =>
+  (field && Math.round(field.number() * 1_000) / 1_000) || undefined;
+
 function setResources({ service, draft }: Member): void {
   const resources = service.get('deploy')?.get('resources');
   const [most, least] = [resources?.get('limits'), resources?.get('reservations')];
-  const coresOf = (field: Field | undefined): number | undefined =>
-    (field && Math.round(field.number() * 1_000) / 1_000) || undefined;
+
   const limits = withoutAbsent({
     cpu: coresOf(most?.get('cpus') ?? service.get('cpus')),
     memory: sizeOf(most?.get('memory') ?? service.get('mem_limit')),

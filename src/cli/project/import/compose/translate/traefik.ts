@@ -64,9 +64,14 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
       );
     }
   }
-  const middlewares = below(new Map([...own.values()].flatMap((labels) => [...labels])), 'http.middlewares.');
+  const middlewares = below(
+    new Map([...own.values()].flatMap((labels) => Array.from(labels))),
+    'http.middlewares.',
+  );
   for (const [member, labels] of own) if (labels.size > 0) addRoutesOf(app, member, labels, middlewares);
 }
+
+const strictness = ({ options }: Router): number => Number('allow' in options) * 2 + Number('tls' in options);
 
 function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Labels): void {
   const { draft } = member;
@@ -84,8 +89,7 @@ function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Labe
   draft.note("Traefik's labels are replaced by spec.routes.");
   const closed = routers.filter(({ guards }) => guards.length > 0);
   // Of two routers for one place, such as for HTTP and HTTPS, the stricter one counts.
-  const strictness = ({ options }: Router): number =>
-    Number('allow' in options) * 2 + Number('tls' in options);
+
   for (const router of routers.toSorted((a, b) => strictness(b) - strictness(a))) {
     const { name, options } = router;
     const target = problemOf(router, closed) ?? targetOf(member, labels, all.get(`${name}.service`));
@@ -172,9 +176,12 @@ function targetOf({ ports }: Member, labels: Labels, service: string | undefined
   return Number.isInteger(port) && port > 0 ? port : 'the file does not name its port: add it to expose.';
 }
 
+const isWeb = (entryPoint: string): boolean => /^(?:web|http)$/i.test(entryPoint);
+const isSecure = (entryPoint: string): boolean => /^(?:web-?secure|https)$/i.test(entryPoint);
+
 function routerOf(name: string, labels: Labels, middlewares: Labels): Router {
   const entryPoints = listIn(labels.get('entrypoints'));
-  const isWeb = (one: string): boolean => /^(?:web|http)$/i.test(one);
+
   const isPlain = entryPoints.length > 0 && entryPoints.every(isWeb);
   const router: Router = {
     name,
@@ -186,7 +193,6 @@ function routerOf(name: string, labels: Labels, middlewares: Labels): Router {
     dropped: [],
   };
 
-  const isSecure = (one: string): boolean => /^(?:web-?secure|https)$/i.test(one);
   const hasTls = labels.get('tls') !== 'false' && [...labels.keys()].some((key) => key.startsWith('tls'));
   if (hasTls || (entryPoints.length > 0 && entryPoints.every(isSecure))) router.options['tls'] = 'auto';
   // Another entry point may listen on a private address, and TLS options may ask for client certificates.
