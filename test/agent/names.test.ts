@@ -11,6 +11,7 @@ import { rulesOf, type ServicePorts } from '../../agent/network/names/rules.ts';
 import { ServiceNames } from '../../agent/network/names/service-names.ts';
 import { labelNames } from '../../agent/runtimes/containers/container-body.ts';
 import { Engine } from '../../agent/runtimes/containers/engine.ts';
+import type { NetworkRowOf } from '../../src/model/network/network-rows.ts';
 import { routedAddressOf, urlOfService } from '../../src/model/network/service-address.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
@@ -87,11 +88,11 @@ test('only the hosts file that the engine has made for a container is written', 
 });
 
 test('a published number keeps its port when it is also the target of another', () => {
-  const ports = [
+  const ports: NetworkRowOf['service']['ports'] = [
     { name: 'b', protocol: 'tcp', port: 9_090, aliases: [8_080] },
     { name: 'a', protocol: 'tcp', port: 8_080, aliases: [80] },
-  ] as const;
-  const rules = rulesOf(new Map([['web', ports.map((one) => ({ ...one, aliases: [...one.aliases] }))]]));
+  ];
+  const rules = rulesOf(new Map([['web', ports]]));
   const translations = rules
     .split(routedAddressOf('web'))
     .flatMap((text) => /^ \. (\d+ : \d+)/.exec(text)?.[1] ?? []);
@@ -104,7 +105,7 @@ const services = (...names: readonly string[]): ServicePorts =>
 function startNames() {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
-  const step = () => vi.fn((_?: unknown) => Promise.resolve());
+  const step = () => vi.fn<() => Promise<void>>().mockResolvedValue();
   const machine = { route: step(), writeHosts: step(), remove: step() };
   const updateContainers = step();
   const names = new ServiceNames({ machine, updateContainers, onChange: () => {}, log: () => {} });

@@ -168,6 +168,20 @@ describe.skipIf(!canRunApps)('names and addresses', () => {
     }
   });
 
+  test("the containers and jobs of an app reach other services, and others reach the app's declared ports", async () => {
+    const command = ['sh', '-c', 'wget -qO- $ORION_URL_DB http://db.orion:5432 http://member.orion'];
+    await lab.apply('app', {
+      together: true,
+      services: [{ name: 'member', image, ports: [{ name: 'web', target: 80 }], ...on('pi-2') }],
+      jobs: [{ name: 'report', image, command, dependsOn: ['db', 'member'], ...on('pi-2') }],
+    });
+    expect(await untilFetched(first.box, 'http://member.orion/')).toBe('hello\n');
+    await untilFetched(second.box, 'http://member.orion/');
+    expect(await wget('member', 'http://db.orion:5432')).toBe('rows\n');
+    const { exitCode, stdout } = await lab.orion('run', 'report', '-f');
+    expect([exitCode, stdout.match(/rows|hello/g)]).toEqual([0, ['rows', 'rows', 'hello']]);
+  });
+
   test('a container that already runs gets the names of later services, and loses those of deleted ones', async () => {
     await lab.apply('tasks', {
       services: [processService('later', [{ name: 'tcp', port: 7_000 }, udpPort], 'pi-1')],

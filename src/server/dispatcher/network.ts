@@ -4,7 +4,7 @@ import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
 import { parseNetworkKey } from '../../model/network/network-rows.ts';
-import { servicePorts } from '../../model/network/published-ports.ts';
+import { type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { resultOf } from '../../model/services/progress.ts';
@@ -93,25 +93,34 @@ export function withUrls(assigned: Assigned, view: Pick<View, 'services' | 'tabl
   return { ...assigned, urls: Object.fromEntries(urls) };
 }
 
-function portsOf(service: Service | undefined): NetworkRowOf['service']['ports'] {
+type PortRow = NetworkRowOf['service']['ports'][number];
+
+function portsOf(service: Service | undefined): PortRow[] {
   const taken = new Set<string>();
   return (service === undefined ? [] : servicePorts(service.spec)).map((asked, position) => {
-    const { name, protocol, publish, address } = asked;
     // Ports may share a published number at different addresses.
-    const port = portOnAddress(taken.has(`${protocol} ${publish}`) ? {} : asked, position);
-    taken.add(`${protocol} ${publish}`);
-    const aliases = [...new Set([asked.target, asked.port])].flatMap((one) =>
-      one === undefined || one === port ? [] : one,
-    );
-    return {
-      name,
-      protocol,
-      port,
-      ...(publish !== undefined &&
-        (address === undefined ? { publish } : { only: { address, port: publish } })),
-      ...(aliases.length > 0 && { aliases }),
-    };
+    const key = `${asked.protocol} ${asked.publish}`;
+    const port = portOnAddress(taken.has(key) ? {} : asked, position);
+    taken.add(key);
+    return portRow(asked, port);
   });
+}
+
+function portRow(
+  { name, protocol, target, port: fixed, publish, address }: ServicePort,
+  port: number,
+): PortRow {
+  const aliases = [...new Set([target, fixed])]
+    .filter((one) => one !== undefined)
+    .filter((one) => one !== port);
+  return {
+    name,
+    protocol,
+    port,
+    ...(publish !== undefined &&
+      (address === undefined ? { publish } : { only: { address, port: publish } })),
+    ...(aliases.length > 0 && { aliases }),
+  };
 }
 
 function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | undefined {
