@@ -62,9 +62,11 @@ test.skipIf(!canHost)(
       });
 
     // Killed when its services run, and so hold the ports: the next one begins anew.
-    await first.type(
-      'orion cluster init & while [ ! -e /run/units/orion-peer.service ]; do sleep 0.1; done; kill -9 $!',
+    await type(
+      first,
+      'orion cluster init & while [ ! -e /run/units/orion-peer.service ] && kill -0 $!; do sleep 0.1; done; kill -9 $!',
     );
+    typed = 0;
 
     const startMs = performance.now();
     const second2 = tokenIn(await type(first, 'orion cluster init'));
