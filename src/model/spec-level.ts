@@ -1,6 +1,7 @@
 // The feature level that the fields of a service need (level.ts).
 
 import { type CommandBody, commandLevels } from './command.ts';
+import { isInterval } from './jobs/cron-forms.ts';
 import { firstLevel } from './level.ts';
 import { sectionsLevel } from './manifest/sections.ts';
 import type { JobSpec, ServiceSpec } from './objects.ts';
@@ -44,6 +45,9 @@ const listsLevel = 2;
 const jobLevels = { app: 3, volumes: 3, devices: 3, dependsOn: 3 } as const satisfies Partial<
   Record<keyof JobSpec, number>
 >;
+
+/** Older peers cannot compute the ticks of `@every`. */
+const scheduleLevel = ({ schedule = [] }: JobSpec): number => (schedule.some(isInterval) ? 3 : firstLevel);
 
 /** Of `orion restart --pull`. */
 const pullLevel = 3;
@@ -105,7 +109,13 @@ export function levelOf(body: CommandBody): number {
     .flatMap(({ jobs = [] }) => jobs)
     .reduce(
       (level, { spec }) =>
-        Math.max(level, levelIn(spec, jobLevels), appOptionsLevel(spec), containerLevel(spec)),
+        Math.max(
+          level,
+          levelIn(spec, jobLevels),
+          scheduleLevel(spec),
+          appOptionsLevel(spec),
+          containerLevel(spec),
+        ),
       ofLists,
     );
   const ofSections = body.manifests.map(({ sections }) => sectionsLevel(sections));

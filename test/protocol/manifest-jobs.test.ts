@@ -64,6 +64,46 @@ test('a rare date is a valid schedule', () => {
   expect(issuesOf({ schedule: '0 0 29 2 +MON' })).toBe('none');
 });
 
+test.each([
+  ['0/5 * * * *', { schedule: ['*/5 * * * *'] }],
+  [
+    '10/20 5/15,7 1/6 2/10 FEB/3 Monday/2',
+    { schedule: ['10-59/20 5-59/15,7 1-23/6 2-31/10 FEB-12/3 MON-6/2'] },
+  ],
+  ['0 9 * january,May Monday-friday', { schedule: ['0 9 * JAN,May MON-FRI'] }],
+  ['CRON_TZ=Europe/Berlin 0 3 * * *', { schedule: ['0 3 * * *'], timeZone: 'Europe/Berlin' }],
+  ['TZ=UTC @daily', { schedule: ['@daily'] }],
+])('%s is stored in a form that every release reads', (schedule, fields) => {
+  expect(parsed({ schedule })).toEqual(parsed(fields));
+  expect(parsed({ schedule })[0]?.jobs?.[0]?.spec).toMatchObject(fields);
+  expect(levelOf(applyingJobs({ a: { schedule } }))).toBe(2);
+});
+
+test.each([
+  ['@every 90m', 90 * 60],
+  ['@every 7h', 7 * 3_600],
+  ['@every 1d1m30s', 86_490],
+])(
+  '%s keeps its distance across midnight and the start of summer time, and needs level 3',
+  (expression, seconds) => {
+    const spec = { schedule: [expression], timeZone: 'Europe/Berlin' };
+    const interval = { fromMs: Date.parse('2026-03-27'), toMs: Date.parse('2026-03-31') };
+    const ticks = ticksBetween(spec, interval, 100);
+    expect(new Set(ticks.slice(1).map((tick, at) => tick - (ticks[at] ?? 0)))).toEqual(
+      new Set([seconds * 1_000]),
+    );
+    expect(lastTicksBetween(spec, interval, 100)).toEqual(ticks);
+    expect(levelOf(applyingJobs({ a: spec }))).toBe(3);
+  },
+);
+
+test('day and weekday each suffice, unless the weekday has a +', () => {
+  const january = { fromMs: Date.parse('2026-01-01'), toMs: Date.parse('2026-01-14') };
+  const days = (expression: string): number[] =>
+    ticksBetween({ schedule: [expression] }, january, 9).map((tick) => new Date(tick).getUTCDate());
+  expect([days('0 0 2,5 * MON'), days('0 0 2,5 * +MON')]).toEqual([[2, 5, 12], [5]]);
+});
+
 test('jobs need level 2', () => {
   expect([levelOf(applyingJobs({})), levelOf(applyingJobs({ a: {} }))]).toEqual([1, 2]);
 });
@@ -71,6 +111,11 @@ test('jobs need level 2', () => {
 test.each([
   [{ schedule: '61 * * * *' }, '.schedule: Invalid value for minute: 61; write'],
   [{ schedule: ['@daily', '* * *'] }, '.schedule[1]: write [SECOND] MINUTE'],
+  [{ schedule: '@every 500ms' }, '.schedule: write an interval'],
+  [{ schedule: '@every 0m' }, '.schedule: write an interval'],
+  [{ schedule: 'TZ=Mars/Olympus @daily' }, '.schedule: unknown time zone'],
+  [{ schedule: 'TZ=Asia/Tokyo @daily', timeZone: 'UTC' }, '.schedule: a job has one time zone'],
+  [{ schedule: ['TZ=Asia/Tokyo @daily', '@weekly'] }, '.schedule: a job has one time zone'],
   [{ schedule: '@reboot' }, '.schedule: write'],
   [{ schedule: '2030-01-01T00:00:00' }, '.schedule: write'],
   [{ schedule: '0 0 31 2 *' }, '.schedule: this date never comes'],

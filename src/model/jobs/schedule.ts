@@ -4,6 +4,7 @@
 import { Cron } from 'croner';
 import { messageOf } from '../../lib/errors.ts';
 import type { JobSpec } from '../objects.ts';
+import { intervalMsOf, isInterval, plainExpression, zoneIn } from './cron-forms.ts';
 
 export type Schedule = Pick<JobSpec, 'schedule' | 'timeZone'>;
 
@@ -21,21 +22,34 @@ const cronOf = (expression: string, timezone: string | undefined): Cron =>
     ...(timezone === undefined ? { utcOffset: 0 } : { timezone }),
   });
 
+/** The ticks next to a moment, which is not one of them. */
+interface Ticks {
+  readonly after: (date: Date) => Date | null;
+  readonly before: (date: Date) => Date | undefined;
+}
+
+/** An interval counts from 1970, so every leader computes the same ticks, whenever the job was created. */
+function ticksOf(expression: string, timeZone: string | undefined): Ticks {
+  const everyMs = intervalMsOf(expression);
+  if (everyMs !== undefined) {
+    return {
+      after: (date) => new Date((Math.floor(date.getTime() / everyMs) + 1) * everyMs),
+      before: (date) => new Date((Math.ceil(date.getTime() / everyMs) - 1) * everyMs),
+    };
+  }
+  const cron = cronOf(expression, timeZone);
+  return { after: (date) => cron.nextRun(date), before: (date) => cron.previousRuns(1, date)[0] };
+}
+
 /** The first `max` ticks of the interval, in order. */
 export function ticksBetween(
   { schedule = [], timeZone }: Schedule,
   { fromMs, toMs }: Interval,
   max: number,
 ): number[] {
-  const ticks = schedule.flatMap((expression) => {
-    const cron = cronOf(expression, timeZone);
-    return walk(
-      fromMs,
-      max,
-      (date) => cron.nextRun(date),
-      (tick) => tick <= toMs,
-    );
-  });
+  const ticks = schedule.flatMap((expression) =>
+    walk(fromMs, max, ticksOf(expression, timeZone).after, (tick) => tick <= toMs),
+  );
   return inOrder(ticks).slice(0, max);
 }
 
@@ -46,15 +60,9 @@ export function lastTicksBetween(
   max: number,
 ): number[] {
   const nextSecond = Math.floor(toMs / 1_000) * 1_000 + 1_000;
-  const ticks = schedule.flatMap((expression) => {
-    const cron = cronOf(expression, timeZone);
-    return walk(
-      nextSecond,
-      max,
-      (date) => cron.previousRuns(1, date)[0],
-      (tick) => tick > fromMs,
-    );
-  });
+  const ticks = schedule.flatMap((expression) =>
+    walk(nextSecond, max, ticksOf(expression, timeZone).before, (tick) => tick > fromMs),
+  );
   return inOrder(ticks).slice(-max);
 }
 
@@ -77,10 +85,18 @@ function walk(
 const inOrder = (ticks: readonly number[]): number[] => [...new Set(ticks)].sort((a, b) => a - b);
 
 const form =
-  'write [SECOND] MINUTE HOUR DAY MONTH WEEKDAY, as "0 3 * * *", or @hourly, @daily, @weekly, @monthly or @yearly';
+  'write [SECOND] MINUTE HOUR DAY MONTH WEEKDAY, as "0 3 * * *", or @every 5m, @hourly, @daily, @weekly, @monthly or @yearly';
 
-/** Why `expression` is not valid; undefined when it is. */
-export function scheduleProblem(expression: string): string | undefined {
+/** Why the expression `written` is not valid; undefined when it is. */
+export function scheduleProblem(written: string): string | undefined {
+  const zone = zoneIn(written);
+  const ofZone = zone === undefined ? undefined : timeZoneProblem(zone);
+  if (ofZone !== undefined) return ofZone;
+  const expression = plainExpression(written);
+  if (isInterval(expression)) {
+    const hint = 'write an interval in whole d, h, m and s, such as @every 90m or @every 1h30m';
+    return intervalMsOf(expression) === undefined ? hint : undefined;
+  }
   // croner would take a text with a colon for a single date.
   if (!/^(@[a-z]+|[^\s:]{1,200}(\s+[^\s:]{1,200}){4,5})$/i.test(expression.trim())) return form;
   try {

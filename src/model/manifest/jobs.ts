@@ -2,6 +2,7 @@
 
 import { jobLimits } from '../../lib/limits.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
+import { plainExpression, zoneIn } from '../jobs/cron-forms.ts';
 import { jobShape } from '../jobs/job-schema.ts';
 import { isolationOf, jobDefaults, overlapOf } from '../jobs/jobs.ts';
 import { scheduleProblem, timeZoneProblem } from '../jobs/schedule.ts';
@@ -49,6 +50,15 @@ export function jobIssues(job: Raw): readonly RuleIssue[] {
       add(expressions.length === 1 ? ['schedule'] : ['schedule', at], scheduleProblem(expression));
   }
   if (typeof timeZone === 'string') add(['timeZone'], timeZoneProblem(timeZone));
+  const zones = expressions.map(
+    (one) => (typeof one === 'string' ? zoneIn(one) : undefined) ?? timeZone ?? 'UTC',
+  );
+  if (new Set([...zones, ...(timeZone === undefined ? [] : [timeZone])]).size > 1) {
+    add(
+      ['schedule'],
+      'a job has one time zone: write it as timeZone, or as the same CRON_TZ in every expression',
+    );
+  }
   for (const field of ['timeZone', 'startWithinSeconds']) {
     if (schedule === undefined && job[field] !== undefined)
       add([field], 'it applies to a schedule: add one, or remove it');
@@ -82,5 +92,7 @@ export function storedJobFields(job: OwnFields): OwnFields {
     value !== undefined &&
     value !== defaults[key] &&
     !(Array.isArray(value) && value.length === 0);
-  return Object.fromEntries(Object.entries({ ...job, after: [...new Set(after)] }).filter(isStored));
+  const timeZone = job.timeZone ?? zoneIn(schedule?.[0] ?? '');
+  const fields = { ...job, schedule: schedule?.map(plainExpression), timeZone, after: [...new Set(after)] };
+  return Object.fromEntries(Object.entries(fields).filter(isStored));
 }

@@ -2,6 +2,7 @@
 // starting it again keeps every value that the user does not override.
 
 import { OrionError } from '../../../lib/errors.ts';
+import { zoneIn } from '../../../model/jobs/cron-forms.ts';
 import { scheduleProblem, timeZoneProblem } from '../../../model/jobs/schedule.ts';
 import { askedInJob } from '../../../model/manifest/manifest.ts';
 import type { Job } from '../../../model/objects.ts';
@@ -13,7 +14,7 @@ import { keptFields } from './service.ts';
 interface JobWishes {
   readonly name: string;
   readonly schedule: readonly string[];
-  /** Default: that of the existing job, or of this machine, as with cron. */
+  /** Default: that in the schedule, of the existing job, or of this machine, as with cron. */
   readonly timeZone: string | undefined;
   readonly env: Readonly<Record<string, string>>;
 }
@@ -28,7 +29,7 @@ export function startedJob(
     name,
     schedule,
     env,
-    timeZone = existing === undefined ? localTimeZone() : timeZoneOf(existing),
+    timeZone = zoneIn(schedule[0] ?? '') ?? (existing === undefined ? localTimeZone() : timeZoneOf(existing)),
   } = wishes;
   for (const expression of schedule) check(`--every "${expression}"`, scheduleProblem(expression));
   check(`--time-zone "${timeZone}"`, timeZoneProblem(timeZone));
@@ -49,7 +50,7 @@ export function startedJob(
 }
 
 /** UTC if `TZ` names no zone. */
-function localTimeZone(): string {
+export function localTimeZone(): string {
   const { timeZone } = Intl.DateTimeFormat().resolvedOptions();
   return timeZone && timeZoneProblem(timeZone) === undefined ? timeZone : 'UTC';
 }
