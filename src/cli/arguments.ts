@@ -42,12 +42,12 @@ export function parseLabels(pairs: readonly string[]): Record<string, string> {
   return Object.fromEntries(labels);
 }
 
-/** The values of `--env`. Throws `USAGE`. */
-export function parseVariables(given: readonly string[]): Readonly<Record<string, string>> {
+/** `NAME=value` pairs; `what` names them in the error. */
+export function parseVariables(given: readonly string[], what = '--env'): Readonly<Record<string, string>> {
   return Object.fromEntries(
     given.map((text) => {
       const at = text.indexOf('=');
-      if (at < 1) throw new OrionError('USAGE', `--env "${text}": write KEY=value`);
+      if (at < 1) throw new OrionError('USAGE', `${what} "${text}": write KEY=value`);
       return [text.slice(0, at), text.slice(at + 1)];
     }),
   );

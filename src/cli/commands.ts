@@ -57,6 +57,16 @@ export const commands: readonly CommandEntry[] = [
     words: ['service', 'other'],
   },
   {
+    path: 'env set',
+    load: async () => (await import('./commands/services/env.ts')).EnvSetCommand,
+    words: ['service', 'other'],
+  },
+  {
+    path: 'env unset',
+    load: async () => (await import('./commands/services/env.ts')).EnvUnsetCommand,
+    words: ['service', 'other'],
+  },
+  {
     path: 'rebalance',
     load: async () => (await import('./commands/services/rebalance.ts')).RebalanceCommand,
   },

@@ -23,6 +23,9 @@ export function withOrigin(
   return origin === undefined ? others : { ...others, [originLabel]: origin };
 }
 
+/** Whether `orion start` made it from a directory, so that no manifest lists it. */
+export const isStarted = ({ metadata }: Service): boolean => originLabel in metadata.labels;
+
 export function hasSameOrigin({ metadata, spec }: Service | Job, program: Program): boolean {
   const { image } = program.fields;
   if (typeof image === 'string') return repositoryOf(image) === repositoryOf(spec.image ?? '');
