@@ -4,19 +4,21 @@ import {
   existsSync,
   mkdirSync,
   mkdtempSync,
+  readdirSync,
   readFileSync,
   realpathSync,
   rmSync,
+  statSync,
   symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { Writable } from 'node:stream';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
-import { manifestFor } from '../../src/cli/commands/services/init.ts';
 import { ManifestFiles } from '../../src/cli/project/manifest-file.ts';
+import { manifestFor, sampleProgram } from '../../src/cli/project/starters/project-manifest.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Service } from '../../src/model/objects.ts';
@@ -94,6 +96,26 @@ test.each([
     { runtime: 'node', entry: 'b.js', build: 'npm install --omit=dev' },
   ],
   [
+    'a site that Vite builds',
+    {
+      'package.json':
+        '{"name": "album", "scripts": {"build": "vite build"}, "devDependencies": {"vite": "6"}}',
+      'index.html': '',
+    },
+    'album',
+    { runtime: 'static', path: '/dist' },
+  ],
+  [
+    'the server of Astro',
+    {
+      'package.json':
+        '{"name": "a", "scripts": {"build": "astro build"}, "dependencies": {"astro": "5", "@astrojs/node": "9"}}',
+    },
+    'a',
+    { entry: 'dist/server/entry.mjs', env: { HOST: '127.0.0.1' } },
+  ],
+  ['a Procfile', { Procfile: 'web: sleep 9' }, undefined, { command: ['sleep', '9'] }],
+  [
     'a server.js',
     { 'package.json': '{"name": "a",', 'server.js': '', 'index.js': '' },
     undefined,
@@ -110,18 +132,64 @@ test.each([
 });
 
 test('every key that the written manifest shows in a comment is a key that exists', () => {
-  const uncommented = manifestFor({ name: 'my-app', program: undefined })
+  const uncommented = manifestFor(sampleProgram('my-app'), 2)
     .split('\n')
-    .map((line) =>
-      line.replace(/^( +)# ( *(?:path|args|env|LOG_LEVEL|placement|labels|strategy|build): ?.*)$/, '$1$2'),
-    )
+    .map((line) => line.replace(/^( +)# ( *(?:env|LOG_LEVEL|placement|labels|strategy): ?.*)$/, '$1$2'))
     .join('\n');
-  expect(uncommented).toContain('\n      path: /web');
+  expect(uncommented).toContain('\n      placement:');
   const readSource = () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 0 });
   expect(() => parseManifests(uncommented, 'yaml', { readSource })).not.toThrow();
   expect(uncommented).toMatch(
     /\n {6}env:\n {8}LOG_LEVEL: \$\{settings\.log-level\}\n[ #]+DATABASE: .*\$\{secrets\./,
   );
+});
+
+test('init writes nothing into a project that it does not know, and says what to type', async () => {
+  writeFileSync('go.mod', '');
+  const { exitCode, stderr } = await orion(['init']);
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining("orion init --build 'go build")]);
+  expect(readdirSync('.')).toEqual(['go.mod']);
+  expect((await orion(['init', '--build', 'go build -o "a: b"', '--command', './a -v'])).exitCode).toBe(0);
+  expect((await readManifest())?.services[0]?.spec).toMatchObject({
+    build: 'go build -o "a: b"',
+    command: ['./a', '-v'],
+  });
+});
+
+async function initTemplate(name: string, mode: string): Promise<number> {
+  const api = await FakeApi.start({ 'GET /api/security': { body: { mode } } });
+  onTestFinished(() => api.stop());
+  return (await orion(['init', '--template', name], { ORION_PEERS: api.url })).exitCode;
+}
+
+test.each(['postgres', 'redis', 'gitea', 'node'])(
+  'the template %s has secrets in a secure cluster, and no warnings',
+  async (name) => {
+    expect(await initTemplate(name, 'locked')).toBe(0);
+    const files = await ManifestFiles.read(['orion.yaml'], { ...process, env: {} });
+    files.release();
+    expect(files.manifests[0]?.services.filter(({ spec }) => spec.secrets === undefined)).toEqual([]);
+    expect([files.mistakes, existsSync('passwords.env')]).toEqual([[], false]);
+  },
+);
+
+test('the template node runs the project that is there, and keeps its password in a private file', async () => {
+  writeFileSync('app.js', '');
+  expect(await initTemplate('node', 'open')).toBe(0);
+  expect(readdirSync('.')).toEqual(['app.js', 'orion.yaml', 'passwords.env']);
+  expect(statSync('passwords.env').mode & 0o077).toBe(0);
+  const [app, database] = (await readManifest())?.services ?? [];
+  expect(app?.spec).toMatchObject({
+    entry: 'app.js',
+    env: { PGPASSWORD: expect.stringMatching(/^\w{32}$/) },
+  });
+  expect(database?.spec.env['POSTGRES_PASSWORD']).toBe(app?.spec.env['PGPASSWORD']);
+});
+
+test('a template writes nothing if one of its files exists, or if it is unknown', async () => {
+  writeFileSync('passwords.env', 'mine');
+  expect([await initTemplate('redis', 'open'), await initTemplate('mysql', 'open')]).toEqual([5, 2]);
+  expect(readdirSync('.')).toEqual(['passwords.env']);
 });
 
 test('init never overwrites a file', async () => {

@@ -1,12 +1,14 @@
 // A folder with files for one test, and what a manifest made from it holds.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { variablesOfFile } from '../../src/cli/project/import/variables.ts';
-import type { ManifestService } from '../../src/model/command.ts';
+import { parseEnvFile } from '../../src/cli/project/env-file.ts';
+import { textOf } from '../../src/cli/project/project.ts';
+import type { Manifest, ManifestJob, ManifestService } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { projectRoot } from '../e2e/program.ts';
 
 /** Absolute; it goes with the test. */
 export function folderWith(files: Readonly<Record<string, string>>, name = 'shop'): string {
@@ -21,11 +23,27 @@ export function folderWith(files: Readonly<Record<string, string>>, name = 'shop
   return directory;
 }
 
-/** The services of a manifest whose sources were packed. */
-export function servicesIn(text: string): Readonly<Record<string, ManifestService['spec']>> {
-  const [manifest] = parseManifests(text, 'yaml', {
-    readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1 }),
-    readEnvFile: variablesOfFile,
-  });
-  return Object.fromEntries((manifest?.services ?? []).map(({ name, spec }) => [name, spec]));
+/** A copy of a directory in `cases`; it goes with the test. */
+export function copyOfCase(name: string): string {
+  const directory = folderWith({}, name);
+  cpSync(join(projectRoot, 'test/importing/cases', name), directory, { recursive: true });
+  return directory;
 }
+
+/** Its sources count as packed. */
+const manifestIn = (text: string): Manifest | undefined =>
+  parseManifests(text, 'yaml', {
+    readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1 }),
+    readEnvFile: (file) => parseEnvFile(textOf(file), file),
+  })[0];
+
+export const servicesIn = (text: string): Readonly<Record<string, ManifestService['spec']>> =>
+  Object.fromEntries((manifestIn(text)?.services ?? []).map(({ name, spec }) => [name, spec]));
+
+/** The services and the jobs. */
+export const programsIn = (
+  text: string,
+): Readonly<Record<string, (ManifestService | ManifestJob)['spec']>> => ({
+  ...servicesIn(text),
+  ...Object.fromEntries((manifestIn(text)?.jobs ?? []).map(({ name, spec }) => [name, spec])),
+});

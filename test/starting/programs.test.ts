@@ -27,14 +27,25 @@ test.each([
         '{"scripts":{"start":"node dist/main.js","build":"tsc"},"devDependencies":{"typescript":"5"}}',
       'pnpm-lock.yaml': '',
     },
-    { fields: { entry: 'dist/main.js', build: 'pnpm install --frozen-lockfile && pnpm run build' } },
+    {
+      fields: {
+        entry: 'dist/main.js',
+        build: 'pnpm install --frozen-lockfile --prod=false && pnpm run build',
+      },
+    },
   ],
   [
     'a start script with a tool',
     {
       'package.json': '{"scripts":{"start":"next start","build":"next build"},"dependencies":{"next":"16"}}',
     },
-    { fields: { runtime: 'command', command: ['npm', 'start'], build: 'npm install && npm run build' } },
+    {
+      fields: {
+        runtime: 'command',
+        command: ['npm', 'start'],
+        build: 'npm install --include=dev && npm run build',
+      },
+    },
   ],
   [
     'TypeScript without any script',
@@ -48,7 +59,7 @@ test.each([
       'index.html': '<h1>',
       'package.json': '{"scripts":{"build":"vite build"},"devDependencies":{"vite":"8"}}',
     },
-    { fields: { runtime: 'static', path: 'dist', build: 'npm install && npm run build' } },
+    { fields: { runtime: 'static', path: 'dist', build: 'npm install --include=dev && npm run build' } },
   ],
 ])('a folder with %s', (_what, files, program) => {
   const directory = folderWith(files, 'site');

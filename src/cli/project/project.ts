@@ -1,59 +1,8 @@
-// Detects what a project directory runs, so that `orion init` can write a working manifest.
+// Reads the files by which a project is recognised. A missing or unreadable file counts as empty.
 
-import { existsSync, readFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { decodeText } from '../../lib/text-encoding.ts';
-
-export interface Project {
-  /** A name for its manifest: the package's name, else the directory's. */
-  readonly name: string;
-  /** Undefined: there is nothing to run yet. */
-  readonly program: Program | undefined;
-}
-
-interface Program {
-  readonly run: { readonly runtime: 'node'; readonly entry: string } | { readonly command: string };
-  /** The fixed port of a program that does not read one from its environment. */
-  readonly port: number | undefined;
-}
-
-/** Entry files to try, with one of `extensions`, if package.json names none. */
-export const entriesWith = (extensions: readonly string[]): readonly string[] =>
-  ['server', 'app', 'main', 'index'].flatMap((name) => extensions.map((extension) => `${name}.${extension}`));
-
-const entries = entriesWith(['js', 'mjs', 'cjs']);
-
-export function projectIn(directory: string): Project {
-  const { name, main, scripts } = packageIn(directory);
-  const start = isMap(scripts) ? scripts['start'] : undefined;
-  const title = typeof name === 'string' ? name.replace(/^@[^/]*\//, '') : basename(directory);
-  return { name: nameFrom(title), program: programOf(directory, start, main) };
-}
-
-function programOf(directory: string, start: unknown, main: unknown): Program | undefined {
-  const [, started] = typeof start === 'string' ? (/^node\s+(\S+)$/.exec(start.trim()) ?? []) : [];
-  const isThere = (file: unknown): file is string =>
-    typeof file === 'string' && /\.[cm]?js$/.test(file) && existsSync(join(directory, file));
-  if (typeof start === 'string' && start.trim() !== '' && !isThere(started)) {
-    return { run: { command: 'npm start' }, port: undefined };
-  }
-  const entry = [started, main, ...entries].find(isThere);
-  if (entry === undefined) return undefined;
-  return {
-    run: { runtime: 'node', entry: entry.replace(/^\.\//, '') },
-    port: portIn(textOf(join(directory, entry))),
-  };
-}
-
-/** The number in `listen(3000)`, or `port = 3000` before `listen(port)`, of a program that never reads PORT. */
-export function portIn(program: string): number | undefined {
-  if (/\bPORT\b/.test(program)) return undefined;
-  const [, given = ''] = /\blisten\(\s*(?:\{\s*port\s*:\s*)?(\d{2,5}|[A-Za-z_]\w*)\b/.exec(program) ?? [];
-  const [, port] = /^\d/.test(given)
-    ? [given, given]
-    : (new RegExp(`\\b${given || '(?!)'}\\s*=\\s*(\\d{2,5})\\b`).exec(program) ?? []);
-  return port === undefined ? undefined : Number(port);
-}
 
 /** Invalid JSON is ignored. */
 export function packageIn(directory: string): Readonly<Record<string, unknown>> {
@@ -66,9 +15,12 @@ export function packageIn(directory: string): Readonly<Record<string, unknown>> 
 }
 
 export function textOf(file: string): string {
-  if (!existsSync(file)) return '';
-  const decoded = decodeText(readFileSync(file));
-  return decoded.kind === 'text' ? decoded.text : '';
+  try {
+    const decoded = decodeText(readFileSync(file));
+    return decoded.kind === 'text' ? decoded.text : '';
+  } catch {
+    return '';
+  }
 }
 
 export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>

@@ -23,14 +23,9 @@ import { isTerminal } from '../is-terminal.ts';
 import { LiveLines } from '../output/live-lines.ts';
 import { textOfFile } from './input-text.ts';
 import { isMap, packageIn } from './project.ts';
+import { ignoreFiles } from './sent-files.ts';
 
 type Place = { readonly directory: string } | { readonly git: GitPlace; readonly written: string };
-
-/**
- * Ignore files, in rising precedence. A repository's .gitignore is not used, because its files were committed
- * on purpose.
- */
-const ignoreFiles = { directory: ['.gitignore', '.orionignore'], git: ['.orionignore'] };
 
 export class SourceFiles {
   /** Sources by location, each with its placeholder (P1). */

@@ -34,7 +34,13 @@ export function resolveLocalFields(document: SourceDocument, reader: LocalReader
     const files = typeof envFile === 'string' ? [envFile] : envFile;
     if (readEnvFile === undefined || !isRaw(env) || !Array.isArray(files)) continue;
     if (!files.every((file) => typeof file === 'string')) continue;
-    replace('envFile', () => ({ env: Object.assign({}, ...files.map(readEnvFile), env) as Raw }));
+    replace('envFile', () => {
+      const filed = Object.assign({}, ...files.map(readEnvFile)) as Record<string, string>;
+      // As with dotenv, the PORT that a process gets takes precedence over the one in its file.
+      const { ports, image } = service;
+      if (image === undefined && Array.isArray(ports) && ports.length > 0) delete filed['PORT'];
+      return { env: { ...filed, ...env } };
+    });
     delete (service as Record<string, unknown>)['envFile'];
   }
   return issues;

@@ -1,153 +1,143 @@
-// `orion init`: writes a commented orion.yaml for the project in this directory, or for a small sample
-// server.
+// `orion init`: writes a commented orion.yaml for the project in this directory, for a template, or for a sample server.
 
-import { existsSync, writeFileSync } from 'node:fs';
-import { OrionError } from '../../../lib/errors.ts';
-import { OrionCommand } from '../../orion-command.ts';
-import { packagedCommand } from '../../project/detect/packages.ts';
-import { type Project, projectIn } from '../../project/project.ts';
+import { Option } from 'clipanion';
+import { lstatSync, readdirSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
+import { present } from '../../../lib/assert.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { ClientCommand } from '../../orion-command.ts';
+import { programAt } from '../../project/detect/paths.ts';
+import { processFileAt } from '../../project/detect/process-files.ts';
+import type { Program } from '../../project/detect/program.ts';
+import { summaryOf, textOfDraft } from '../../project/import/draft.ts';
+import { draftOfFile } from '../../project/import/importing.ts';
+import { nameFrom } from '../../project/project.ts';
+import { nodeSample } from '../../project/starters/node-sample.ts';
+import { passwordFile, Passwords } from '../../project/starters/passwords.ts';
+import {
+  manifestFor,
+  sampleFile,
+  sampleProgram,
+  sampleServer,
+} from '../../project/starters/project-manifest.ts';
+import { gitea, node, postgres, redis, type Template } from '../../project/starters/templates.ts';
 
 const fileName = 'orion.yaml';
-/** Its extension makes it a module, whatever a package.json says. */
-const serverName = 'server.mjs';
+const templates = { postgres, redis, gitea, node };
+const templateNames = Object.keys(templates).join(', ');
 
-export class InitCommand extends OrionCommand {
+interface Result {
+  readonly manifest: string;
+  /** Further files, by name. */
+  readonly files?: Readonly<Record<string, string>>;
+  /** What follows "it runs". */
+  readonly runs: string;
+  /** What to do once it runs. */
+  readonly next?: string;
+}
+
+export class InitCommand extends ClientCommand {
   static override paths = [['init']];
   static override usage = {
     category: 'This machine',
-    description: `Write a commented ${fileName} that runs the project in this directory.`,
-    details: `It runs the start script of package.json, or a file such as server.js. If there is neither, the command also writes a small ${serverName}. It never changes existing files.`,
+    description: `Write a commented ${fileName} for the project in this directory, or from a template.`,
+    details: `It runs what \`orion start .\` would run. Only a directory without a project gets a small ${sampleFile}, too. The passwords of a template are secrets if the current cluster is secure, and are otherwise written to ${passwordFile}. The command never changes existing files, or the cluster.`,
+    examples: [
+      ['For the project in this directory', '$0 init'],
+      ['For a project that is not detected', "$0 init --build 'go build -o server .' --command ./server"],
+      ['A database', '$0 init --template postgres'],
+    ] as [string, string][],
   };
 
-  // oxlint-disable-next-line typescript/require-await -- the base class requires a promise
+  template = Option.String('--template', {
+    description: `One of ${templateNames} (a Node app with PostgreSQL)`,
+  });
+  command = Option.String('--command', { description: 'Command to run in the directory' });
+  build = Option.String('--build', { description: 'Shell command that prepares the files on each node' });
+
   protected override async run(): Promise<void> {
-    if (existsSync(fileName)) throw isHere(fileName);
-    const project = projectIn(process.cwd());
-    if (project.program === undefined) writeNew(serverName, serverTemplate);
-    const run = project.program?.run;
-    const command = run === undefined ? [] : 'command' in run ? run.command.split(' ') : ['node', run.entry];
-    writeNew(fileName, manifestFor(project, packagedCommand(process.cwd(), command)?.build));
-    const written = project.program === undefined ? `${fileName} and ${serverName}` : fileName;
-    this.print(`${written} written; it runs ${programText(project)}. Next: orion apply -f ${fileName}\n`);
+    assertAbsent(fileName);
+    const result = await (this.template === undefined
+      ? this.#ofDirectory()
+      : this.#ofTemplate(this.template));
+    const files = { [fileName]: result.manifest, ...result.files };
+    for (const file of Object.keys(files)) assertAbsent(file);
+    for (const [file, text] of Object.entries(files)) {
+      writeFileSync(file, text, { flag: 'wx', mode: file === passwordFile ? 0o600 : 0o666 });
+    }
+    const written = new Intl.ListFormat('en-GB').format(Object.keys(files));
+    this.print(`${written} written; it runs ${result.runs}. Next: orion apply -f ${fileName}\n`);
+    if (result.next !== undefined) this.print(`Then: ${result.next}\n`);
+  }
+
+  async #ofDirectory(): Promise<Result> {
+    const file = this.command === undefined ? processFileAt('.') : undefined;
+    if (file !== undefined) {
+      const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
+      for (const line of summaryOf(draft)) this.say(line);
+      return { manifest: textOfDraft(draft, file), runs: `what ${file} lists` };
+    }
+    const program = this.#program();
+    if (program !== undefined) return { manifest: manifestFor(program, 1), runs: program.description };
+    return {
+      manifest: manifestFor(sampleProgram(ownName()), 2),
+      files: { [sampleFile]: sampleServer },
+      runs: sampleFile,
+    };
+  }
+
+  async #ofTemplate(name: string): Promise<Result> {
+    if (!isTemplate(name))
+      throw new OrionError('USAGE', `there is no template "${name}": choose one of ${templateNames}`);
+    if (name !== 'node' && (this.command ?? this.build) !== undefined) {
+      throw new OrionError(
+        'USAGE',
+        `the template ${name} runs an image, so it has no --command and no --build`,
+      );
+    }
+    const own = name === 'node' ? this.#program() : undefined;
+    const sample = nodeSample(ownName());
+    const passwords = new Passwords({ areSecrets: await this.#isSecure() });
+    const { manifest, next }: Template = templates[name](passwords, own ?? sample.program);
+    const files = { ...(name === 'node' && own === undefined && sample.files), ...passwords.files() };
+    if (passwordFile in files) {
+      this.say(
+        `note: no secure cluster was found, so the passwords are in ${passwordFile}: keep it out of git`,
+      );
+    }
+    const runs = name === 'node' ? `${(own ?? sample.program).description} and PostgreSQL` : name;
+    return { manifest, files, runs, next };
+  }
+
+  /** Undefined in a directory without a project. Throws `USAGE` with a hint for one that is not recognised. */
+  #program(): Program | undefined {
+    const { command, build, template } = this;
+    if (command === undefined && build === undefined && !hasProject()) return undefined;
+    const typed = template === undefined ? 'orion init' : `orion init --template ${template}`;
+    return present(programAt('.', { command, build, typed }, process.cwd()), 'the working directory exists');
+  }
+
+  async #isSecure(): Promise<boolean> {
+    try {
+      return (await this.client().security()).mode === 'locked';
+    } catch (error) {
+      // A cluster that the user names must respond. An old one has no such route.
+      const isNamed = (this.peers ?? this.cluster) !== undefined;
+      if (isOrionError(error, 'NOT_FOUND') || (isOrionError(error, 'UNREACHABLE') && !isNamed)) return false;
+      throw error;
+    }
   }
 }
 
-const isHere = (file: string, cause?: unknown): OrionError =>
-  new OrionError('CONFLICT', `${file} already exists; move it away to create a new one`, { cause });
+const isTemplate = (name: string): name is keyof typeof templates => Object.hasOwn(templates, name);
 
-function writeNew(file: string, text: string): void {
-  try {
-    writeFileSync(file, text, { flag: 'wx' });
-  } catch (error) {
-    throw (error as NodeJS.ErrnoException).code === 'EEXIST' ? isHere(file, error) : error;
-  }
+const ownName = (): string => nameFrom(basename(process.cwd()));
+
+/** Hidden files, notes and a licence are in new repositories, too. */
+const hasProject = (): boolean =>
+  readdirSync('.').some((name) => !/^\.|^(?:readme|licen[cs]e|copying)\b|\.(?:md|log)$/i.test(name));
+
+function assertAbsent(file: string): void {
+  if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return;
+  throw new OrionError('CONFLICT', `${file} already exists; move it away to create a new one`);
 }
-
-function programText({ program }: Project): string {
-  if (program === undefined) return serverName;
-  return 'command' in program.run ? program.run.command : program.run.entry;
-}
-
-const serverTemplate = `// A small web service: it responds with the name of its replica.
-import { createServer } from 'node:http';
-
-const { PORT = '8080', ORION_SERVICE_NAME = 'web', ORION_REPLICA_INDEX = '0' } = process.env;
-
-const server = createServer((request, response) => {
-  response.end(\`Hello from \${ORION_SERVICE_NAME}/\${ORION_REPLICA_INDEX}\\n\`);
-});
-server.listen(Number(PORT), '127.0.0.1', () => {
-  process.stdout.write(\`listening on http://127.0.0.1:\${PORT}\\n\`);
-});
-
-// orion stops a replica with SIGTERM.
-process.on('SIGTERM', () => server.close(() => process.exit(0)));
-`;
-
-/** Returns a valid manifest. `build`: the command that installs the project's packages, if it has any. */
-export function manifestFor({ name, program }: Project, build?: string): string {
-  const run = program?.run ?? { runtime: 'node', entry: serverName };
-  const port = program?.port;
-  return `# An orion manifest. Apply it with: orion apply -f orion.yaml
-apiVersion: orion/v1
-kind: Config
-
-metadata:
-  # Owns everything below. A manifest with the same name replaces this one; a manifest with another name never
-  # changes these objects.
-  name: ${plain(name)}
-
-spec:
-  services:
-    - name: web
-      # Nodes get the files of this directory, except those listed in .gitignore and .orionignore.
-      source: .
-      # Build command. It runs on each node, once per version.
-      ${build === undefined ? '# build: npm ci --omit=dev' : `build: ${plain(build)}`}
-
-${'command' in run ? commandLines(run.command) : entryLines(run.entry)}
-      # path: /web
-      # args: [--verbose]
-
-      # Number of replicas; each has its own ports.
-      replicas: ${program === undefined ? 2 : 1}
-
-      # The agent picks a free port for each replica and passes it as PORT (the first) and PORT_HTTP (by name).
-      # \`port: 8080\` sets a fixed port, which allows at most one replica per node.
-      ports:
-        - name: http${port === undefined ? '' : `\n          port: ${port}`}
-
-      # \${settings.NAME} inserts a setting (orion setting set NAME). For passwords and keys, use \${secrets.NAME}
-      # (orion secret set NAME -f FILE), which needs a secure cluster.
-      # env:
-      #   LOG_LEVEL: \${settings.log-level}
-      #   DATABASE: postgres://app:\${secrets.db-password}@db.local/app
-
-      # A local file with more variables.
-      # envFile: .env
-
-      # Settings as files, written before each start. Relative paths start at \`path\`.
-      # files:
-      #   - { setting: app-conf, path: conf/app.conf }
-
-      # Resources that each replica reserves on its node.
-      resources:
-        cpu: 0.1
-        memory: 64Mi
-
-      # always, on-failure or never.
-      restart: always
-
-      # A replica gets this signal, and is killed after the grace period.
-      stop:
-        signal: SIGTERM
-        graceSeconds: 10
-
-      # Use only nodes with these labels. The strategy is spread, binpack or roundRobin.
-      # placement:
-      #   labels: { disk: ssd }
-      #   strategy: spread
-`;
-}
-
-/** Without quotes where YAML reads it as the same text. */
-const plain = (text: string): string =>
-  /^[A-Za-z_][\w./-]*(?: [\w./=&-]+)*$/.test(text) && !/^(?:null|true|false)$/i.test(text)
-    ? text
-    : JSON.stringify(text);
-
-const entryLines = (
-  entry: string,
-): string => `      # node, bun or deno run \`entry\`; \`command\` runs any program.
-      runtime: node
-      # Relative to \`path\`, a directory within the source.
-      entry: ${plain(entry)}
-      # Instead of \`entry\`: program and arguments. They run without a shell.
-      # command: [node, server.js]`;
-
-const commandLines = (
-  command: string,
-): string => `      # \`command\` runs any program, without a shell. node, bun or deno run the file in \`entry\`.
-      runtime: command
-      command: ${command}
-      # It runs in \`path\`, a directory within the source.`;

@@ -6,12 +6,12 @@ import { join } from 'node:path';
 interface Kind {
   readonly files: readonly string[];
   readonly what: string;
-  /** Suggested commands; `PATH` is replaced by the user's argument. */
+  /** Suggested commands; `PATH` is replaced by the user's argument, and `TYPED` by the user's command. */
   readonly hint: string;
 }
 
 const withCommand = (build: string, command: string): string =>
-  `orion start PATH --build '${build}' --command '${command}'`;
+  `TYPED --build '${build}' --command '${command}'`;
 
 const kinds: readonly Kind[] = [
   {
@@ -69,12 +69,15 @@ const kinds: readonly Kind[] = [
 ];
 
 /** Describes `directory`, which the user gave as `path`, and suggests commands. */
-export function hintFor(directory: string, path: string): string {
+export function hintFor(directory: string, path: string, typed: string): string {
   for (const { files, what, hint } of kinds) {
     const file = files.find((one) => existsSync(join(directory, one)));
     if (file === undefined) continue;
-    const typed = hint.replace('FILE', join(path, file)).replaceAll('PATH', path);
-    return `it has ${file}, ${what}. Type:\n  ${typed}`;
+    const line = hint.replaceAll(
+      /FILE|PATH|TYPED/g,
+      (word) => ({ FILE: join(path, file), PATH: path })[word] ?? typed,
+    );
+    return `it has ${file}, ${what}. Type:\n  ${line}`;
   }
-  return `it has neither a package.json, a program such as server.js, nor an index.html. Specify the command:\n  orion start ${path} --command './server --some-option'`;
+  return `it has no start script in a package.json, no program such as server.js, and no index.html. Specify the command:\n  ${typed} --command './server --some-option'`;
 }

@@ -1,13 +1,14 @@
 // Detects what a file or directory contains for `orion start`, and which directory to upload.
 
 import { existsSync, type Stats, statSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
 import { OrionError } from '../../../lib/errors.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
 import { nameFrom } from '../project.ts';
+import { isTooBroad } from '../sent-files.ts';
 import { hintFor } from './hints.ts';
 import { packageProgram, scriptPattern } from './packages.ts';
+import { processFileIn } from './process-files.ts';
 import type { Program } from './program.ts';
 
 /** Interpreters by file extension. */
@@ -23,6 +24,8 @@ const interpreters: Readonly<Record<string, readonly string[]>> = {
 export interface Wanted {
   readonly command?: string | undefined;
   readonly build?: string | undefined;
+  /** The command that hints add these options to. Default: `orion start PATH`. */
+  readonly typed?: string;
 }
 
 /** Undefined if `path` does not exist. Throws `USAGE` with a hint if `orion start` cannot run it. */
@@ -31,12 +34,12 @@ export function programAt(path: string, wanted: Wanted, workingDirectory: string
   const stats = statOf(place);
   if (stats === undefined) return undefined;
   const directory = stats.isDirectory() ? place : directoryFor(place, workingDirectory);
-  if (directory === homedir() || dirname(directory) === directory) {
+  if (isTooBroad(directory)) {
     const message = `${path} lies in ${directory}, and that whole directory would be uploaded to the nodes: move it to a separate directory`;
     throw new OrionError('USAGE', message);
   }
   if (wanted.command !== undefined) return commandProgram(wanted.command, directory, wanted);
-  const found = stats.isDirectory() ? inDirectory(directory, path) : ofFile(place, directory, path);
+  const found = stats.isDirectory() ? inDirectory(directory, path, wanted) : ofFile(place, directory, path);
   if (wanted.build === undefined) return found;
   return {
     ...found,
@@ -84,11 +87,15 @@ function commandProgram(command: string, directory: string, { build }: Wanted): 
   };
 }
 
-function inDirectory(directory: string, path: string): Program {
+function inDirectory(directory: string, path: string, { typed = `orion start ${path}` }: Wanted): Program {
   const program = packageProgram(directory);
-  if (program !== undefined) return program;
+  if (program !== undefined) {
+    const list = processFileIn(directory);
+    const note = `${list} is not used: orion import ${join(path, list ?? '')} converts all its processes`;
+    return list === undefined ? program : { ...program, notes: [...program.notes, note] };
+  }
   if (existsSync(join(directory, 'index.html'))) return site(directory);
-  throw new OrionError('USAGE', `orion does not know how to run ${path}: ${hintFor(directory, path)}`);
+  throw new OrionError('USAGE', `orion does not know how to run ${path}: ${hintFor(directory, path, typed)}`);
 }
 
 const site = (directory: string): Program => ({

@@ -48,7 +48,7 @@ export function startedService(
     ...program.fields,
     ...((existing === undefined || publish !== undefined) && ports.length > 0 && { ports }),
     ...(replicas !== undefined && { replicas }),
-    env: { ...(kept['env'] as object | undefined), ...env },
+    env: { ...(program.fields['env'] as object | undefined), ...(kept['env'] as object | undefined), ...env },
   };
   return {
     manifest: { apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec: { services: [service] } },

@@ -8,7 +8,11 @@ import { extname, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { oddCharacterIn } from '../../../lib/odd-characters.ts';
 import { parseDocument } from '../../../model/documents/document.ts';
+import { jsonFault } from '../../../model/documents/json-fault.ts';
+import { fenceLine, fenceMessage } from '../../../model/documents/paste-faults.ts';
+import { foreignProgram } from '../../../model/manifest/foreign-files.ts';
 import { textOfFile } from '../input-text.ts';
 
 /** How long the file may run, in milliseconds. */
@@ -17,20 +21,31 @@ const nobody = 65_534;
 
 /**
  * Reads the file's text from standard input, because its user may not be able to read the file. Writes the
- * result to a third pipe, because the file may print.
+ * result to a third pipe, because the file may print. An undefined value becomes null, so that its key is not lost.
  */
 const evaluator = `
 const { readFileSync, writeSync } = require('node:fs');
 const { Module } = require('node:module');
 const { dirname } = require('node:path');
+const { pathToFileURL } = require('node:url');
 const file = process.argv[1];
 const text = readFileSync(0, 'utf8');
-const tell = (value) => writeSync(3, JSON.stringify(value) ?? 'null');
-const address = 'data:text/javascript;base64,' + Buffer.from(text).toString('base64');
-const asModule = () => import(address).then((all) => tell(all.default ?? all));
+const tell = (value) => writeSync(3, JSON.stringify(value, (_, part) => part ?? null) ?? 'null');
+process.cwd = () => dirname(file);
+// The manifest names .env, and must not get its passwords.
+const dotenv = '{ config: () => ({ parsed: {} }), parse: () => ({}) }';
+const load = Module._load;
+Module._load = (name, ...rest) => (/^dotenv(\\/|$)/.test(name) ? eval('(' + dotenv + ')') : load(name, ...rest));
+const address = (source) => 'data:text/javascript;base64,' + Buffer.from(source).toString('base64');
 const isModule = file.endsWith('.mjs') || (!/module\\.exports|exports\\./.test(text) && /^\\s*export\\s/m.test(text));
-if (isModule) asModule();
-else {
+if (isModule) {
+  const meta = JSON.stringify({ url: pathToFileURL(file).href, dirname: dirname(file), filename: file });
+  const stub = address('const all = ' + dotenv + '; export default all; export const { config, parse } = all;');
+  const source = text
+    .replaceAll(/import[.]meta/g, () => '(' + meta + ')')
+    .replaceAll(/['"]dotenv(\\/config)?['"]/g, JSON.stringify(stub));
+  import(address(source)).then((all) => tell(all.default ?? all));
+} else {
   const made = new Module(file);
   made.filename = file;
   made.paths = Module._nodeModulePaths(dirname(file));
@@ -40,12 +55,17 @@ else {
 `;
 
 /** Throws `USAGE`, and MALFORMED for a text that is neither JSON nor YAML. */
-export async function readEcosystem(file: string): Promise<unknown> {
+export async function readEcosystem(
+  file: string,
+): Promise<{ readonly value: unknown; readonly text: string }> {
   const { text: content } = textOfFile(file);
-  if (!/^\.[cm]?[jt]s$/.test(extname(file))) return parseDocument(content, 'yaml').value;
-  const output = await evaluated(resolve(file), content);
+  const isProgram = /^\.[cm]?[jt]s$/.test(extname(file)) || foreignProgram(content) !== undefined;
+  // PM2 reads JSON as a JavaScript expression, which may have comments.
+  const isExpression = /\.json5?$/.test(file) && jsonFault(content) !== undefined;
+  if (!isProgram && !isExpression) return { value: parseDocument(content, 'yaml').value, text: content };
+  const output = await evaluated(resolve(file), isProgram ? content : `module.exports = ${content}`);
   try {
-    return JSON.parse(output);
+    return { value: JSON.parse(output), text: content };
   } catch (error) {
     throw new OrionError('USAGE', `${file} has no readable exports: ${messageOf(error)}`, {
       cause: error,
@@ -79,14 +99,30 @@ async function evaluated(file: string, content: string): Promise<string> {
       once(child, 'exit'),
     ]);
     if (code === 0 && output !== '') return output;
+    const line = Number(stderr.split(`${file}:`)[1]?.match(/^\d+/)?.[0]);
+    const pasted =
+      stderr.includes('SyntaxError') || stderr.includes('TypeError') ? pastedIn(content, line) : undefined;
+    if (pasted !== undefined) throw new OrionError('USAGE', `${file}:${pasted}`);
     const why = signal === null ? reasonIn(stderr) : `it did not finish within ${evaluationMs / 1_000} s`;
-    throw new OrionError('USAGE', `${file} could not be evaluated: ${why}. ${hint(file)}`);
+    throw new OrionError(
+      'USAGE',
+      `${file}${line > 0 ? `:${line}` : ''} could not be evaluated: ${why}. ${hint(file)}`,
+    );
   } catch (error) {
     if (error instanceof OrionError) throw error;
     throw new OrionError('USAGE', `${file} could not be evaluated: ${messageOf(error)}. ${hint(file)}`, {
       cause: error,
     });
   }
+}
+
+/** `LINE: CAUSE` for a Markdown fence in `content`, or an odd character in its `line`. */
+function pastedIn(content: string, line: number): string | undefined {
+  const lines = content.split('\n');
+  const fence = lines.findIndex((one) => fenceLine.test(one));
+  if (fence !== -1) return `${fence + 1}: ${fenceMessage}`;
+  const odd = oddCharacterIn(lines[line - 1] ?? '');
+  return odd && `${line}: column ${odd.index + 1}: ${odd.name} stands here: ${odd.remedy}`;
 }
 
 const hint = (file: string): string =>

@@ -1,157 +1,207 @@
-// Ecosystem files of PM2 as manifests: each app becomes a service.
+// Ecosystem files of PM2 as manifests: each app becomes a service, or a job if it runs on a schedule.
 
-import { availableParallelism } from 'node:os';
-import { basename, dirname, extname, resolve } from 'node:path';
+import { existsSync } from 'node:fs';
+import { basename, dirname, extname, join, relative, resolve } from 'node:path';
 import { OrionError } from '../../../lib/errors.ts';
-import { limits } from '../../../lib/limits.ts';
+import { jobLimits } from '../../../lib/limits.ts';
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
-import { scriptPattern } from '../detect/packages.ts';
+import { portFrom } from '../detect/listening.ts';
 import { nameFrom } from '../project.ts';
-import { pairsOf, sizeOf, wordOf, wordsOf } from './compose-values.ts';
-import { setDirectoryProgram } from './directory-program.ts';
-import { type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
+import { isSent, isWithin } from '../sent-files.ts';
+import { DirectoryProgram } from './directory-program.ts';
+import { Findings, type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
+import { commandOf, directoryOf, wordsOf } from './ecosystem-command.ts';
 import { readEcosystem } from './ecosystem-file.ts';
+import {
+  isJob,
+  sayRest,
+  setLimits,
+  setSchedule,
+  setSupervision,
+  withUsualKeys,
+} from './ecosystem-options.ts';
+import { ProgramPorts } from './program-ports.ts';
+import { setEnvFile, setVariables, type Variables } from './program-variables.ts';
+import { listsPackages } from './toolchains.ts';
 
-/** Keys that are converted elsewhere, or whose function orion has built in. */
-const passedOver = new Set(
-  (
-    'name script args cwd interpreter exec_interpreter interpreter_args node_args interpreterArgs ' +
-    'nodeArgs instances exec_mode env max_memory_restart autorestart kill_timeout wait_ready ' +
-    'listen_timeout port watch ignore_watch watch_delay out_file error_file log_file output error log ' +
-    'merge_logs combine_logs log_date_format time log_type pid_file min_uptime max_restarts restart_delay ' +
-    'exp_backoff_restart_delay vizion source_map_support instance_var namespace append_env_to_name pmx ' +
-    'automation treekill force filter_env disable_source_map_support shutdown_with_message cron_restart ' +
-    'increment_var'
-  ).split(' '),
-);
+interface Ecosystem {
+  /** The directory in which PM2 would be started. */
+  readonly home: string;
+  /** The text of the file. */
+  readonly text: string;
+  /** `production` for `env_production`. */
+  readonly environment: string | undefined;
+  /** The variables of that environment in `deploy`. */
+  readonly deployed: Raw;
+  readonly ports: ProgramPorts;
+}
+
+const mapOf = (value: unknown): Raw => (isRaw(value) ? value : {});
 
 /** `environment`: `production` for `env_production`. */
 export async function importEcosystem(file: string, environment: string | undefined): Promise<ManifestDraft> {
-  const value = await readEcosystem(file);
-  const listed = isRaw(value) && value['apps'] !== undefined ? value['apps'] : value;
-  const apps = (Array.isArray(listed) ? listed : [listed])
-    .filter(isRaw)
-    .filter(({ script }) => script !== undefined);
+  const { value, text } = await readEcosystem(file);
+  const { apps: usual, pm2, deploy, ...others } = mapOf(value);
+  const listed = [usual ?? pm2 ?? value].flat().filter(isRaw).map(withUsualKeys);
+  const apps = listed.filter(({ script }) => typeof script === 'string' && script.trim() !== '');
   if (apps.length === 0) throw new OrionError('USAGE', `${file} lists no apps with a script`);
-  const home = dirname(resolve(file));
+
+  const findings = new Findings();
+  findings.note(
+    'Each version runs in a fresh copy of its files. Keep data, such as uploads or SQLite, in a volume.',
+  );
+  for (const app of listed.filter((one) => !apps.includes(one))) {
+    findings.todo(`Left out: the app ${shown(app['name'] ?? 'without a name')}, which has no script.`);
+  }
+  if (deploy !== undefined)
+    findings.say(
+      'Left out: deploy. orion apply sends the files itself; commands that prepare them belong in build.',
+    );
+  if ((usual ?? pm2) !== undefined) for (const key of Object.keys(others)) findings.say(`Left out: ${key}`);
+  if (environment !== undefined && !apps.some((app) => `env_${environment}` in app)) {
+    findings.todo(`No app has env_${environment}: check the name after --env.`);
+  }
+  if (/\bprocess\.env\b/.test(text)) {
+    const names = [...new Set(inheritedIn(text))].join(', ') || 'variables';
+    findings.say(
+      `The file reads ${names} from its environment. The import passes none, so their defaults apply.`,
+    );
+  }
+
+  const home = homeOf(file, apps);
+  const deployed = mapOf(mapOf(mapOf(deploy)[environment ?? ''])['env']);
+  const ecosystem = { home, text, environment, deployed, ports: new ProgramPorts() };
   const titles = apps.map(titleOf);
   const names = namesFor(titles);
-  const services = apps.map((app, at) =>
-    serviceOf(app, names.get(titles[at] ?? '') ?? `app-${at}`, { home, environment }),
-  );
-  const notes =
-    isRaw(value) && value['deploy'] !== undefined
-      ? ['Left out: deploy. orion apply sends the files to the nodes itself.']
-      : [];
-  return { name: nameFrom(basename(home)), services, notes };
+  const drafts = apps.map((app, at) => ({
+    app,
+    draft: new ServiceDraft(names.get(titles[at] ?? '') ?? `app-${at}`),
+  }));
+  // Apps often share their variables, PORT too. It belongs to one that listens.
+  const steps = drafts.map(({ app, draft }) => convert(draft, app, ecosystem));
+  for (const { finish } of steps.toSorted((a, b) => Number(b.listens) - Number(a.listens))) finish();
+  return {
+    name: nameFrom(basename(home)),
+    services: drafts.filter(({ app }) => !isJob(app)).map(({ draft }) => draft),
+    jobs: drafts.filter(({ app }) => isJob(app)).map(({ draft }) => draft),
+    notes: findings.all,
+  };
+}
+
+/** The variables that `text` reads from `process.env`. */
+const inheritedIn = (text: string): readonly string[] =>
+  [...text.matchAll(/\bprocess\.env(?:\.|\[['"])(\w+)/g)].map(([, name = '']) => name);
+
+/** PM2 resolves paths against the directory in which it is started: that of the file, or one above, for `config/pm2.json`. */
+function homeOf(file: string, apps: readonly Raw[]): string {
+  const own = dirname(resolve(file));
+  const places = isWithin(process.cwd(), own) ? [own, process.cwd()] : [own];
+  const hasScript = (place: string): boolean =>
+    apps.some(({ cwd, script }) =>
+      existsSync(resolve(place, typeof cwd === 'string' ? cwd : '.', String(script))),
+    );
+  return places.find(hasScript) ?? places.find(listsPackages) ?? own;
 }
 
 /** Two apps may have one name, or none. */
-function titleOf({ name, script }: Raw, at: number, all: readonly Raw[]): string {
-  const title = wordOf(name) || basename(wordOf(script), extname(wordOf(script)));
-  const isFirst =
-    all.findIndex((one) => one['name'] === name && (name !== undefined || one['script'] === script)) === at;
-  return isFirst ? title : `${title}-${at + 1}`;
+function titleOf(app: Raw, at: number, all: readonly Raw[]): string {
+  const plain = (one: Raw): string => {
+    const title = shown(one['name'] ?? '') || basename(String(one['script']), extname(String(one['script'])));
+    return isJob(one) ? title.slice(0, jobLimits.nameCharsMax - 4) : title;
+  };
+  return all.findIndex((one) => plain(one) === plain(app)) === at ? plain(app) : `${plain(app)}-${at + 1}`;
 }
 
-function serviceOf(
+/** `finish` sets the port, and what depends on it. */
+function convert(
+  draft: ServiceDraft,
   app: Raw,
-  name: string,
-  { home, environment }: { readonly home: string; readonly environment: string | undefined },
-): ServiceDraft {
-  const draft = new ServiceDraft(name);
-  const directory = resolve(home, typeof app['cwd'] === 'string' ? app['cwd'] : '.');
-  const program = setDirectoryProgram(draft, directory, commandOf(app, directory));
-  const env = {
-    ...pairsOf(app['env']),
-    ...(environment !== undefined && pairsOf(app[`env_${environment}`])),
+  ecosystem: Ecosystem,
+): { readonly listens: boolean; readonly finish: () => void } {
+  const { home, text, environment, deployed, ports } = ecosystem;
+  const directory = directoryOf(draft, app, home);
+  const written = {
+    ...deployed,
+    ...mapOf(app['env']),
+    ...(app['port'] !== undefined && { PORT: app['port'] }),
+    ...mapOf(app[`env_${environment}`]),
   };
-  setPort(draft, env['PORT'] ?? app['port'], program?.port);
-  const { PORT: _port, ...variables } = env;
-  const reported = Object.entries(variables).filter(([, text]) => text !== undefined);
-  if (reported.length > 0) draft.set('env', Object.fromEntries(reported));
-  setInstances(draft, app['instances']);
-  const memory = sizeOf(app['max_memory_restart']);
-  if (memory !== undefined) draft.set('resources', { limits: { memory } });
-  if (app['autorestart'] === false) draft.set('restart', 'never');
-  const seconds = Math.min(3_600, Math.ceil(Number(app['kill_timeout'] ?? 1_600) / 1_000));
-  draft.set('stop', { signal: 'SIGINT', ...(seconds > 2 && { graceSeconds: seconds }) });
-  if (app['wait_ready'] === true) draft.set('health', { ready: { message: 'ready' } });
+  if (app['env'] !== undefined && !isRaw(app['env']))
+    draft.todo(`Left out: env ${shown(app['env'])}, which is not a map.`);
   sayRest(draft, app, environment);
-  return draft;
-}
-
-/** The command line that PM2 runs in `directory`. */
-function commandOf(app: Raw, directory: string): readonly string[] {
-  const script = String(app['script']);
-  const given = app['interpreter'] ?? app['exec_interpreter'];
-  const args = wordsOf(app['args']) ?? [];
-  const options =
-    wordsOf(app['interpreter_args'] ?? app['interpreterArgs'] ?? app['node_args'] ?? app['nodeArgs']) ?? [];
-  const file = script.startsWith(directory)
-    ? script.slice(directory.length + 1)
-    : script.replace(/^\.\//, '');
-  const interpreters: Readonly<Record<string, string>> = {
-    '.py': 'python3',
-    '.sh': 'sh',
-    '.rb': 'ruby',
-    '.php': 'php',
-    '.pl': 'perl',
+  if (app['script'] === 'serve') {
+    return { listens: true, finish: () => setSite(draft, app, written, { ...ecosystem, directory }) };
+  }
+  const program = new DirectoryProgram({ home, directory, command: commandOf(draft, app, home, directory) });
+  program.setIn(draft);
+  const files = [program.directory, program.root, home].map((place) => join(place, '.env'));
+  const [file = join(home, '.env')] = files.filter((one) => existsSync(one));
+  const filed = setEnvFile(draft, file, { isNeeded: !isSent(program.root, file) || /\bdotenv\b/.test(text) });
+  const env = valuesOf(draft, written, filed, text);
+  if (isJob(app)) setSchedule(draft, app);
+  else setSupervision(draft, app, program.source);
+  setLimits(draft, app);
+  if (program.source.includes('NODE_APP_INSTANCE')) {
+    draft.todo('The program reads NODE_APP_INSTANCE, which only PM2 sets: let it read ORION_REPLICA_INDEX.');
+  }
+  const listening = program.listening({ ...filed, ...env });
+  const finish = (): void => {
+    const given = env['PORT'] ?? filed['PORT'];
+    if (given !== undefined && portFrom(given) === undefined)
+      draft.say(`PORT ${given} is not the number of a port.`);
+    if (!isJob(app)) ports.set(draft, listening, portFrom(given));
+    setVariables(draft, program, env, filed);
   };
-  const known = scriptPattern.test(script) ? 'node' : interpreters[extname(script)];
-  const interpreter = typeof given === 'string' && given !== '' ? given : known;
-  if (interpreter === undefined || interpreter === 'none') return [script, ...args];
-  return [interpreter, ...options, file, ...args];
+  return { listens: listening.port !== undefined, finish };
 }
 
-function setPort(draft: ServiceDraft, given: unknown, listens: 'PORT' | number | undefined): void {
-  const port = Number(given ?? (typeof listens === 'number' ? listens : 0));
-  if (Number.isInteger(port) && port >= 1 && port <= 65_535) {
-    if (listens === port) {
-      draft.set(
-        'ports',
-        [{ name: 'http', port }],
-        `It always listens on port ${port}: only nodes that run it serve that port.`,
+/** The variables as texts. Those that the file takes from its environment get a comment. */
+function valuesOf(draft: ServiceDraft, written: Raw, filed: Variables, text: string): Variables {
+  const env: Record<string, string> = {};
+  for (const [name, value] of Object.entries(written)) {
+    const line = new RegExp(`\\b${name.replaceAll(/\W/g, '.')}['"]?\\s*:[^,\\n]*`).exec(text)?.[0] ?? '';
+    const from = inheritedIn(line);
+    const string = typeof value === 'string' ? value : JSON.stringify(value);
+    const isMissing =
+      value === null ||
+      (typeof value === 'string' && /\bundefined\b/.test(value) && !line.includes('undefined'));
+    if (name in filed && (isMissing || from.includes(name))) continue;
+    const source = `PM2 takes it from ${from.join(' and ') || 'a variable'} in its environment`;
+    if (isMissing) {
+      draft.todo(
+        `${name} has no value: ${source}. Write it under env, as a text, \${settings.NAME} or \${secrets.NAME}.`,
       );
-      return;
+      continue;
     }
-    draft.set(
-      'ports',
-      [{ name: 'http', publish: port }],
-      `Every node serves it on port ${port}. Each replica gets its own port in PORT.`,
-    );
-  } else if (listens !== undefined) draft.set('ports', [{ name: 'http' }]);
+    if (from.length > 0) draft.say(`${name} has its default: ${source}.`);
+    env[name] = string;
+  }
+  return env;
 }
 
-/** A cluster of PM2 runs on one machine; replicas run on all. */
-function setInstances(draft: ServiceDraft, given: unknown): void {
-  const wanted = given === 'max' ? 0 : Number(given ?? 1);
-  if (!Number.isInteger(wanted)) return draft.say(`Not understood, and left out: instances ${shown(given)}`);
-  if (wanted > 0) {
-    if (wanted > 1) draft.set('replicas', Math.min(wanted, limits.replicasMax));
-    return;
+/** `script: 'serve'` is PM2's own server for static files. */
+function setSite(
+  draft: ServiceDraft,
+  app: Raw,
+  env: Raw,
+  place: Ecosystem & { readonly directory: string },
+): void {
+  const { home, directory, ports } = place;
+  const args = wordsOf(app['args']);
+  const [first = '.', second] = args.filter((word) => !word.startsWith('-'));
+  const site = resolve(directory, shown(env['PM2_SERVE_PATH'] ?? first));
+  const command = { kind: 'words', words: ['node', relative(directory, site) || '.'] } as const;
+  const program = new DirectoryProgram({ home, directory, command });
+  program.setFiles(draft);
+  draft.set('path', draft.get('source') === undefined ? site : `/${relative(program.root, site)}`);
+  draft.set('runtime', 'static');
+  if (shown(env['PM2_SERVE_SPA'] ?? '') === 'true' || args.includes('-s')) {
+    draft.set('static', { fallback: shown(env['PM2_SERVE_HOMEPAGE'] ?? 'index.html').replace(/^\.?\//, '') });
   }
-  const cores = availableParallelism();
-  draft.set(
-    'replicas',
-    Math.max(1, cores + wanted),
-    `instances: ${String(given)} on this machine with ${cores} cores; they run on all nodes together.`,
-  );
-}
-
-function sayRest(draft: ServiceDraft, app: Raw, environment: string | undefined): void {
-  if (app['watch'] === true || Array.isArray(app['watch']))
-    draft.say('Left out: watch. While you develop, use orion dev --watch.');
-  if (app['cron_restart'] !== undefined) {
-    draft.say(
-      `Left out: cron_restart ${shown(app['cron_restart'])}. Type orion restart ${draft.name} in a cron job.`,
-    );
-  }
-  for (const [key, value] of Object.entries(app)) {
-    if (passedOver.has(key) || value === null || value === false) continue;
-    if (!key.startsWith('env_')) draft.say(`Left out: ${key} ${shown(value)}`);
-    else if (environment === undefined) {
-      draft.say(`Left out: ${key}. To use it: orion import --env ${key.slice(4)}`);
-    }
-  }
+  setSupervision(draft, app, '');
+  const others = Object.keys(env).filter((name) => !/^PM2_SERVE_(?:PATH|PORT|SPA|HOMEPAGE)$/.test(name));
+  if (others.length > 0) draft.say(`Left out, since a static site has no variables: ${others.join(', ')}`);
+  if (shown(env['PM2_SERVE_BASIC_AUTH'] ?? '') === 'true') {
+    draft.todo('The site had a password, so it is not published: add a route with auth.');
+  } else ports.set(draft, { port: 'PORT' }, portFrom(env['PM2_SERVE_PORT'] ?? second) ?? 8080);
 }

@@ -13,6 +13,7 @@ import type { LoadOptions } from './compose/load/project.ts';
 import { type ManifestDraft, textOfDraft } from './draft.ts';
 import { importEcosystem } from './ecosystem.ts';
 import { importProcfile, processLine } from './procfile.ts';
+import { validated } from './validation.ts';
 
 interface ImportOptions extends LoadOptions {
   /** Of PM2: `production` for `env_production`. */
@@ -40,9 +41,9 @@ async function imported(file: string, options: ImportOptions): Promise<ManifestD
     case 'compose':
       return importCompose([file], options);
     case 'ecosystem':
-      return importEcosystem(file, options.environment);
+      return validated(await importEcosystem(file, options.environment));
     case 'procfile':
-      return importProcfile(file);
+      return validated(importProcfile(file));
     default:
       throw new OrionError(
         'USAGE',
@@ -57,6 +58,7 @@ function kindOf(file: string): 'compose' | 'ecosystem' | 'procfile' | undefined 
   const { text } = textOfFile(file);
   if (/^Procfile/i.test(name)) return 'procfile';
   if (/\.[cm]?[jt]s$/.test(name) || foreignProgram(text) !== undefined) return 'ecosystem';
+  if (/\.json5?$/.test(name) && /\bscript['"]?\s*:/.test(text)) return 'ecosystem';
   let value: unknown;
   try {
     ({ value } = parseDocument(text, 'yaml'));
@@ -71,7 +73,7 @@ function kindOf(file: string): 'compose' | 'ecosystem' | 'procfile' | undefined 
   ) {
     return 'compose';
   }
-  if (isRaw(value) && value['apps'] !== undefined) return 'ecosystem';
+  if (isRaw(value) && (value['apps'] ?? value['pm2'] ?? value['script']) !== undefined) return 'ecosystem';
   if (Array.isArray(value) && value.every((one) => isRaw(one) && one['script'] !== undefined))
     return 'ecosystem';
   return foreignKind(value) === 'a Procfile' || isProcfile(text) ? 'procfile' : undefined;

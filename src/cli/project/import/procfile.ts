@@ -1,63 +1,90 @@
-// Procfiles as manifests: each line becomes a service.
+// Procfiles as manifests: each line becomes a service. As with foreman, a shell reads the line, `.env` has its variables,
+// and `web` is on port 5000. As on Heroku, the packages of the directory are installed, and `release` runs first.
 
 import { existsSync } from 'node:fs';
 import { basename, dirname, join, resolve } from 'node:path';
 import { OrionError } from '../../../lib/errors.ts';
+import { oddCharacterIn } from '../../../lib/odd-characters.ts';
+import { fenceLine, fenceMessage } from '../../../model/documents/paste-faults.ts';
+import { portFrom } from '../detect/listening.ts';
 import { textOfFile } from '../input-text.ts';
 import { nameFrom } from '../project.ts';
-import { pathFor, setDirectoryProgram } from './directory-program.ts';
-import { shellCommand } from './dockerfile.ts';
-import { type ManifestDraft, namesFor, ServiceDraft } from './draft.ts';
-import { isToldByAgents, variablesOfFile } from './variables.ts';
+import { parseLine } from './command-line.ts';
+import { DirectoryProgram } from './directory-program.ts';
+import { Findings, type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
+import { ProgramPorts } from './program-ports.ts';
+import { setEnvFile, setVariables } from './program-variables.ts';
 
 export const processLine = /^([A-Za-z0-9_-]+):\s*(\S.*)$/;
 
+/** Files whose effect on Heroku an import does not have. */
+const herokuFiles: Readonly<Record<string, string>> = {
+  'app.json': 'Left out: app.json. Write its variables under env, and run its add-ons as services.',
+  '.profile': 'Left out: .profile, which Heroku runs before each process.',
+  'runtime.txt': 'Left out: runtime.txt. Each node uses the version that it has.',
+  'manage.py':
+    'If the site has static files, add to build: .venv/bin/python manage.py collectstatic --noinput',
+  'app/assets': 'For the assets of Rails, add to build: bundle exec rails assets:precompile',
+};
+
 /** Throws `USAGE`. */
 export function importProcfile(file: string): ManifestDraft {
-  const lines = textOfFile(file)
-    .text.split(/\r\n|\n|\r/)
-    .map((line) => line.trim());
-  const processes = new Map<string, string>();
-  for (const [at, line] of lines.entries()) {
-    if (line === '' || line.startsWith('#')) continue;
-    const [, name, command] = processLine.exec(line) ?? [];
-    if (name === undefined || command === undefined) {
-      throw new OrionError(
-        'USAGE',
-        `${file}:${at + 1}: "${line}" is not a process definition: write NAME: COMMAND`,
-      );
-    }
-    processes.set(name, command);
-  }
+  const findings = new Findings();
+  const processes = processesIn(file, findings);
   const release = processes.get('release');
   processes.delete('release');
-  const directory = dirname(resolve(file));
-  const dotEnv = join(directory, '.env');
-  const variables = Object.entries(existsSync(dotEnv) ? variablesOfFile(dotEnv) : {});
-  const isNamed = variables.length > 0 && !variables.some(([name]) => isToldByAgents(name));
-  const env = Object.fromEntries(variables.filter(([name]) => !isToldByAgents(name)));
+  if (processes.size === 0) throw new OrionError('USAGE', `${file} lists no process: write NAME: COMMAND`);
+  const home = dirname(resolve(file));
+  for (const [name, text] of Object.entries(herokuFiles))
+    if (existsSync(join(home, name))) findings.say(text);
   const names = namesFor([...processes.keys()]);
-  const services = [...processes].map(([title, command]) => {
+  const [first] = processes.has('web') ? ['web'] : processes.keys();
+  const ports = new ProgramPorts();
+  const services = [...processes].map(([title, line]) => {
     const draft = new ServiceDraft(names.get(title) ?? title);
-    setDirectoryProgram(draft, directory, shellCommand(command));
-    if (title === 'web')
-      draft.set(
-        'ports',
-        [{ name: 'http', publish: 5000 }],
-        'Every node serves it on port 5000. Each replica gets its own port in PORT.',
+    const before = title === first && release !== undefined ? parseLine(release) : undefined;
+    const command = parseLine(line);
+    const program = new DirectoryProgram({ home, directory: home, command, before, alwaysBuilds: true });
+    program.setIn(draft);
+    if (before !== undefined) {
+      draft.say(
+        'release runs before each new replica of this service, so it must be safe to repeat. Other services do not wait for it.',
+        'hooks',
       );
-    if (isNamed) draft.set('envFile', pathFor(dotEnv));
-    else if (Object.keys(env).length > 0) draft.set('env', env, 'from .env');
+    }
+    const filed = setEnvFile(draft, join(home, '.env'), { isNeeded: true });
+    const listening = program.listening(filed);
+    if (title === 'web') ports.set(draft, listening, portFrom(filed['PORT']) ?? 5000);
+    else if (/\$\{?PORT\b/.test(line) || typeof listening.port === 'number')
+      ports.set(draft, listening, undefined);
+    setVariables(draft, program, {}, filed);
+    if (/^(?:console|rake|shell)$/.test(title)) {
+      draft.set('replicas', 0, `${title} is for one-off commands, so it does not start: use orion exec.`);
+    }
     return draft;
   });
-  const [first] = services;
-  if (release !== undefined && first !== undefined) {
-    first.set(
-      'hooks',
-      { beforeStart: [{ command: [...shellCommand(release)] }] },
-      'release: it runs before each new replica, not once for a version.',
-    );
+  return { name: nameFrom(basename(home)), services, notes: findings.all };
+}
+
+function processesIn(file: string, findings: Findings): Map<string, string> {
+  const processes = new Map<string, string>();
+  for (const [at, written] of textOfFile(file)
+    .text.split(/\r\n|\n|\r/)
+    .entries()) {
+    const line = written.trim();
+    if (line === '' || line.startsWith('#')) continue;
+    const [, name, command] = processLine.exec(line) ?? [];
+    const odd = oddCharacterIn(name === undefined ? written : (command ?? ''));
+    const cause = odd && `it holds ${odd.name}: ${odd.remedy}`;
+    if (name === undefined || command === undefined) {
+      const why = fenceLine.test(line) ? fenceMessage : cause;
+      if (why !== undefined) throw new OrionError('USAGE', `${file}:${at + 1}: ${why}`);
+      findings.todo(`Left out: line ${at + 1}, "${shown(line)}". A process is written as NAME: COMMAND.`);
+      continue;
+    }
+    if (cause !== undefined) findings.todo(`Line ${at + 1}: ${cause}.`);
+    if (processes.has(name)) findings.say(`Left out: the earlier of two lines for ${name}.`);
+    processes.set(name, command);
   }
-  if (services.length === 0) throw new OrionError('USAGE', `${file} lists no process`);
-  return { name: nameFrom(basename(directory)), services, notes: [] };
+  return processes;
 }

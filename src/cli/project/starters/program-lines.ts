@@ -1,0 +1,46 @@
+// A detected program as commented lines of a service in a manifest.
+
+import { stringify } from 'yaml';
+import type { Program } from '../detect/program.ts';
+
+/** A value in one line of YAML. */
+export const inline = (value: unknown): string =>
+  stringify(value, {
+    collectionStyle: 'flow',
+    flowCollectionPadding: !Array.isArray(value),
+    blockQuote: false,
+    lineWidth: 0,
+  }).trim();
+
+/** In the order in which they are written. */
+const comments: Readonly<Record<string, string | undefined>> = {
+  build: 'Build command. It runs on each node, once per version.',
+  runtime:
+    'node, bun or deno run `entry`; `command` runs any program, without a shell; `static` serves files.',
+  entry: undefined,
+  command: undefined,
+  args: undefined,
+  path: 'A directory within the source.',
+  static: undefined,
+};
+
+/** What runs, for a manifest in the program's directory. */
+export function programLines({ fields, notes }: Program): string {
+  const lines = [
+    ...notes.map((note) => `# Note: ${note}.`),
+    '# Nodes get the files of this directory, except those listed in .gitignore and .orionignore.',
+    'source: .',
+    ...Object.entries(comments).flatMap(([field, comment]) =>
+      fields[field] === undefined
+        ? []
+        : [...(comment === undefined ? [] : [`# ${comment}`]), `${field}: ${inline(fields[field])}`],
+    ),
+  ];
+  return lines.map((line) => `      ${line}`).join('\n');
+}
+
+/** The variables that the program needs, as entries of `env`. */
+export const variableLines = ({ fields }: Program): string =>
+  Object.entries(fields['env'] ?? {})
+    .map(([name, value]) => `        ${name}: ${inline(value)}\n`)
+    .join('');
