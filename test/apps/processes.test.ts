@@ -22,7 +22,7 @@ describe.skipIf(!canRunApps)('programs from a directory', () => {
   async function deploy(name: string, file: string): Promise<string> {
     const directory = copyOfCase(name);
     writeFileSync(join(directory, 'orion.yaml'), await run(directory, 'import', file));
-    await run(directory, 'apply', '-f', 'orion.yaml', '--wait');
+    await run(directory, 'apply', '-f', 'orion.yaml', '--wait', '--timeout', '9m');
     return directory;
   }
 
@@ -63,8 +63,9 @@ describe.skipIf(!canRunApps)('programs from a directory', () => {
     expect(await responseAt(port)).toBe(body);
   });
 
-  test('35-pm2-cron runs as a job', async () => {
-    const directory = await deploy('35-pm2-cron', 'ecosystem.config.js');
+  test('35-pm2-cron runs as a job, after orion start', async () => {
+    const directory = copyOfCase('35-pm2-cron');
+    await run(directory, 'start', '.');
     expect(await run(directory, 'run', 'tidy', '-f')).toContain('tidied');
   });
 

@@ -192,6 +192,13 @@ test('a template writes nothing if one of its files exists, or if it is unknown'
   expect(readdirSync('.')).toEqual(['passwords.env']);
 });
 
+test('init imports a Compose file, as start does', async () => {
+  writeFileSync('compose.yaml', 'name: shop\nservices: { web: { image: nginx } }');
+  writeFileSync('server.js', '');
+  expect((await orion(['init'])).exitCode).toBe(0);
+  expect((await readManifest())?.services).toMatchObject([{ name: 'shop-web', spec: { image: 'nginx' } }]);
+});
+
 test('init never overwrites a file', async () => {
   writeFileSync('orion.yaml', 'mine');
   const { exitCode, stderr } = await orion(['init']);

@@ -10,6 +10,7 @@ import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { parseVariables } from '../../arguments.ts';
 import { parseName } from '../../kinds.ts';
 import { isStarted } from '../../project/detect/origin.ts';
+import { holdsPassword } from '../../project/variable-values.ts';
 import { applyViews } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
 
@@ -60,7 +61,7 @@ export class EnvSetCommand extends EnvCommand {
   protected override async run(): Promise<void> {
     const given = parseVariables(this.variables, 'the variable');
     const warnings = Object.entries(given)
-      .filter(([name, value]) => isPassword(name, value) && !value.includes('${secrets.'))
+      .filter(([name, value]) => holdsPassword(name, value) && !value.includes('${secrets.'))
       .map(
         ([name]) =>
           `${name} looks like a password, and everyone who can read the service sees it: store it with orion secret set NAME -f -, and set '${name}=\${secrets.NAME}'`,
@@ -126,8 +127,3 @@ function withoutManifest(error: OrionError, name: string): OrionError {
   );
   return new OrionError(error.code, [`service/${name} is unchanged:`, ...lines].join('\n'), { cause: error });
 }
-
-const isPassword = (name: string, value: string): boolean =>
-  value !== '' &&
-  (/(?:PASS(?:WORD|WD|PHRASE)?|SECRET|TOKEN|(?:API|PRIVATE|ACCESS|SECRET)_?KEY)$/i.test(name) ||
-    /:\/\/[^\s/:@]*:[^\s/@]+@/.test(value));

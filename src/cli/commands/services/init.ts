@@ -5,10 +5,12 @@ import { lstatSync, readdirSync, writeFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { present } from '../../../lib/assert.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import { printable } from '../../../views/text.ts';
 import { ClientCommand } from '../../orion-command.ts';
 import { programAt } from '../../project/detect/paths.ts';
 import { processFileAt } from '../../project/detect/process-files.ts';
 import type { Program } from '../../project/detect/program.ts';
+import { composeFileIn } from '../../project/import/compose/file-names.ts';
 import { summaryOf, textOfDraft } from '../../project/import/draft.ts';
 import { draftOfFile } from '../../project/import/importing.ts';
 import { nameFrom } from '../../project/project.ts';
@@ -71,10 +73,11 @@ export class InitCommand extends ClientCommand {
   }
 
   async #ofDirectory(): Promise<Result> {
-    const file = this.command === undefined ? processFileAt('.') : undefined;
+    const file =
+      (this.command ?? this.build) === undefined ? (composeFileIn('.') ?? processFileAt('.')) : undefined;
     if (file !== undefined) {
       const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
-      for (const line of summaryOf(draft)) this.say(line);
+      for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
       return { manifest: textOfDraft(draft, file), runs: `what ${file} lists` };
     }
     const program = this.#program();

@@ -16,6 +16,7 @@ import { imageProgram } from '../../project/detect/images.ts';
 import { startedJob } from '../../project/detect/job.ts';
 import { hasSameOrigin } from '../../project/detect/origin.ts';
 import { programAt } from '../../project/detect/paths.ts';
+import { processFileAt } from '../../project/detect/process-files.ts';
 import type { Program } from '../../project/detect/program.ts';
 import { type PublishedPort, startedService } from '../../project/detect/service.ts';
 import { urlOf } from '../../project/detect/url.ts';
@@ -27,6 +28,7 @@ import {
   namedPath,
   summaryOf,
 } from '../../project/import/draft.ts';
+import { draftOfFile } from '../../project/import/importing.ts';
 import { ManifestFiles } from '../../project/manifest-file.ts';
 import { findObject, objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
@@ -40,7 +42,7 @@ export class StartCommand extends FollowCommand {
     description:
       'Start a stopped service, or run a program, directory, image or Compose file without a manifest.',
     details:
-      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. `orion export` prints the manifest.',
+      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
     examples: [
       ['Run an app on port 3000 of every node', '$0 start app.js --port 3000'],
       ['Run two replicas of the project in this directory', '$0 start . --replicas 2'],
@@ -89,7 +91,12 @@ export class StartCommand extends FollowCommand {
     if (this.profiles.length > 0 || this.envFiles !== undefined) {
       throw new OrionError('USAGE', '--profile and --env-file are for Compose files');
     }
-    if (service === undefined && this.names.length === 1) return this.#startNew(client, first);
+    if (service === undefined && this.names.length === 1) {
+      const file = this.#processFile(first);
+      if (file === undefined) return this.#startNew(client, first);
+      const options = { environment: undefined, profiles: [], env: this.context.env };
+      return this.#startImported(client, await draftOfFile(file, options));
+    }
     if (wishes.length > 0) {
       const message = `${objectName('service', first)} already exists, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;
       throw new OrionError('USAGE', message);
@@ -137,6 +144,16 @@ export class StartCommand extends FollowCommand {
     return existing === undefined || existing.spec.app !== undefined || !hasSameOrigin(existing, program);
   }
 
+  /** The ecosystem file or Procfile to import. A directory stays a single program if options describe one. */
+  #processFile(path: string): string | undefined {
+    const file = processFileAt(path);
+    const wishes = this.#wishes();
+    if (file === undefined || wishes.length === 0) return file;
+    if (file !== path) return undefined;
+    const message = `${wishes.join(', ')} cannot change what ${path} lists: edit it, or the result of orion import ${path}`;
+    throw new OrionError('USAGE', message);
+  }
+
   async #startCompose(client: OrionClient): Promise<void> {
     const { names, name, profiles, envFiles, context } = this;
     const options = { name, profiles, envFiles, env: context.env, isExact: names.length > 1 };
@@ -166,7 +183,7 @@ export class StartCommand extends FollowCommand {
         (metadata.owner ?? metadata.name) === draft.name &&
         (spec.app !== undefined) === (draft.together === true);
       if (isSame || (this.name !== undefined && metadata.owner === draft.name)) continue;
-      const message = `${objectName('service', metadata.name)} exists, and was not started from ${given}: choose another name with --name`;
+      const message = `${objectName('service', metadata.name)} exists, and was not started from ${given}: choose another name ${draft.together ? 'with --name' : 'in the file'}`;
       throw new OrionError('CONFLICT', message);
     }
     if (!this.yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {

@@ -111,8 +111,11 @@ export class NodePackage {
     readonly build?: string | undefined;
     readonly line?: string;
   }): Installing {
+    // The members of a workspace have tools of their own.
     const needsAll =
-      build !== undefined || line.split(/[^\w-]+/).some((word) => this.provides(word, ['devDependencies']));
+      build !== undefined ||
+      this.isWorkspace ||
+      line.split(/[^\w-]+/).some((word) => this.provides(word, ['devDependencies']));
     const packages = { ...this.#map('dependencies'), ...(needsAll && this.#map('devDependencies')) };
     const hasPackages = Object.keys(packages).length > 0 || this.isWorkspace;
     const { name, install, installAll } = this.#manager;

@@ -5,7 +5,6 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { builtBy } from '../detect/frameworks.ts';
 import { type Listening, listeningIn, listeningOf, sourceOf } from '../detect/listening.ts';
 import { NodePackage } from '../detect/node-package.ts';
-import { packageProgram } from '../detect/packages.ts';
 import { isSent, isTooBroad, isWithin } from '../sent-files.ts';
 import { argumentsOf, type CommandLine, inDirectory, lineOf, parseLine } from './command-line.ts';
 import type { ServiceDraft } from './draft.ts';
@@ -219,20 +218,4 @@ function stepOf(draft: ServiceDraft, { file, build, needs }: Toolchain): string 
     );
   else draft.say(`For ${file}, each node needs ${needs ?? ''}.`, 'build');
   return build;
-}
-
-/** For a service of Compose that is built from `directory`. Undefined if it has no command, and none is detected. */
-export function setDirectoryProgram(
-  draft: ServiceDraft,
-  directory: string,
-  words: readonly string[] | undefined,
-): Pick<Listening, 'port'> | undefined {
-  if (words !== undefined) {
-    const program = new DirectoryProgram({ home: directory, directory, command: { kind: 'words', words } });
-    program.setIn(draft);
-    return program.listening({});
-  }
-  const found = packageProgram(directory);
-  for (const [field, value] of Object.entries(found?.fields ?? {})) draft.set(field, value);
-  return found;
 }

@@ -7,6 +7,7 @@ import { agentVariables } from '../../../model/manifest/rules.ts';
 import { parseEnvFile } from '../env-file.ts';
 import { textOfFile } from '../input-text.ts';
 import { isSent } from '../sent-files.ts';
+import { holdsPassword, literal } from '../variable-values.ts';
 import { type DirectoryProgram, pathFor } from './directory-program.ts';
 import type { ServiceDraft } from './draft.ts';
 
@@ -50,9 +51,16 @@ export function setVariables(
       draft.say(`Left out: ${name}, which orion sets.`);
     else if (!/^[A-Za-z_]\w*$/.test(name))
       draft.todo(`Left out: ${name}. A variable's name has only letters, digits and _.`);
-    else env[name] = value.replaceAll(/\$\{(?:settings|secrets)\./g, (text) => `$${text}`);
+    else env[name] = literal(value);
   }
   if (Object.keys(env).length > 0) draft.set('env', env);
+  const passwords = Object.keys(env).filter((name) => holdsPassword(name, env[name] ?? ''));
+  if (passwords.length > 0) {
+    draft.say(
+      `Passwords in plain text: ${passwords.join(', ')}. Use orion secret set and \${secrets.NAME}.`,
+      'env',
+    );
+  }
   if (env['PATH'] !== undefined) draft.say('PATH replaces that of the node.', 'env', 'PATH');
 
   const { root, directory, needs } = program;

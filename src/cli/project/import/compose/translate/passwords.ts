@@ -2,32 +2,8 @@
 // names them. Either way, the container gets the same values.
 
 import { shellNames } from '../../../../../model/manifest/rules.ts';
+import { literal, passwordParts } from '../../../variable-values.ts';
 import type { App, Member } from './app.ts';
-
-const secretName =
-  /(?:PASS(?:WORD|WD|PHRASE)?|_PWD?|SECRETS?|TOKEN|KEY(?:_?BASE)?|SALT|CREDENTIALS?)(?:_?HASH|_?\d+)?$|^PASSWORD_|SECRET_KEY/i;
-/** Flags and the paths of files. */
-const harmlessValue = /^(?:true|false|yes|no|on|off|[01]|\/[\w./-]*[./][\w-]+)?$/i;
-/** In `scheme://user:password@host`, `user:password@tcp(host)` and `password=…`. */
-const embedded =
-  /(?<=:\/\/[^\s:/@]*:)[^\s/]+(?=@)|(?<=^[\w.-]+:)\S+(?=@tcp\()|(?<=(?:password|passwd|pwd)=)[^\s;&'"]+/gi;
-
-/** Escapes what a manifest would take for a reference. */
-const literal = (text: string): string =>
-  text.replaceAll(/\$\{(?:settings|secrets)\./g, (start) => `$${start}`);
-
-/** Alternately plain text and a password. */
-function partsOf(name: string, value: string): readonly string[] {
-  const password = value.trimEnd();
-  if (
-    secretName.test(name) &&
-    !/(?:_FILE|PUB(?:LIC)?_?KEY)$|^FILE__/i.test(name) &&
-    !harmlessValue.test(password)
-  ) {
-    return ['', password, value.slice(password.length)];
-  }
-  return value.split(new RegExp(`(${embedded.source})`, 'i'));
-}
 
 export function setEnvironment(member: Member, app: App): void {
   const { title, draft, env } = member;
@@ -35,7 +11,7 @@ export function setEnvironment(member: Member, app: App): void {
   const readable = new Set<string>();
   const passwords: string[] = [];
   const entries = [...env].map(([name, value]) => {
-    const parts = partsOf(name, value).map((part, at) => {
+    const parts = passwordParts(name, value).map((part, at) => {
       const resolved = unset.withReferences(literal(part), app);
       if (at % 2 === 0 || resolved !== literal(part)) return resolved;
       if (cluster?.isSecure !== true || shellNames.test(name)) {

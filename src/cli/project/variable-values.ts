@@ -1,0 +1,28 @@
+// The values of variables that come from elsewhere: which parts are passwords, and how they stay plain text in a manifest.
+
+const secretName =
+  /(?:PASS(?:WORD|WD|PHRASE)?|_PWD?|SECRETS?|TOKEN|KEY(?:_?BASE)?|SALT|CREDENTIALS?)(?:_?HASH|_?\d+)?$|^PASSWORD_|SECRET_KEY/i;
+/** Flags and the paths of files. */
+const harmlessValue = /^(?:true|false|yes|no|on|off|[01]|\/[\w./-]*[./][\w-]+)?$/i;
+/** In `scheme://user:password@host`, `user:password@tcp(host)` and `password=…`. */
+const embedded =
+  /(?<=:\/\/[^\s:/@]*:)[^\s/]+(?=@)|(?<=^[\w.-]+:)\S+(?=@tcp\()|(?<=(?:password|passwd|pwd)=)[^\s;&'"]+/gi;
+
+/** Escapes what a manifest would take for a reference. */
+export const literal = (text: string): string =>
+  text.replaceAll(/\$\{(?:settings|secrets)\./g, (start) => `$${start}`);
+
+/** Alternately plain text and a password. */
+export function passwordParts(name: string, value: string): readonly string[] {
+  const password = value.trimEnd();
+  if (
+    secretName.test(name) &&
+    !/(?:_FILE|PUB(?:LIC)?_?KEY)$|^FILE__/i.test(name) &&
+    !harmlessValue.test(password)
+  ) {
+    return ['', password, value.slice(password.length)];
+  }
+  return value.split(new RegExp(`(${embedded.source})`, 'i'));
+}
+
+export const holdsPassword = (name: string, value: string): boolean => passwordParts(name, value).length > 1;
