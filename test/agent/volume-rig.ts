@@ -46,9 +46,10 @@ export class VolumeRig {
     return { ...assigned(id, workload), service: id, volumes: [volume] };
   }
 
-  /** Resolves at the next report of this kind that names `uid`. */
-  async reported(kind: 'created' | 'removed', uid = claim.uid): Promise<void> {
+  /** Resolves when, after `act` has begun, a report of this kind names `uid`. */
+  async reported(kind: 'created' | 'removed', act: () => unknown, uid = claim.uid): Promise<void> {
     const from = this.leader.messages.length;
+    await act();
     await until(`the volume is reported as ${kind}`, () =>
       this.leader.messages
         .slice(from)
@@ -58,9 +59,8 @@ export class VolumeRig {
 
   /** Runs a replica on a new volume, and resolves with its report once it has ended. */
   async create(id: string, workload: Workload, volume = claim): ReturnType<FakeGateway['status']> {
-    const reported = this.reported('created', volume.uid);
-    this.leader.desire(this.replica(id, workload, { ...volume, isNew: true }));
-    await reported;
+    const replica = this.replica(id, workload, { ...volume, isNew: true });
+    await this.reported('created', () => this.leader.desire(replica), volume.uid);
     return this.run(id, workload, volume);
   }
 

@@ -28,7 +28,12 @@ test('a process finds its volume in a variable, and the marker is outside of it'
   await rig.run('second', appending());
   await rig.run('third', appending([{ volume: 'db', subPath: 'a/b' }]));
   expect(rowsOf(rig)).toBe('xx');
-  expect(fs.readdirSync(rig.data, { recursive: true }).toSorted()).toEqual(['a', 'a/b', 'a/b/rows', 'rows']);
+  expect(fs.readdirSync(rig.data, { recursive: true, encoding: 'utf8' }).toSorted()).toEqual([
+    'a',
+    'a/b',
+    'a/b/rows',
+    'rows',
+  ]);
   expect(JSON.parse(fs.readFileSync(join(rig.path, 'volume.json'), 'utf8'))).toEqual({
     format: 1,
     uid: 'uid-1',
@@ -45,7 +50,7 @@ test('nothing starts until the cluster has recorded the creation, which is repor
     () => rig.leader.drop(),
     () => rig.restart(),
   ]) {
-    await Promise.all([rig.reported('created'), act()]);
+    await rig.reported('created', act);
   }
   expect([fs.readdirSync(rig.data), fs.existsSync(staged)]).toEqual([[], false]);
   expect(rig.leader.statuses.filter(({ pid }) => pid !== undefined)).toEqual([]);
@@ -91,10 +96,9 @@ test('data that the cluster has forgotten blocks a new volume of its name, until
 
 test('a directory on which nothing has started does not block its name', async () => {
   const rig = await VolumeRig.start();
-  await Promise.all([
-    rig.reported('created'),
+  await rig.reported('created', () =>
     rig.leader.desire(rig.replica('first', appending(), { ...claim, isNew: true })),
-  ]);
+  );
   expect(await rig.create('second', appending(), next)).toMatchObject({ reason: 'COMPLETED' });
 });
 
@@ -109,10 +113,11 @@ test('data is removed only for its own uid, after its last replica, and links ar
   await rig.leader.status('running', { state: 'running' });
 
   const deleted = [claim, next].map(({ name, uid }) => ({ name, uid }));
-  await Promise.all([
-    rig.reported('removed', next.uid),
-    rig.leader.broadcast({ type: 'volumes.remove', volumes: deleted }),
-  ]);
+  await rig.reported(
+    'removed',
+    () => rig.leader.broadcast({ type: 'volumes.remove', volumes: deleted }),
+    next.uid,
+  );
   expect(rowsOf(rig)).toBe('x');
 
   // The name is in use again before the old replica has stopped.

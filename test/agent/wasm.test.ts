@@ -65,7 +65,7 @@ test('a WebAssembly program mounts volumes', async () => {
     { volume: 'db', target: '/fixed', subPath: 'fixed', readOnly: true as const },
   ];
   await rig.create('files', program('files', { volumes }, temporaryDirectory()));
-  expect(readdirSync(rig.data, { recursive: true }).toSorted()).toEqual(['fixed', 'new']);
+  expect(readdirSync(rig.data, { recursive: true, encoding: 'utf8' }).toSorted()).toEqual(['fixed', 'new']);
 });
 
 test('a WebAssembly program gets no more memory than its limit', async () => {

@@ -96,7 +96,7 @@ test('volumes that are linked through their services get one node', async () => 
 test('a new volume goes to the data that its service already has', async () => {
   const world = new VolumeWorld();
   await world.deployAll({ other: {}, web: { mounts: [mount] } });
-  const [{ node = '' } = {}] = world.lab.service('web').status.bindings ?? [];
+  const node = world.lab.service('web').status.bindings?.[0]?.node;
   await world.deployAll({ first: mounting('x'), other: {}, web: { mounts: [mount], ...mounting('x') } });
   expect([world.processList('first'), world.processList('web')]).toEqual([[`0@${node}:1`], [`0@${node}:2`]]);
 });

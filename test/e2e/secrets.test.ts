@@ -291,7 +291,7 @@ test('a manifest generates its secret once, even in a race, and export keeps it 
     /secret\/key created\nvolume\/keys created\n/,
   );
   const responses = await Promise.all([1, 2, 3].map(() => client.apply(manifest, { format: 'json' })));
-  const actions = responses.map(({ changes }) => changes.find(({ kind }) => kind === 'Secret')?.action);
+  const actions = responses.map(({ changes }) => changes.find(({ kind }) => kind === 'Secret')?.action ?? '');
   expect(actions.toSorted()).toEqual(['created', 'unchanged', 'unchanged']);
 
   const seen = async (count: number): Promise<string[]> =>

@@ -53,7 +53,7 @@ test('volumes outlive the rest of an installation, and do not block the next one
   writeFileSync(join(directory, 'agent/identity.json'), '');
   clearMachine(directory);
   const kept = ['agent', 'agent/volumes', 'agent/volumes/db', 'agent/volumes/db/data'];
-  expect(readdirSync(directory, { recursive: true }).toSorted()).toEqual(kept);
+  expect(readdirSync(directory, { recursive: true, encoding: 'utf8' }).toSorted()).toEqual(kept);
   beginMachine(directory);
   expect(isUnfinished(directory)).toBe(true);
 });

@@ -42,7 +42,11 @@ export async function copyImagePath(
       body,
       timeoutMs,
     });
-    return use(Id).finally(() => remove(Id));
+    try {
+      return await use(Id);
+    } finally {
+      await remove(Id);
+    }
   };
   const missingProgram = `/orion-${randomHex(8)}`;
   const plain = { Image, Entrypoint: [missingProgram], Labels };

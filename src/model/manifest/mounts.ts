@@ -79,11 +79,12 @@ export function withWrittenMounts({ volumes, ...spec }: Stored): object {
 /** Whether the runtime shows mounts at a `target`. The others run on the file system of the node. */
 const hasTargets = (runtime: unknown): boolean => runtime === 'container' || runtime === 'wasm';
 
+const isVolume = (mount: Raw | undefined): boolean => mount?.['volume'] !== undefined;
+
 export function mountIssues(service: Raw): readonly RuleIssue[] {
   const mounts = (Array.isArray(service['mounts']) ? service['mounts'] : []).map((one) =>
     isRaw(one) ? one : undefined,
   );
-  const isVolume = (mount: Raw | undefined): boolean => mount?.['volume'] !== undefined;
   if (mounts.filter(isVolume).length > volumeMountsMax) {
     return [{ path: ['mounts'], message: `at most ${volumeMountsMax} mounts may be volumes` }];
   }

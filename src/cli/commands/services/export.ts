@@ -77,7 +77,9 @@ interface Known {
 function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
   const volumes = known.volumes
     .filter(({ metadata }) => workloads.some(({ spec }) => mountsVolume(spec, metadata.name)))
-    .map(({ metadata }) => ({ name: metadata.name, ...(metadata.owner !== owner && { external: true }) }));
+    .map(({ metadata }) =>
+      metadata.owner === owner ? { name: metadata.name } : { name: metadata.name, external: true },
+    );
   const secrets = known.secrets.flatMap(({ metadata: { name }, spec: { generated } }) =>
     generated !== undefined && workloads.some(({ spec }) => secretsOf(spec).has(name))
       ? { name, ...generated }
