@@ -51,8 +51,8 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     });
   });
 
-  test('started elsewhere, a file is sent, and a directory needs confirmation', async () => {
-    const refused = await lab.orionIn(project('directory', './site:/www:ro', 8082), 'start', '.');
+  test('started elsewhere, a file is sent, and a writable directory needs confirmation', async () => {
+    const refused = await lab.orionIn(project('directory', './site:/www', 8082), 'start', '.');
     expect(refused.stderr).toMatch(/EDIT: .*directory\/site .*not a node[^]*--yes/);
     expect(refused.exitCode).not.toBe(0);
     const sent = await lab.orionIn(

@@ -5,11 +5,13 @@ import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/cli/project/import/compose/translate/app.ts';
 import { namePattern } from '../../src/model/names.ts';
 import { differencesOf } from '../compose/compare.ts';
-import { appOf, type ComposeApp, storedApp } from './compose-app.ts';
+import { appOf, ComposeApp, storedApp } from './compose-app.ts';
+import { folderWith } from './folder.ts';
 
 const clusterWith = (facts: Partial<Cluster> = {}): Cluster => ({
   isSecure: true,
   settings: new Set(),
+  mountSources: new Set(),
   localNodes: { kind: 'all' },
   ...facts,
 });
@@ -261,12 +263,28 @@ describe('passwords and files', () => {
     expect(app.text).not.toContain('correct-horse');
   });
 
-  test("an insecure cluster does not get a secret's file, nor any cluster a directory", () => {
+  test("an insecure cluster does not get a secret's file", () => {
     const remote = clusterWith({ isSecure: false, localNodes: { kind: 'none' } });
     const app = storedApp('projects/files', {}, remote);
-    expect(app.edits).toEqual([expect.stringContaining(join(app.directory, 'db.txt'))]);
+    expect(app.summary).toContainEqual(
+      expect.stringContaining(`${join(app.directory, 'db.txt')} is on this machine`),
+    );
     expect(JSON.stringify(app.stored)).not.toContain('battery-staple');
-    expect(storedApp('cases/04-twice-on-one-folder', {}, remote).edits).toHaveLength(1);
+  });
+
+  test('a writable directory with files is urgent until a service of the cluster mounts it', () => {
+    const directory = folderWith({
+      'compose.yaml': 'services: { db: { image: db, volumes: [./data:/data] } }',
+      'data/rows': '1',
+    });
+    const editsWith = (...sources: string[]): readonly string[] =>
+      new ComposeApp(
+        directory,
+        {},
+        clusterWith({ localNodes: { kind: 'none' }, mountSources: new Set(sources) }),
+      ).edits;
+    expect(editsWith()).toEqual([expect.stringContaining(join(directory, 'data'))]);
+    expect(editsWith(join(directory, 'data'))).toEqual([]);
   });
 
   test('an app with paths next to its file stays on the node of this machine', () => {

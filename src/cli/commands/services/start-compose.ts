@@ -29,14 +29,18 @@ export async function importFor(
   paths: readonly string[],
   options: LoadOptions,
 ): Promise<ComposeDraft> {
-  const [{ mode }, settings, nodes] = await Promise.all([
+  const [{ mode }, settings, services, nodes] = await Promise.all([
     client.security(),
     client.listAll('settings'),
+    client.listAll('services'),
     client.listAll('nodes'),
   ]);
   return importCompose(paths, options, {
     isSecure: mode === 'locked',
     settings: new Set(settings.items.map(({ metadata }) => metadata.name)),
+    mountSources: new Set(
+      services.items.flatMap(({ spec }) => spec.mounts ?? []).map(({ source }) => source),
+    ),
     localNodes: localNodesOf(nodes.items),
   });
 }

@@ -118,7 +118,7 @@ export class UnsetVariables {
     );
   }
 
-  /** A service gets a route by listing an address without a value or with a path, or by having the name of one. */
+  /** A service gets a route by listing an address without a value or with a path. */
   addRoutes(member: Member, labels: ReadonlyMap<string, string>, app: App): void {
     const guard = [...labels.keys()].find((label) => /middlewares|auth/i.test(label));
     const valueOf = (name: string): string | undefined => app.project.variables.get(name);
@@ -127,11 +127,9 @@ export class UnsetVariables {
       const path = field.content === null ? '/' : field.text();
       return id === undefined || !path.startsWith('/') ? [] : [{ name, id, port, path }];
     });
-    const id = [...this.#hosts.keys()].find((one) => validName(one) === validName(member.title));
-    const implied = id === undefined ? [] : [{ name: undefined, id, port: undefined, path: '/' }];
-    for (const { name, id: own, port, path } of declared.length > 0 ? declared : implied) {
-      const { hostname: host, protocol } = urlOf(own, valueOf);
-      if (name !== undefined && path !== '/') member.env.set(name, `${this.generated(name, valueOf)}${path}`);
+    for (const { name, id, port, path } of declared) {
+      const { hostname: host, protocol } = urlOf(id, valueOf);
+      if (path !== '/') member.env.set(name, `${this.generated(name, valueOf)}${path}`);
       const target = port === undefined ? (member.ports[0]?.target ?? 80) : Number(port);
       if (port === undefined && member.ports.length === 0)
         member.draft.say('Its route assumes that it listens on port 80.', 'ports');
@@ -144,13 +142,18 @@ export class UnsetVariables {
     }
   }
 
-  report({ findings }: App): void {
+  report({ findings, routes }: App): void {
     if (this.#empty.size > 0)
       findings.say(`Not set, so empty as in Compose: ${[...this.#empty].join(', ')}. Set them in .env.`);
     for (const [id, host] of this.#hosts) {
+      if (!routes.some((route) => route['host'] === host)) {
+        findings.say(
+          `No route serves ${host}. To get one, list SERVICE_URL_${id} in the environment of its service.`,
+        );
+      }
       if (host.endsWith('.localhost'))
         findings.say(
-          `The address ${host} works only on a node: set SERVICE_URL_${id} in .env, such as https://app.example.org`,
+          `${host} is a placeholder: set SERVICE_URL_${id} in .env, such as https://app.example.org`,
         );
     }
   }

@@ -1,5 +1,5 @@
 // Bind mounts. Compose runs on the machine that has its file, but a manifest may run on any node. So a path next to the
-// Compose file never goes without a comment, unless the app is certain to find it.
+// Compose file always gets a comment.
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { limits } from '../../../../../lib/limits.ts';
@@ -21,68 +21,81 @@ export interface Mount {
 const engineSocket = /\/(?:docker|podman)\.sock$/;
 const onEveryNode = /^\/(?:|etc|etc\/localtime|proc|sys|dev)$/;
 
+type Place = Pick<Mount, 'target' | 'readOnly'>;
+
 /** `orion start` sends a small read-only file that no node has, unless `maySend` is false. */
 export function hostMount(
   member: Member,
   app: App,
   field: Field,
-  place: Pick<Mount, 'target' | 'readOnly'>,
+  place: Place,
   { maySend = true } = {},
 ): Mount | File {
-  const { draft, placement } = member;
+  const { title, draft } = member;
+  const { project, cluster } = app;
   const source = field.filePath();
-  const mount = { source, ...place };
-  const localNodes = app.cluster?.localNodes;
+  const isReadOnly = place.readOnly === true;
   if (engineSocket.test(source)) {
     draft.say(
       `${source} gives it control of its node, and needs the role admin. Podman's socket is /run/podman/podman.sock. Only orion may replace orion's containers.`,
       'mounts',
     );
-    return mount;
-  }
-  const isBeside =
+  } else if (
     !field.text().startsWith('/') ||
-    (app.project.directory !== '/' && isWithin(source, [app.project.directory]));
-  if (!isBeside) {
-    if (place.readOnly === true && !onEveryNode.test(source)) {
-      // Many Compose files mount /etc/timezone, which recent distributions lack.
-      const urgency = source === '/etc/timezone' ? 'check' : 'note';
-      draft.add(urgency, `${source} must exist on its node: orion creates no read-only source.`, 'mounts');
+    (project.directory !== '/' && isWithin(source, [project.directory]))
+  ) {
+    const isSent = maySend && isReadOnly && cluster?.localNodes.kind === 'none';
+    const data = isSent ? smallTextAt(source, limits.settingBytesMax) : undefined;
+    if (data !== undefined) {
+      const isSecret = Buffer.byteLength(data) <= limits.secretBytesMax;
+      const file = storedFile(app, { title: `${title} ${place.target}`, path: place.target, data, isSecret });
+      draft.say(
+        `${source} is sent as a ${file.secret === undefined ? 'setting, which is not encrypted' : 'secret'}.`,
+      );
+      return file;
     }
-    return mount;
+    checkLocalPath(member, app, source, isReadOnly);
+  } else if (isReadOnly && !onEveryNode.test(source)) {
+    // Many Compose files mount /etc/timezone, which recent distributions lack.
+    const urgency = source === '/etc/timezone' ? 'check' : 'note';
+    draft.add(urgency, `${source} must exist on its node: orion creates no read-only source.`, 'mounts');
   }
+  return { source, ...place };
+}
+
+/** For a path next to the Compose file: keeps the app on this machine, or says that the node needs it. */
+function checkLocalPath(
+  { draft, placement }: Member,
+  { cluster, findings }: App,
+  source: string,
+  isReadOnly: boolean,
+): void {
   const content = contentAt(source);
+  const localNodes = cluster?.localNodes;
   if (localNodes?.kind === 'some') placement['labels'] = localNodes.labels;
-  if (content === 'nothing' && place.readOnly === true) {
+  if (content === 'nothing' && isReadOnly) {
     draft.say(
       `${source} does not exist, and orion creates no read-only source: create it on the node.`,
       'mounts',
     );
   } else if (localNodes !== undefined && localNodes.kind !== 'none') {
-    app.findings.say('It mounts paths next to its Compose file, so it runs on the node of this machine.');
-  } else if (content !== 'files')
+    findings.say('It mounts paths next to its Compose file, so it runs on the node of this machine.');
+  } else if (content !== 'files' && !isReadOnly) {
     draft.note(`${source} is a path on its node, which may be another machine.`, 'mounts');
-  else if (localNodes === undefined) {
+  } else if (cluster === undefined) {
     draft.say(
       `${source} is not uploaded. Unless the app runs on this machine, copy it to the same path on its node first.`,
       'mounts',
     );
   } else {
-    const data = maySend && place.readOnly === true ? smallTextAt(source, limits.settingBytesMax) : undefined;
-    if (data === undefined)
-      draft.todo(
-        `${source} is on this machine, which is not a node. Copy it to the same path on the nodes first.`,
-        'mounts',
-      );
-    else
-      return storedFile(app, {
-        title: `${member.title} ${place.target}`,
-        path: place.target,
-        data,
-        isSecret: Buffer.byteLength(data) <= limits.secretBytesMax,
-      });
+    // Only the first start of a writable mount would create an empty directory. Any other start fails without it.
+    const urgency = isReadOnly || cluster.mountSources.has(source) ? 'check' : 'todo';
+    draft.add(
+      urgency,
+      `${source} is on this machine, which is not a node. The nodes need a copy at the same path.`,
+      'mounts',
+    );
   }
-  return mount;
 }
 
 /** A file in the container with `data`. It is a secret if it `isSecret` and the cluster keeps secrets. */
@@ -106,7 +119,9 @@ function contentAt(path: string): 'nothing' | 'empty' | 'files' {
   try {
     const stats = statSync(path, { throwIfNoEntry: false });
     if (stats === undefined) return 'nothing';
-    return stats.isDirectory() && readdirSync(path).length === 0 ? 'empty' : 'files';
+    return stats.isDirectory() && readdirSync(path).every((name) => /^\.(?:git)?keep$/.test(name))
+      ? 'empty'
+      : 'files';
   } catch {
     return 'files';
   }
