@@ -72,7 +72,7 @@ export const suites: readonly Suite[] = [
       ...filesIn(
         'e2e',
         `access certificates cli-reading disaster health hooks idle jobs joining locked main-job members metrics names
-         nodes plugins released-installed rollouts scale-to-zero secrets settings snapshots triggers tui tunnels`,
+         nodes plugins released-installed rollouts scale-to-zero secrets settings snapshots start-compose triggers tui tunnels`,
       ),
       ...filesIn('hosts', 'traffic'),
       ...filesIn('web', 'bundle open'),
@@ -134,7 +134,12 @@ export const suites: readonly Suite[] = [
     ['test/contract/', 'test/fuzz/', ...filesIn('e2e', 'refusals register-load')],
   ),
   tests('install', installer, filesIn('hosts', 'install'), 2), // four machines boot at once
-  tests('apps', ['agent/', 'src/cli/import/', 'src/proxy/', 'test/apps/'], ['test/apps/']),
+  tests('apps', ['agent/', 'src/cli/project/import/', 'src/proxy/', 'test/apps/'], ['test/apps/']),
+  search(
+    'compose',
+    ['src/cli/project/', 'src/model/', 'test/compose/', 'test/importing/'],
+    'compose/main.js',
+  ),
   tests('security', ['src/server/security/', 'src/platform/pki/'], filesIn('e2e', 'lock')),
   tests(
     'network',
