@@ -35,6 +35,7 @@ import { Records } from './replicas/records.ts';
 import { createSequence, forFirstRelease, type Status } from './replicas/status.ts';
 import { replicaSteps } from './replicas/steps.ts';
 import { Supervisor } from './replicas/supervisor.ts';
+import { ImageCleanup } from './runtimes/containers/image-cleanup.ts';
 import { Cgroups } from './runtimes/process/cgroups.ts';
 import { EventLoops } from './runtimes/process/event-loops.ts';
 import { hasProc } from './runtimes/process/process-table.ts';
@@ -224,6 +225,12 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     liveOf: (assignmentId) => supervisor.liveOf(assignmentId),
     log,
   });
+  const imageCleanup = new ImageCleanup({
+    images: runtimes.container.pulledImages,
+    timing: timing.imageCleanup,
+    send: (message) => void (session.capabilities.has('apps') && session.send(message)),
+    log,
+  });
   const measure = createLoadMeter();
   const usage = new UsageMeter({
     running: () => supervisor.running,
@@ -261,7 +268,11 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       return undefined;
     },
     handlers: {
-      assignments: (message) => acceptance.onSet(message),
+      assignments: (message) => {
+        imageCleanup.onAssignments();
+        return acceptance.onSet(message);
+      },
+      'images.unused': ({ ids }) => imageCleanup.onUnused(ids),
       'usage.read': (message) => usage.onRead(message),
       'credentials.ask': (message) => enrolment.onMessage(message),
       credentials: (message) => enrolment.onMessage(message),
@@ -318,6 +329,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     supervisor,
     isAssigned,
     inventory,
+    imageCleanup,
     cgroups,
     eventLoops,
     secrets,

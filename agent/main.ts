@@ -111,6 +111,7 @@ async function shutDown(agent: Components): Promise<void> {
 
 function close(agent: Components): void {
   agent.inventory.close();
+  agent.imageCleanup.close();
   agent.renewal.stop();
   agent.discovery.stop();
   agent.usage.close();

@@ -33,6 +33,8 @@ export interface AgentTiming extends ReplicaTiming {
   readonly usageSampleMs: number;
   /** Interval between scans of the installed software. */
   readonly lookMs: number;
+  /** Delay of the search for unused images after a change of the replicas, and its interval otherwise. */
+  readonly imageCleanup: { readonly soonMs: number; readonly everyMs: number };
 }
 
 export const defaultTiming: AgentTiming = {
@@ -51,4 +53,5 @@ export const defaultTiming: AgentTiming = {
   logPollMs: 200,
   usageSampleMs: limits.usageSampleMs,
   lookMs: agentLimits.inventoryScanMs,
+  imageCleanup: { soonMs: 10_000, everyMs: 600_000 },
 };

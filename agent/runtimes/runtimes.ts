@@ -11,7 +11,7 @@ import { wasmEntries } from './wasm/entries.ts';
 
 export type Runtimes = Readonly<Record<RuntimeName, Runtime>>;
 
-export function createRuntimes(options: RuntimeOptions): Runtimes {
+export function createRuntimes(options: RuntimeOptions): Runtimes & { readonly container: ContainerRuntime } {
   const { interpreters } = options.machine;
   return {
     node: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'node')),

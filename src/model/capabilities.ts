@@ -35,7 +35,8 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `images`: it reports the images of replicas, runs pinned ones, and uses their stop signals and health checks.
  * `holding`: it prepares a `held` replica without starting it, and reports `preparation`.
  * `mountRules`: it verifies where the mounts of containers resolve.
- * `apps`: it gives the containers of an app a private network, and takes `devices` and the container options of level 3.
+ * `apps`: it gives the containers of an app a private network, takes `devices` and the container options of level 3, and asks which
+ * images are unused.
  * `volumes`: it creates, mounts and deletes volumes.
  */
 const capabilities = [

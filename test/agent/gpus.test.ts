@@ -66,3 +66,16 @@ test('processors from NVIDIA are found by their driver, others by the kernel', a
     ROCR_VISIBLE_DEVICES: '1',
   });
 });
+
+test('the GPU of a Jetson is found without nvidia-smi', async () => {
+  installDriver('[N/A], Orin (nvgpu), [N/A], [N/A], [N/A], [N/A]');
+  const root = temporaryDirectory();
+  write(join(root, 'proc/device-tree/compatible'), 'nvidia,p3767-0005\0nvidia,tegra234\0');
+  write(join(root, 'proc/device-tree/model'), 'NVIDIA Jetson Orin Nano\0');
+  write(join(root, 'sys/devices/platform/gpu.0/load'), '250\n');
+  const gpus = new Gpus(root);
+  await gpus.look();
+  const gpu = { id: 'jetson', vendor: 'nvidia', model: 'NVIDIA Jetson Orin Nano', memory: 0 };
+  expect(gpus.all).toEqual([{ gpu, usage: { id: 'jetson', load: 0.25 } }]);
+  expect(gpuVariables(['jetson'], gpus.all)).toEqual({ ORION_GPUS: 'jetson', NVIDIA_VISIBLE_DEVICES: 'all' });
+});

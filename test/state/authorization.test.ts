@@ -79,6 +79,43 @@ test.each([
   expect(lab.state.services.size).toBe(code === 'OK' ? 1 : 0);
 });
 
+test.each<[Partial<ServiceSpec>, string]>([
+  [{ container: { privileged: true } }, 'FORBIDDEN'],
+  [{ container: { capAdd: ['NET_ADMIN'] } }, 'FORBIDDEN'],
+  [{ container: { sysctls: { 'net.ipv4.ip_forward': '1' } } }, 'FORBIDDEN'],
+  [{ container: { securityOptions: ['seccomp=unconfined'] } }, 'FORBIDDEN'],
+  [{ container: { pid: 'host' } }, 'FORBIDDEN'],
+  [{ container: { ipc: 'host' } }, 'FORBIDDEN'],
+  [{ devices: [{ source: '/dev/sda' }] }, 'FORBIDDEN'],
+  [{ container: { network: 'host', groups: ['video'], capDrop: ['ALL'], tmpfs: ['/run'] } }, 'OK'],
+])('a developer creates, or runs commands in, a container with %j: %s', (fields, code) => {
+  const lab = secure();
+  const program = { runtime: 'container', image: 'app', ...fields } as const;
+  expect([web(program), job(program)].map((body) => asDeveloper(lab, body))).toEqual([code, code]);
+  lab.run(web(program));
+  expect(protectionOf(lab.state, lab.service('web')) === undefined).toBe(code === 'OK');
+});
+
+test('a container in the network namespace of a privileged one is privileged, too', () => {
+  const lab = secure();
+  const member = (container: ServiceSpec['container']): Partial<ServiceSpec> => ({
+    runtime: 'container',
+    image: 'app',
+    app: 'shop',
+    container,
+  });
+  const existing = {
+    vpn: member({ capAdd: ['NET_ADMIN'] }),
+    inner: member({ network: 'service:vpn' }),
+    plain: member({}),
+  };
+  lab.run(applying('shop', existing));
+  const adding = (owner: string): string =>
+    asDeveloper(lab, applying('shop', { ...existing, more: member({ network: `service:${owner}` }) }));
+  expect(['vpn', 'inner', 'plain'].map(adding)).toEqual(['FORBIDDEN', 'FORBIDDEN', 'OK']);
+  expect(protectionOf(lab.state, lab.service('inner'))).toContain('"vpn"');
+});
+
 test('insecure clusters, level 2 and WebAssembly have no such rule', () => {
   for (const lab of [secure(3, 'converting'), secure(2)])
     expect(asDeveloper(lab, web(mounting('/etc')))).toBe('OK');

@@ -4,9 +4,11 @@ import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { checkFit, freeCapacityOf } from '../../src/model/scheduling/fit.ts';
+import { fullImageName } from '../../src/model/services/image-name.ts';
 import { withoutStopMarks } from '../../src/model/services/stop-signal.ts';
 import { progressOf } from '../../src/server/control/services/rollout-progress.ts';
 import { slotsOf } from '../../src/server/control/services/slots.ts';
+import { unusedImages } from '../../src/server/dispatcher/unused-images.ts';
 import { applying as applyingProcess, Lab, ownCapabilities } from './lab.ts';
 
 function cluster(level: number): Lab {
@@ -180,4 +182,23 @@ test('a node whose engine is unusable says why, instead of asking for an install
   expect(verdicts.filter(({ passed }) => !passed)).toMatchObject([
     { remedy: 'on a, Docker does not listen' },
   ]);
+});
+
+test('an image is unused once no kept revision and no job names it or is pinned to it', () => {
+  const lab = cluster(3);
+  lab.run(version('1', { image: 'web:1' }));
+  start(lab, { id: 'first' });
+  lab.run(version('2', { image: 'docker.io/library/web:2' }));
+  lab.run(applying({ name: 'nightly', image: 'tool' }, 'jobs'));
+  const names = {
+    first: [],
+    copy: ['web@first'],
+    second: ['web:2'],
+    tool: ['docker.io/library/tool:latest'],
+    old: ['web:0'],
+  };
+  const images = Object.entries(names).map(([id, all]) => ({ id, names: all.map(fullImageName) }));
+  expect(unusedImages(lab.state, images)).toEqual(['old']);
+  lab.run({ kind: 'service.delete', name: 'web' });
+  expect(unusedImages(lab.state, images)).toEqual(['second', 'old']); // A replica still runs the first.
 });

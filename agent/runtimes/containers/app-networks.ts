@@ -25,6 +25,8 @@ export class AppNetworks {
   readonly #holds = new Set<{ readonly app: string }>();
   /** N3. */
   #turn: Promise<unknown> = Promise.resolve();
+  /** Asking Podman is slow, so a good result is kept. */
+  #resolvesNames = false;
 
   constructor(engine: Engine, agentId: string) {
     this.#engine = engine;
@@ -54,7 +56,11 @@ export class AppNetworks {
       const firewall = await closeBridge(this.#bridgeOf(app));
       // Docker has its own name resolution, and does not forward to its bridges.
       if (!(await this.#engine.isPodman())) return [];
-      return [await podmanNamesProblem(this.#engine), firewall].filter((problem) => problem !== undefined);
+      const names = this.#resolvesNames ? undefined : await podmanNamesProblem(this.#engine);
+      this.#resolvesNames = names === undefined;
+      return [names && `${names.problem}: ${names.hint}`, firewall].filter(
+        (problem) => problem !== undefined,
+      );
     });
   }
 

@@ -58,8 +58,10 @@ import { Images } from './images.ts';
 import { InnerFiles } from './inner-files.ts';
 import { LiveContainer } from './live-container.ts';
 import { LogCopy } from './log-copy.ts';
+import { PulledImages } from './pulled-images.ts';
 
 export class ContainerRuntime implements Runtime {
+  readonly pulledImages: PulledImages;
   readonly #options: RuntimeOptions;
   readonly #choice: EngineChoice;
   readonly #engine: Engine;
@@ -73,7 +75,8 @@ export class ContainerRuntime implements Runtime {
   constructor(options: RuntimeOptions, sockets: () => readonly string[]) {
     const { directory, agentId, secrets } = options;
     const engine = new Engine(() => this.#choice.socket);
-    const images = new Images(engine, secrets);
+    this.pulledImages = new PulledImages(engine, directory);
+    const images = new Images(engine, secrets, this.pulledImages);
     const volumes = new ImageVolumes(engine, options);
     this.#options = options;
     this.#choice = new EngineChoice({ directory, agentId, sockets, hasVolumes: () => volumes.hasAny });

@@ -1,8 +1,8 @@
 // Which image a replica is pinned to, and how an image is named in a pin (src/model/services/image-pin.ts).
 
+import { parseImageName } from '../../../src/model/services/image-name.ts';
 import { imageDigestsMax, type ImageId, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { parseImageName } from './image-name.ts';
 import type { ImageFacts } from './images.ts';
 
 /** Undefined: it runs its tag. `last`: the image of its last container, which takes precedence over the pin of its revision. */

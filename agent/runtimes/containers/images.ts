@@ -3,18 +3,20 @@
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
+import { parseImageName } from '../../../src/model/services/image-name.ts';
 import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../../limits.ts';
 import type { SecretOpening } from '../../secrets/opening.ts';
 import { type Engine, EngineGone, isStatus } from './engine.ts';
-import { parseImageName } from './image-name.ts';
 import { idOf, isNative, pinOf } from './image-pins.ts';
+import type { PulledImages } from './pulled-images.ts';
 import { callWithSecrets } from './secret-call.ts';
 
 /** The engine's description of an image. */
 export interface ImageFacts {
   readonly Id: string;
+  readonly RepoTags?: readonly string[] | null;
   readonly RepoDigests?: readonly string[] | null;
   readonly Architecture?: string;
   readonly Config?: {
@@ -71,9 +73,11 @@ const notServed = /^(there is no image|the registry does not give out)/;
 export class Images {
   readonly #engine: Engine;
   readonly #secrets: SecretOpening;
+  readonly #pulled: PulledImages;
   readonly #pulls = new Map<string, Pull>();
 
-  constructor(engine: Engine, secrets: SecretOpening) {
+  constructor(engine: Engine, secrets: SecretOpening, pulled: PulledImages) {
+    this.#pulled = pulled;
     this.#engine = engine;
     this.#secrets = secrets;
   }
@@ -106,6 +110,7 @@ export class Images {
 
   /** Brings the image of a replica to this node. `last`: see `pinOf`. Returns why that failed. */
   async obtain(replica: Waiting, last: ImageId | undefined): Promise<string | undefined> {
+    await this.#pulled.settled;
     const pin = pinOf(replica.assigned, last);
     return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin);
   }
@@ -211,11 +216,14 @@ export class Images {
     const { assigned, image, note, onProgress, signal } = pull;
     const since = performance.now();
     try {
+      const record = await this.#pulled.expect();
       const response = await this.#ask(assigned, image, signal);
       const failure = await followPull(response, onProgress, (text) =>
         note(`fetches the image ${image}: ${text}`),
       );
       if (failure !== undefined) return explain(failure, assigned, image);
+      const facts = await this.find(image);
+      if (facts !== undefined) record(facts);
       note(`has the image ${image} after ${Math.ceil((performance.now() - since) / 1_000)} s`);
       return undefined;
     } catch (error) {

@@ -18,8 +18,11 @@ const helpers = {
   cni: ['libexec/cni/dnsname', 'lib/cni/dnsname', '../opt/cni/bin/dnsname'],
 } as const;
 
-/** Includes a hint. Undefined if names resolve. `root`: the root directory of the machine. Throws EngineError or EngineGone. */
-export async function podmanNamesProblem(engine: Engine, root = '/'): Promise<string | undefined> {
+/** Undefined if names resolve. `root`: the root directory of the machine. Throws EngineError or EngineGone. */
+export async function podmanNamesProblem(
+  engine: Engine,
+  root = '/',
+): Promise<{ readonly problem: string; readonly hint: string } | undefined> {
   const { host = {} } = await engine.ask<PodmanInfo>({ path: '/v4.0.0/libpod/info' });
   const isNetavark = host.networkBackend === 'netavark';
   const exists = (path: string): boolean =>
@@ -29,6 +32,8 @@ export async function podmanNamesProblem(engine: Engine, root = '/'): Promise<st
       ? helpers[isNetavark ? 'netavark' : 'cni'].some(exists)
       : Boolean(host.networkBackendInfo.dns?.path);
   if (isInstalled) return undefined;
-  const hint = isNetavark ? 'install aardvark-dns' : 'install the CNI plugin dnsname, or switch to netavark';
-  return `the containers of an app cannot find each other by name, because Podman has no DNS server: ${hint}, and restart them`;
+  return {
+    problem: 'Podman has no DNS server, so the containers of an app cannot find each other by name',
+    hint: `install ${isNetavark ? 'aardvark-dns' : 'the CNI plugin dnsname'}, and restart the services of apps`,
+  };
 }

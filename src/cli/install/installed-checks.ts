@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { engineSockets } from '../../../agent/runtimes/containers/engine-socket.ts';
 import { Engine } from '../../../agent/runtimes/containers/engine.ts';
+import { podmanNamesProblem } from '../../../agent/runtimes/containers/podman-names.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { version } from '../../model/version.ts';
 import { buildOf, stampFile } from '../../platform/build.ts';
@@ -118,7 +119,10 @@ const engine: Check<Installation> = async (machine) => {
     if (!canAccess(String(agent.uid), '-w', socket, system))
       return wrong(`the agent has no access to ${socket}`, upgrade);
     try {
-      await new Engine(() => socket).ask({ path: '/version', timeoutMs: engineMs });
+      const found = new Engine(() => socket);
+      await found.ask({ path: '/version', timeoutMs: engineMs });
+      const names = (await found.isPodman()) ? await podmanNamesProblem(found, `${system.root}/`) : undefined;
+      if (names !== undefined) return warning(names.problem, names.hint);
     } catch (error) {
       problems.push(messageOf(error));
       continue;

@@ -51,6 +51,7 @@ export interface Surroundings {
 export function containerIssues(service: Raw, around: Surroundings): readonly RuleIssue[] {
   const options = optionsOf(service);
   const issues = [...networkIssues(service, around), ...deviceIssues(service), ...tmpfsIssues(service)];
+  if (around.isTogether && service['runtime'] === 'container') issues.push(...appIssues(service, around));
   for (const option of namespaceOptions) {
     const message = joiningProblem(service, joinedServiceOf(options[option]), around);
     if (message !== undefined) issues.push({ path: ['container', option], message });
@@ -90,6 +91,26 @@ function networkIssues(service: Raw, { isTogether }: Surroundings): readonly Rul
       ['ports', at, 'target'],
       'on the network of its node, a program listens on `port`: write that instead',
     );
+  }
+  return issues;
+}
+
+function appIssues(service: Raw, { services }: Surroundings): readonly RuleIssue[] {
+  const { name, health } = service;
+  const issues: RuleIssue[] = [];
+  const isJob = !services.includes(service);
+  if (isJob && services.some((one) => one['name'] === name && one['runtime'] === 'container')) {
+    const message =
+      "on the app's network, this job would get traffic for the service of the same name: rename it";
+    issues.push({ path: ['name'], message });
+  }
+  if (optionsOf(service)['network'] === 'host' || !isRaw(health)) return issues;
+  const declared = itemsOf(service['ports']).map((port) => isRaw(port) && (port['target'] ?? port['port']));
+  for (const [kind, check] of Object.entries(health)) {
+    const port = isRaw(check) ? check['port'] : undefined;
+    if (typeof port !== 'number' || declared.includes(port)) continue;
+    const message = `agents reach only declared ports: add { name: check, target: ${port} } to ports`;
+    issues.push({ path: ['health', kind, 'port'], message });
   }
   return issues;
 }

@@ -139,7 +139,12 @@ export const manifestServiceSchema = z.strictObject({
   container: describedAs(
     stored.container,
     containerSchema
-      .extend({ shmSize: describedAs(containerSchema.shape.shmSize, sizeSchema.optional()) })
+      .extend({
+        shmSize: describedAs(
+          containerSchema.shape.shmSize,
+          sizeSchema.refine((bytes) => bytes > 0, 'must be above 0').optional(),
+        ),
+      })
       .optional(),
   ),
   devices: stored.devices,

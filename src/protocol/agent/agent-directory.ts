@@ -34,6 +34,12 @@ export const desiredSchema = z.strictObject({
   set: z.array(assignedSchema),
 });
 
+/** The tags that the agent pulled, by the id of their image. */
+export const pulledImagesSchema = z.strictObject({
+  format: z.literal(1),
+  images: z.record(z.string(), z.array(z.string())),
+});
+
 /** How a process ended, or why there is none. */
 const replicaEndSchema = z.strictObject({
   state: z.enum(['exited', 'failed']),

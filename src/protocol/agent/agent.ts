@@ -35,6 +35,12 @@ export const setVersionSchema = z.strictObject({
 
 const timestampMs = z.number().min(0);
 
+/** In one `images.ask`. */
+export const askedImagesMax = 128;
+
+/** An image on a node, with its tags and digests (`fullImageName`). */
+const namedImageSchema = z.strictObject({ id: z.string(), names: z.array(z.string()) });
+
 export const agentUpSchema = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('hello'),
@@ -126,6 +132,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     created: z.array(volumeEpochSchema),
     removed: z.array(volumeIdSchema),
   }),
+  /** Only to peers with `apps`: images that the agent has pulled, and would remove. */
+  z.strictObject({ type: z.literal('images.ask'), images: z.array(namedImageSchema).max(askedImagesMax) }),
   /** Response to `credentials.ask`: its public keys, and the proof that it has them. */
   z.strictObject({ type: z.literal('credentials.offer'), machine: newMachineSchema }),
   /** The agent stops; its services live on. */
@@ -270,6 +278,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
   /** To agents with `volumes`: all deleted volumes whose data the node may still have. */
   z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
+  /** Response to `images.ask`, unless the cluster needs them all. */
+  z.strictObject({ type: z.literal('images.unused'), ids: z.array(z.string()) }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),
   z.strictObject({ type: z.literal('logs.close'), streamId: z.int() }),
   /** To agents with `usage`. `service`: of its replicas; absent: of the node. */
@@ -299,3 +309,4 @@ export type AgentUp = z.infer<typeof agentUpSchema>;
 export type AgentDown = z.infer<typeof agentDownSchema>;
 export type Assigned = z.infer<typeof assignedSchema>;
 export type DeliveredSecret = z.infer<typeof deliveredSecretSchema>;
+export type NamedImage = z.infer<typeof namedImageSchema>;

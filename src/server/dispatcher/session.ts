@@ -46,6 +46,7 @@ import { ReportQueue } from './reports.ts';
 import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
 import type { FleetTraffic } from './traffic.ts';
+import { unusedImages } from './unused-images.ts';
 import { VolumeReports } from './volumes.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
@@ -370,6 +371,8 @@ export class Session {
       case 'volumes':
         if (state.kind === 'live') this.#volumes.onReport(state.agent.nodeId, message);
         return;
+      case 'images.ask':
+        return this.#onImages(message);
       case 'credentials.offer':
         if (state.kind === 'live') this.#host.onOffer(this, state.agent.nodeId, message.machine);
         return;
@@ -382,6 +385,13 @@ export class Session {
       default:
         return unreachable(message);
     }
+  }
+
+  #onImages({ images }: Extract<AgentUp, { type: 'images.ask' }>): void {
+    const { controlPlane } = this.#host;
+    if (!this.isLive || controlPlane.controlTerm() !== this.term) return; // S1
+    const ids = unusedImages(controlPlane.view, images);
+    if (ids.length > 0) this.send({ type: 'images.unused', ids });
   }
 
   #onHookEnd({ nodeId: node }: AgentIdentity, message: Extract<AgentUp, { type: 'hook.end' }>): void {

@@ -2,20 +2,22 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
 import { expect, onTestFinished, test } from 'vitest';
+import { AppNetworks } from '../../../agent/runtimes/containers/app-networks.ts';
 import { runCommandContainer } from '../../../agent/runtimes/containers/command-container.ts';
 import { writeRun } from '../../../agent/runtimes/containers/container-run.ts';
 import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
 import { Engine, EngineGone } from '../../../agent/runtimes/containers/engine.ts';
 import { runInContainer } from '../../../agent/runtimes/containers/exec.ts';
 import { LogPositionFile } from '../../../agent/runtimes/containers/log-position.ts';
+import { podmanNamesProblem } from '../../../agent/runtimes/containers/podman-names.ts';
 import { guardFileOf } from '../../../agent/runtimes/process/lease-guard.ts';
-import { bootId, identify } from '../../../agent/runtimes/process/process-table.ts';
+import { bootId, identify, markOf } from '../../../agent/runtimes/process/process-table.ts';
 import { present } from '../../../src/lib/assert.ts';
 import {
   agentFor,
@@ -59,7 +61,7 @@ const saying =
 test('an agent fetches the image of a service before a replica starts, and tells why it cannot', async () => {
   const { socket } = await play({
     '/containers/json': saying([]),
-    '/images/create?fromImage=me%2Fweb&tag=3': saying({ error: 'manifest unknown' }),
+    '/images/create?fromImage=me%2Fweb&tag=3': saying({ errorDetail: { message: 'manifest unknown' } }),
   });
   process.env['CONTAINER_HOST'] = `unix://${socket}`;
   const leader = await gateway();
@@ -192,4 +194,75 @@ test('output that could not be written is copied as a whole to a log that was sh
   writeFileSync(path, JSON.stringify({ ...position, size: 100 }));
   truncateSync(log, 50);
   expect(new LogPositionFile(path).read(log)).toEqual({ position, arrived: 0 });
+});
+
+test('requests name a version that the engine has, also after it was upgraded', async () => {
+  let [oldest, newest] = [12, 41];
+  const { socket } = await play({
+    '/_ping': (response) => void response.writeHead(200, { 'api-version': `1.${newest}` }).end(),
+    '/v1.': (response) => {
+      const { url = '' } = response.req;
+      if (Number(/^\/v1\.(\d+)/.exec(url)?.[1]) < oldest)
+        response.writeHead(400).end('{"message":"client version 1.41 is too old"}');
+      else saying({ url, MinAPIVersion: `1.${oldest}` })(response);
+    },
+  });
+  const engine = new Engine(() => socket);
+  const urls: string[] = [];
+  for (const versions of [
+    [12, 41],
+    [44, 52],
+    [50, 60],
+  ] as const) {
+    [oldest, newest] = versions;
+    urls.push((await engine.ask<{ url: string }>({ path: '/info' })).url);
+  }
+  expect(urls).toEqual(['/v1.41/info', '/v1.44/info', '/v1.50/info']);
+});
+
+test('an engine without a free address range is explained', async () => {
+  const message = 'could not find an available, non-overlapping IPv4 address pool among the defaults';
+  const { socket } = await play({
+    '/networks/create': (response) => void response.writeHead(404).end(JSON.stringify({ message })),
+  });
+  const networks = new AppNetworks(new Engine(() => socket), 'agent');
+  await expect(networks.provide('shop')).rejects.toThrow('default-address-pools');
+});
+
+test.each([
+  [{ networkBackend: 'netavark' }, [], 'aardvark-dns'],
+  [{ networkBackend: 'netavark' }, ['usr/libexec/podman/aardvark-dns'], undefined],
+  [{ networkBackend: 'cni' }, ['usr/libexec/podman/aardvark-dns'], 'dnsname'],
+  [{ networkBackend: 'netavark', networkBackendInfo: { dns: {} } }, [], 'aardvark-dns'],
+  [{ networkBackend: 'netavark', networkBackendInfo: { dns: { path: '/nix/aardvark-dns' } } }, [], undefined],
+])('Podman with %j and the files %j lacks %s', async (host, files, missing) => {
+  const { socket } = await play({ '/v4.0.0/libpod/info': saying({ host }) });
+  const root = temporaryDirectory();
+  for (const file of files) mkdirSync(join(root, file), { recursive: true });
+  const found = await podmanNamesProblem(new Engine(() => socket), root);
+  expect(found?.hint).toEqual(missing && expect.stringContaining(missing));
+});
+
+test("the engine's warnings are in the status of a running replica", async () => {
+  const warning = 'Your kernel does not support memory limit capabilities. Limitation discarded.';
+  let state = {};
+  const { socket } = await play({
+    '/containers/json': saying([]),
+    '/images/': saying({ Id: 'i', Config: {} }),
+    '/containers/create': saying({ Id: 'c', Warnings: [warning] }),
+    '/containers/c/json': (response) => saying({ Id: 'c', State: state })(response),
+    '/containers/c/start': (response) => {
+      const mark = markOf([...leader.agentIds].join(), 'a');
+      const script = `ulimit -x ${mark} && echo && exec sleep 1000`;
+      const child = spawn('bash', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore'] });
+      state = { Running: true, Pid: child.pid };
+      child.once('exit', () => (state = { Running: false, ExitCode: 143 }));
+      child.stdout.once('data', () => response.end());
+    },
+  });
+  process.env['CONTAINER_HOST'] = `unix://${socket}`;
+  const leader = await gateway();
+  leader.desire(assigned('a', workload));
+  await agentFor(leader);
+  expect((await leader.status('a', { state: 'running' })).message).toBe(`warning: ${warning}`);
 });

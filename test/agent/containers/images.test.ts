@@ -2,12 +2,14 @@
 
 import { rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
+import { Engine } from '../../../agent/runtimes/containers/engine.ts';
 import type { RuntimeOptions } from '../../../agent/runtimes/runtime.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Workload } from '../../../src/model/objects.ts';
-import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { Assigned, NamedImage } from '../../../src/protocol/agent/agent.ts';
 import { agentFor, assigned, gateway, script, temporaryDirectory } from '../rig.ts';
 import { handleOf, RuntimeRig } from '../runtime-suite.ts';
 import { noContainers, TestEngine } from './engine.ts';
@@ -71,6 +73,36 @@ describe.skipIf(obstacle !== undefined)(
       expect(await run(rig, { ...first, knownData: undefined })).toContain(gone);
       engine().podman('volume', 'create', name);
       expect(await run(rig)).toBe('x');
+    });
+
+    test('a tmpfs at a VOLUME keeps nothing', async () => {
+      const rig = new RuntimeRig(make, shell(counting, { container: { tmpfs: ['/data'] } }));
+      expect([await run(rig), await run(rig)]).toEqual(['x', 'x']);
+      expect(make(rig.options).imageVolumesOf(rig.assigned)).toEqual([]);
+    });
+
+    test('an agent removes an unused image that it pulled, and none of the user', async () => {
+      const registry = await Registry.open(engine().files);
+      onTestFinished(() => registry.close());
+      const image = `${registry.address}/public/tool:1`;
+      const rig = new RuntimeRig(make, shell('echo ran', { image, container: { pull: 'always' } }));
+      const offered = (): Promise<readonly NamedImage[]> => make(rig.options).pulledImages.list();
+      const has = (): boolean => engine().podman('images').includes('/public/tool');
+
+      const path = `/images/create?fromImage=${encodeURIComponent(image)}`;
+      await text(await new Engine(() => engine().socket).open({ method: 'POST', path }));
+      expect([await run(rig), await offered()]).toEqual(['ran', []]);
+      engine().podman('rmi', '--force', image);
+
+      expect(await run(rig)).toBe('ran');
+      const ids = (await offered()).map(({ id }) => id);
+      expect(await offered()).toEqual([{ id: expect.any(String), names: expect.arrayContaining([image]) }]);
+      expect(await make(rig.options).pulledImages.remove(ids)).toEqual([]); // Its container still exists.
+      engine().podman('rm', '--all', '--force');
+      engine().podman('tag', image, 'localhost/mine:1');
+      expect([await make(rig.options).pulledImages.remove(ids), has()]).toEqual([[], true]);
+      engine().podman('untag', image, 'localhost/mine:1');
+      expect([await make(rig.options).pulledImages.remove(ids), has()]).toEqual([ids, false]);
     });
 
     test('a second container does not start on the volume of one that runs', async () => {

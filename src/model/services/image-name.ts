@@ -14,6 +14,13 @@ export function parseImageName(image: string): ImageName {
   return { name, version: image.slice(name.length + 1) || 'latest' };
 }
 
+/** One spelling for the names of an image: `nginx` and `docker.io/library/nginx:latest` give the same. */
+export function fullImageName(image: string): string {
+  const { name, version } = parseImageName(image);
+  const path = name.replace(/^((index\.)?docker\.io\/)?(library\/)?/, '');
+  return `${path}${version.includes(':') ? '@' : ':'}${version}`;
+}
+
 /** A colon before the last slash belongs to the port of a registry. */
 function withoutTag(image: string): string {
   const tagAt = image.indexOf(':', image.lastIndexOf('/') + 1);

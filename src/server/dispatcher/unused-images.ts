@@ -1,0 +1,26 @@
+// Which of the images that an agent has pulled it may remove (agent/runtimes/containers/image-cleanup.ts).
+
+import { fullImageName } from '../../model/services/image-name.ts';
+import type { ImageId } from '../../model/services/image-pin.ts';
+import type { NamedImage } from '../../protocol/agent/agent.ts';
+import type { View } from '../state/view.ts';
+
+/** The ids of those that no service, kept revision, job or replica names or is pinned to, on any node: services move. */
+export function unusedImages(view: View, images: readonly NamedImage[]): string[] {
+  const needed = new Set<string>();
+  const keep = (name: string | undefined, pin?: ImageId): void => {
+    if (name !== undefined) needed.add(fullImageName(name));
+    if (pin !== undefined) for (const one of [pin.id, ...pin.digests.map(fullImageName)]) needed.add(one);
+  };
+  for (const { metadata, spec } of view.services.values()) {
+    keep(spec.image);
+    for (const revision of view.revisionsOf(metadata.name)) {
+      keep(revision.spec.image, revision.image);
+      for (const id of Object.values(revision.image?.nodes ?? {})) needed.add(id);
+    }
+  }
+  for (const { spec } of view.table('job').values()) keep(spec.image);
+  for (const { spec, status } of view.assignments.values())
+    keep(spec.workload.image, status.image ?? spec.pin);
+  return images.filter(({ id, names }) => ![id, ...names].some((one) => needed.has(one))).map(({ id }) => id);
+}

@@ -1,0 +1,96 @@
+// The devices and disks that a node reports, and how a container gets devices and GPUs.
+
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { expect, test } from 'vitest';
+import { listDevices } from '../../agent/fingerprint/devices.ts';
+import { findDisks } from '../../agent/fingerprint/disks.ts';
+import { mountsOf } from '../../agent/runtimes/containers/container-body.ts';
+import { devicesPart } from '../../agent/runtimes/containers/container-devices.ts';
+import type { Node, ServiceSpec } from '../../src/model/objects.ts';
+import { missingDevices } from '../../src/model/scheduling/devices.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { assigned, script, temporaryDirectory } from './rig.ts';
+
+/** A root directory in which each of these devices is a link to /dev/null. */
+function rootWith(...devices: readonly string[]): string {
+  const root = temporaryDirectory();
+  for (const path of devices) {
+    mkdirSync(dirname(join(root, path)), { recursive: true, mode: 0o755 });
+    symlinkSync('/dev/null', join(root, path));
+  }
+  return root;
+}
+
+const stick = '/dev/serial/by-id/usb-stick';
+const docker = { podman: undefined };
+
+test('a node lists its devices, except those that come and go, and services are placed by that list', () => {
+  const root = rootWith(
+    '/dev/ttyUSB0',
+    stick,
+    '/dev/dri/card0',
+    '/dev/loop7',
+    '/dev/bus/usb/001/004',
+    '/dev/shm/planted',
+  );
+  chmodSync(join(root, 'dev/shm'), 0o1777);
+  symlinkSync('..', join(root, 'dev/dri/up'));
+  const devices = listDevices(root);
+  expect(devices).toEqual(['/dev/ttyUSB0', '/dev/dri/card0', stick]);
+  const asked = [stick, '/dev/dri', '/dev/bus/usb', '/dev/ttyUSB1', '/dev/dr', '/dev/shm/planted'];
+  const spec = { devices: asked.map((source) => ({ source })) } as ServiceSpec;
+  expect(missingDevices(spec, { status: { devices } } as Node)).toEqual(asked.slice(3));
+});
+
+test('a container gets each device of a directory, and does not start without its device', () => {
+  const root = rootWith(stick);
+  const asking = (source: string): Assigned =>
+    assigned('a', script('', { devices: [{ source, target: '/dev/usb' }] }));
+  expect(devicesPart(asking('/dev/serial'), docker, root).host).toEqual({
+    Devices: [
+      { PathOnHost: '/dev/null', PathInContainer: '/dev/usb/by-id/usb-stick', CgroupPermissions: 'rwm' },
+    ],
+  });
+  expect(() => devicesPart(asking('/dev/ttyUSB0'), docker, root)).toThrow('/dev/ttyUSB0');
+});
+
+test.each([
+  ['GPU-1a', undefined, { DeviceRequests: [{ Driver: 'nvidia', DeviceIDs: ['GPU-1a'] }] }],
+  ['GPU-1a', '5.4.2', { DeviceRequests: [{ Driver: 'cdi', DeviceIDs: ['nvidia.com/gpu=GPU-1a'] }] }],
+  ['jetson', undefined, { Runtime: 'nvidia' }],
+  ['jetson', '6.0.0', { DeviceRequests: [{ Driver: 'cdi', DeviceIDs: ['nvidia.com/gpu=all'] }] }],
+  ['/dev/dri/renderD128', '4.3.1', { Devices: [{ PathInContainer: '/dev/dri/renderD128' }] }],
+])('the GPU %s is requested from the engine (Podman: %s)', (gpu, podman, host) => {
+  const replica = { ...assigned('a', script('')), gpus: [gpu] };
+  expect(devicesPart(replica, { podman }, rootWith('/dev/dri/renderD128')).host).toMatchObject(host);
+});
+
+test('an older Podman gets a warning instead of a CDI name', () => {
+  const replica = { ...assigned('a', script('')), gpus: ['GPU-1a'] };
+  expect(devicesPart(replica, { podman: '4.9.3' }).warnings).toEqual([expect.stringContaining('5.4')]);
+});
+
+test("with SELinux, the engine relabels the agent's files, and not those of the user", () => {
+  const mounted = [
+    { source: '/var/lib/orion/a', target: '/etc/app.conf', readOnly: true, isOwn: true },
+    { source: '/srv/photos', target: '/data' },
+  ];
+  expect(mountsOf({}, mounted, true)).toMatchObject({
+    Binds: ['/var/lib/orion/a:/etc/app.conf:ro,z'],
+    Mounts: [{ Source: '/srv/photos' }],
+  });
+  expect(mountsOf({}, mounted, false).Binds).toEqual([]);
+});
+
+test('a ZFS pool is one disk', async () => {
+  const root = temporaryDirectory();
+  for (const directory of ['proc/self', 'tank/photos']) mkdirSync(join(root, directory), { recursive: true });
+  const mounts = [
+    `tank/photos ${root}/tank/photos zfs rw`,
+    `tank ${root}/tank zfs rw`,
+    `nas:/a ${root} nfs rw`,
+  ];
+  writeFileSync(join(root, 'proc/self/mounts'), mounts.join('\n'));
+  expect(await findDisks(root)).toEqual([{ path: `${root}/tank`, bytes: expect.any(Number), kind: 'other' }]);
+});
