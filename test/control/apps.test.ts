@@ -175,6 +175,21 @@ test('unbind applies to all members', async () => {
   expect(world.where()).toEqual(['db@n1', 'web@n1']);
 });
 
+test('a volume pins its app, and one on another node cannot be mounted', async () => {
+  const on = (volume: string, readOnly = false): object => ({
+    mounts: [{ volume, target: '/data', readOnly }],
+  });
+  const world = await running({ db: on('data'), web: { mounts: [mount] } });
+  await world.deployApp({ notes: on('notes') }, { name: 'notes' });
+  expect(world.run(applyingApp({ reader: on('notes', true) }))).toMatchObject({
+    code: 'CONFLICT',
+    issues: [{ path: 'spec.together' }],
+  });
+  expect(world.lab.refusal({ kind: 'service.unbind', name: 'web', node: 'n3' })).toBe('CONFLICT');
+  await world.submit({ kind: 'node.drain', name: 'n1' });
+  expect(world.where()).toEqual(['db@n1', 'web@n1']);
+});
+
 test('turning together on gathers the services at their data, and turning it off frees them', async () => {
   const world = new AppWorld();
   const members = { a: {}, b: { mounts: [mount] }, c: {} };

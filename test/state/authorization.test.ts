@@ -188,6 +188,21 @@ test('a developer may run a privileged job only as it is', () => {
   expect(refusalForDeveloper(lab.state, { kind: 'service.unbind', name: 'job/backup' }, [])).toBeDefined();
 });
 
+test('a developer cannot move a privileged service by another member of its app', () => {
+  const lab = secure();
+  lab.run(applying('shop', { web: { app: 'shop' }, agent: { ...mounting('/'), app: 'shop' } }));
+  const commands: readonly CommandBody[] = [
+    { kind: 'service.unbind', name: 'web', node: 'pi-2' },
+    { kind: 'service.move', name: 'web', index: 0, node: 'pi-2' },
+    { kind: 'service.restart', name: 'web' },
+  ];
+  expect(commands.map((body) => refusalForDeveloper(lab.state, body, []))).toMatchObject([
+    { code: 'FORBIDDEN' },
+    { code: 'FORBIDDEN' },
+    undefined,
+  ]);
+});
+
 test('settings named orion-… need admin, unless developers had them before', () => {
   const lab = secure(2);
   for (const name of ['orion-notes', 'orion-mounts']) lab.run(setting(name, '/data'));

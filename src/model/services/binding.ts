@@ -120,8 +120,10 @@ export function returnHint(node: Node | undefined): string {
   return spec.schedulable === false ? `\`orion node uncordon ${metadata.name}\` lets it run there; ` : '';
 }
 
-export function unbindHint({ metadata: { name }, status }: Pick<Service, 'metadata' | 'status'>): string {
+export function unbindHint({ metadata: { name }, spec, status }: Service): string {
   const volume = status.volumes?.[0]?.name;
+  if (volume === undefined && spec.app !== undefined)
+    return `to move the app, stop its services, copy the data of all of them and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start all of them without data`;
   return volume === undefined
     ? `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`
     : `the volume ${volume} does not move; to start without its data, mount a volume with another name`;

@@ -4,7 +4,7 @@
 import { OrionError } from '../../../lib/errors.ts';
 import { zoneIn } from '../../../model/jobs/cron-forms.ts';
 import { scheduleProblem, timeZoneProblem } from '../../../model/jobs/schedule.ts';
-import { askedInJob } from '../../../model/manifest/manifest.ts';
+import { askedInJob, togetherFor } from '../../../model/manifest/manifest.ts';
 import type { Job } from '../../../model/objects.ts';
 import { timeZoneOf } from '../../../views/explain/job-text.ts';
 import { withOrigin } from './origin.ts';
@@ -44,7 +44,12 @@ export function startedJob(
     env: { ...(kept['env'] as object | undefined), ...env },
   };
   return {
-    manifest: { apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec: { jobs: [job] } },
+    manifest: {
+      apiVersion: 'orion/v1',
+      kind: 'Config',
+      metadata: { name },
+      spec: { ...togetherFor(existing === undefined ? [] : [existing]), jobs: [job] },
+    },
     timeZone,
   };
 }

@@ -3,7 +3,7 @@
 // A1. Starting a service again keeps every value that the user does not override: replicas, variables, ports
 //     and later edits.
 
-import { askedIn } from '../../../model/manifest/manifest.ts';
+import { askedIn, togetherFor } from '../../../model/manifest/manifest.ts';
 import type { Service } from '../../../model/objects.ts';
 import { isHttpPort } from '../import/image-ports.ts';
 import { withOrigin } from './origin.ts';
@@ -51,7 +51,12 @@ export function startedService(
     env: { ...(program.fields['env'] as object | undefined), ...(kept['env'] as object | undefined), ...env },
   };
   return {
-    manifest: { apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec: { services: [service] } },
+    manifest: {
+      apiVersion: 'orion/v1',
+      kind: 'Config',
+      metadata: { name },
+      spec: { ...togetherFor(existing === undefined ? [] : [existing]), services: [service] },
+    },
     notes: [...program.notes, ...notes],
   };
 }

@@ -223,12 +223,12 @@ function obstacleOnNode(
 
 /** A9, A10: the replicas of other services and jobs that keep one of `service` from starting on `node`. */
 export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): string | undefined {
-  if (overlay.level < 3) return undefined;
+  const { app, mounts, volumes } = service.spec;
+  if (overlay.level < 3 || (app ?? mounts ?? volumes) === undefined) return undefined;
   const writer = formerWriter(service, overlay.assignmentsOfNode(node), (name) =>
     overlay.get('service', name),
   );
   if (writer !== undefined) return `"${writer.metadata.name}" has to end first`;
-  const { app } = service.spec;
   return app && obstacleInApp(appOf(app, overlay), node);
 }
 
