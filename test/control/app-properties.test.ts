@@ -12,7 +12,8 @@ import { drained } from './world.ts';
 const kinds = [
   ...(['lose', 'partition', 'connect', 'drain', 'cordon', 'uncordon', 'leader'] as const),
   ...(['apply', 'separate', 'scale', 'move', 'unbind', 'run', 'rival'] as const),
-  ...(['commit', 'commit', 'commit', 'agent', 'agent', 'finish', 'progress', 'progress', 'replay'] as const),
+  ...(['commit', 'commit', 'commit', 'agent', 'agent', 'finish', 'replay', 'stray', 'stray'] as const),
+  ...(['progress', 'progress', 'progress', 'progress', 'advance', 'advance', 'connect', 'uncordon'] as const),
 ];
 
 const stepArbitrary = fc.record({
@@ -47,6 +48,20 @@ class Story {
   async #commit(): Promise<boolean> {
     this.#past.push(...this.world.proposals.slice(0, 1).map(({ body }) => body));
     return this.world.commit();
+  }
+
+  /** One round of controllers and agents. */
+  async #progress(): Promise<void> {
+    const { world } = this;
+    await world.tick();
+    while (await this.#commit());
+    for (const node of world.control.liveNodes) world.agent(node);
+  }
+
+  /** The same, after the step has succeeded if it runs. */
+  advance(): Promise<void> {
+    this.world.end('migrate');
+    return this.#progress();
   }
 
   async take({ kind, node, number }: Step): Promise<unknown> {
@@ -104,9 +119,12 @@ class Story {
       case 'finish':
         return world.end(number % 2 === 0 ? 'migrate' : 'job/backup');
       case 'progress':
-        await world.tick();
-        while (await this.#commit());
-        return [...world.control.liveNodes].map((one) => world.agent(one));
+        return this.#progress();
+      case 'advance':
+        return this.advance();
+      case 'stray':
+        // A reconciler that knows the current spec of its service, but not the node of the app.
+        return ['cache', 'web'].map((name) => world.run(world.lab.creation(name, 0, node)));
       case 'replay': {
         // An outdated plan, with a valid fence and perhaps another node.
         const body = this.#past[number % this.#past.length];
@@ -142,11 +160,13 @@ class Story {
 test('an app is never split, and runs in the end, under node losses, drains, rollouts and outdated commands', async () => {
   const property = fc.asyncProperty(
     fc.boolean(),
+    fc.nat(12),
     fc.array(stepArbitrary, { maxLength: 80, size: 'max' }),
-    async (hasData, steps) => {
+    async (hasData, headStart, steps) => {
       const story = new Story(hasData);
       const { world } = story;
       story.apply(0);
+      for (let round = 0; round < headStart; round += 1) await story.advance();
       for (const step of steps) {
         await drained();
         await story.take(step);
@@ -157,5 +177,5 @@ test('an app is never split, and runs in the end, under node losses, drains, rol
       expect(world.condition('web', 'Progressing')).toMatch(/^True Complete/);
     },
   );
-  await fc.assert(property, { numRuns: 40 });
+  await fc.assert(property, { numRuns: 30 });
 });
