@@ -47,10 +47,12 @@ export class WhyCommand extends OutputCommand {
       run === undefined ? nameOfKind('Job', this.name) : (await client.get('runs', run)).spec.job;
     if (jobName !== undefined) return this.#explainJob(format, await client.get('jobs', jobName));
     const name = nameIn(this.name);
-    const objects = await objectsNow(client, ['Service', 'Job', 'Assignment', 'Node', 'Event']);
+    const objects = await objectsNow(client, ['Service', 'Assignment', 'Node', 'Event']);
+    // Only apps need the jobs, which peers of the first release do not have.
+    const hasApps = objects.of('Service').some(({ spec }) => spec.app !== undefined);
     const why = whyOf(name, {
       services: objects.of('Service'),
-      jobs: objects.of('Job'),
+      jobs: hasApps ? (await client.listAll('jobs')).items : [],
       assignments: objects.of('Assignment'),
       nodes: objects.of('Node'),
       events: objects.of('Event'),

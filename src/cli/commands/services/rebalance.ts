@@ -6,6 +6,7 @@
 
 import { Option } from 'clipanion';
 import type { OrionClient } from '../../../client/index.ts';
+import type { ObjectKind } from '../../../model/kinds.ts';
 import type { PlannedMove } from '../../../protocol/api/rebalance.ts';
 import { assertReplacement, hasAppMoved, isReplacement } from '../../../views/explain/move-progress.ts';
 import { exitInterrupted } from '../../exit.ts';
@@ -66,7 +67,8 @@ export class RebalanceCommand extends OutputCommand {
   /** R2. */
   async #untilMoved(client: OrionClient, move: PlannedMove, signal: AbortSignal): Promise<void> {
     const say = (text: string): void => this.say(text);
-    for await (const objects of observe(client, ['Service', 'Assignment'], { signal, say })) {
+    const kinds: readonly ObjectKind[] = move.app === undefined ? ['Assignment'] : ['Assignment', 'Service'];
+    for await (const objects of observe(client, kinds, { signal, say })) {
       if (move.app !== undefined) {
         if (hasAppMoved(move, objects.of('Service'), objects.of('Assignment'))) return;
         continue;

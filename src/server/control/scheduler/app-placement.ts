@@ -184,12 +184,13 @@ export function chooseNode(
   );
 }
 
+const count = (nodes: readonly string[], { node }: Site): number =>
+  nodes.filter((name) => name === node.metadata.name).length;
+
 /** P4. */
 function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const running = replicas.filter(isActiveReplica).map(({ spec }) => spec.node);
   const released = members.flatMap(({ status }) => status.bindings ?? []).map(({ node }) => node);
-  const count = (nodes: readonly string[], { node }: Site): number =>
-    nodes.filter((name) => name === node.metadata.name).length;
   const direction = members.some(({ spec }) => spec.placement.strategy === 'binpack') ? -1 : 1;
   return (a, b) =>
     count(running, b) - count(running, a) ||

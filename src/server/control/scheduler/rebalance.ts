@@ -93,6 +93,11 @@ export function* planRebalance(
   return moves.slice(0, controlLimits.dryRunReplicasMax);
 }
 
+const isMovable = (member: Service): boolean =>
+  member.spec.placement.strategy === 'spread' &&
+  member.status.bindings === undefined &&
+  (isJobMember(member) || member.spec.stopped === true || resultOf(member.status.conditions) === 'complete');
+
 /** B4. Updates the places. */
 function moveOfApp(
   app: App,
@@ -101,18 +106,12 @@ function moveOfApp(
   const rows = app.replicas.filter(isReserving);
   const from = places.find(({ node }) => node.metadata.name === nodeOfApp(app));
   const [first] = rows;
-  const isMovable = (member: Service): boolean =>
-    member.spec.placement.strategy === 'spread' &&
-    member.status.bindings === undefined &&
-    (isJobMember(member) ||
-      member.spec.stopped === true ||
-      resultOf(member.status.conditions) === 'complete');
   if (from === undefined || first === undefined || pinsOf(app).length > 0) return [];
   if (!app.members.every(isMovable) || !rows.every((row) => isReady(row) && !runsOnce(row))) return [];
-  const avoided = app.members.flatMap(({ status }) => status.appNode?.avoided ?? []);
+  const avoided = new Set(app.members.flatMap(({ status }) => status.appNode?.avoided ?? []));
   const needs = needsOf(app, true);
   const [to] = targets
-    .filter(({ node, total }) => total + rows.length < from.total && !avoided.includes(node.metadata.name)) // B2
+    .filter(({ node, total }) => total + rows.length < from.total && !avoided.has(node.metadata.name)) // B2
     .filter(({ node, free }) => misfitOfApp(app, needs, node, free) === undefined)
     .sort((a, b) => a.total - b.total);
   if (to === undefined) return [];
