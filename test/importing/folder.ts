@@ -37,7 +37,7 @@ const manifestIn = (text: string): Manifest | undefined =>
     readEnvFile: (file) => parseEnvFile(textOf(file), file),
   })[0];
 
-export const servicesIn = (text: string): Readonly<Record<string, ManifestService['spec']>> =>
+const servicesIn = (text: string): Readonly<Record<string, ManifestService['spec']>> =>
   Object.fromEntries((manifestIn(text)?.services ?? []).map(({ name, spec }) => [name, spec]));
 
 /** The services and the jobs. */

@@ -10,7 +10,7 @@ import { textOfFile } from '../input-text.ts';
 import { importCompose } from './compose/compose.ts';
 import { isCompose } from './compose/file-names.ts';
 import type { LoadOptions } from './compose/load/project.ts';
-import { type ManifestDraft, textOfDraft } from './draft.ts';
+import type { ManifestDraft } from './draft.ts';
 import { importEcosystem } from './ecosystem.ts';
 import { importProcfile, processLine } from './procfile.ts';
 import { validated } from './validation.ts';
@@ -21,11 +21,6 @@ interface ImportOptions extends LoadOptions {
 }
 
 /** The manifest for `file`. Throws `USAGE` for a file of another kind, and MALFORMED for one with a mistake in its syntax. */
-export async function importFile(file: string, options: ImportOptions): Promise<string> {
-  return textOfDraft(await draftOfFile(file, options), file);
-}
-
-/** As {@link importFile}, before it is rendered. */
 export async function draftOfFile(file: string, options: ImportOptions): Promise<ManifestDraft> {
   try {
     return await imported(file, options);
