@@ -43,6 +43,18 @@ test('dependents start after their step has exited with 0, which runs once per r
   expect(states(world)).toEqual(['complete', 'complete', 'complete']);
 });
 
+test('a dependency with restart: on-failure that has completed keeps nothing waiting', async () => {
+  const world = new AppWorld();
+  const members = (version: string): Members => ({
+    init: { restart: 'on-failure' },
+    web: { dependsOn: ['init'], args: [version] },
+  });
+  await world.deployApp(members('1'));
+  await world.exit('init');
+  await world.deployApp(members('2'));
+  expect(world.processList('web')).toEqual(['0@n1:2']);
+});
+
 test('without together, a dependency with restart: never only has to run', async () => {
   const world = new AppWorld();
   await world.deployApp(shop(), { together: false });

@@ -255,6 +255,18 @@ test('a move does not push a paused rollout through', async () => {
   expect(world.where()).toEqual(shopOn('n2'));
 });
 
+test('a move does not replace a serving revision by one that missed its deadline', async () => {
+  const web = { health: { ready: { command: 'true' } }, rollout: { onFailure: 'stop', deadlineSeconds: 60 } };
+  const world = await running({ web });
+  world.readiness = ({ spec }) => spec.revision === 1;
+  await world.deployApp({ web: { ...web, args: ['2'] } });
+  for (let second = 0; second < 62; second += 1) await world.tick(1_000);
+  await world.settle();
+  expect(world.condition('web', 'Progressing')).toMatch(/^False DeadlineExceeded/);
+  await world.submit({ kind: 'node.drain', name: 'n1' });
+  expect(world.processList('web')).toContain('0@n1:1');
+});
+
 test('a stopped member needs no capacity, but its data still pins the app', async () => {
   const world = await running({ db: { mounts: [mount] }, web: {} });
   await world.submit({ kind: 'service.stop', name: 'db' });

@@ -112,8 +112,14 @@ export function obstacleInApp(app: App, node: string): string | undefined {
 const progressingOf = ({ status }: Service): Condition | undefined =>
   status.conditions.find(({ type }) => type === progressingType);
 
-/** States of a rollout in which old replicas must not be replaced. */
-const haltedReasons: ReadonlySet<string> = new Set(['Paused', 'Canary', 'ReplicaFailed']);
+/** Whether its new revision does not work. A revision that only lacks a node recovers by a move. */
+function isBroken(member: Service): boolean {
+  const reason = progressingOf(member)?.reason;
+  const lacksNode = member.status.conditions.some(
+    ({ type, status }) => type === 'Placed' && status === 'False',
+  );
+  return reason === 'ReplicaFailed' || (reason === 'DeadlineExceeded' && !lacksNode);
+}
 
 /** Why the replicas that `app` has on other nodes than `node` must not be stopped now. */
 export function obstacleToMove({ members, replicas }: App, node: string): string | undefined {
@@ -121,13 +127,11 @@ export function obstacleToMove({ members, replicas }: App, node: string): string
   const once = leaving.find(runsOnce);
   if (once !== undefined)
     return `${once.spec.service} runs only once, and has not ended on ${once.spec.node}`;
-  // A dependency that only lacks a node recovers by the move.
-  const hasFailure = members.some((one) => progressingOf(one)?.reason === 'ReplicaFailed');
+  const haltedReasons = ['Paused', 'Canary', ...(members.some(isBroken) ? [dependencyFailed] : [])];
   for (const member of members) {
     const { metadata, status } = member;
     const progressing = progressingOf(member);
-    if (progressing === undefined) continue;
-    if (!haltedReasons.has(progressing.reason) && !(hasFailure && progressing.reason === dependencyFailed))
+    if (progressing === undefined || !(isBroken(member) || haltedReasons.includes(progressing.reason)))
       continue;
     if (leaving.some(({ spec }) => spec.service === metadata.name && spec.revision !== status.revision))
       return `the rollout of ${metadata.name} has halted: ${progressing.message}`;
@@ -153,10 +157,11 @@ export function needsOf({ members, replicas }: App, withIdle = false): readonly 
     if (isJobMember(member)) return withIdle || status.desired > 0 ? [{ member, replicas: own }] : [];
     if (spec.stopped === true) return [];
     const asked = Math.min(spec.replicas, Math.max(1, spec.scale?.min ?? spec.replicas));
-    return Array.from({ length: withIdle && isOnDemand(spec) ? 1 : asked }, (_, index) => ({
-      member,
-      replicas: own.filter((one) => one.spec.index === index && one.spec.serviceUid === metadata.uid),
-    })).filter((need) => !currentOf(need).some((one) => isEnded(one) || isUnknown(one)));
+    const length = withIdle && isOnDemand(spec) ? 1 : asked;
+    const needs = Array.from({ length }, () => ({ member, replicas: [] as Assignment[] }));
+    for (const one of own)
+      if (one.spec.serviceUid === metadata.uid) needs[one.spec.index]?.replicas.push(one);
+    return needs.filter((need) => !currentOf(need).some((one) => isEnded(one) || isUnknown(one)));
   });
 }
 

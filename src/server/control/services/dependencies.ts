@@ -68,15 +68,16 @@ function waitInApp(dependency: Service, view: View): Wait | undefined {
   const progressing = status.conditions.find(({ type }) => type === progressingType);
   const failed = progressing?.status === 'False' ? progressing : undefined;
   const failure = failed && { failure: failed.message.split('\n')[0] ?? '' };
+  const current = currentOf(slotsOf(dependency, view.assignmentsOfService(name)));
   if (!isStep(spec)) {
-    if (isAvailable(dependency) && (status.ready > 0 || status.desired === 0)) return undefined;
+    const isUp = status.ready > 0 || status.desired === 0 || current.some(isCompleted);
+    if (isAvailable(dependency) && isUp) return undefined;
     return { subject: `the service ${name}`, ...(failed && !isRevert(failed) && failure) };
   }
   const subject = `the step ${name}`;
   if (spec.stopped === true) return { subject: `${subject}, which is stopped` };
   // A revert would pass the success of the earlier revision off as that of the requested one.
   if (failed !== undefined && isRevert(failed)) return { subject, ...failure };
-  const current = currentOf(slotsOf(dependency, view.assignmentsOfService(name)));
   if (current.filter(isCompleted).length === indexesOf(dependency).length) return undefined;
   const broken = current.find((one) => isUnknown(one) || (isEnded(one) && !isCompleted(one)));
   if (broken === undefined) return { subject, ...(!current.some(isLive) && failure) };
