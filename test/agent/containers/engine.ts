@@ -203,6 +203,8 @@ network_config_dir = "${join(this.directory, 'networks')}"
     for (const name of [...commands, ...more]) symlinkSync('busybox', join(files, 'bin', name));
     writeFileSync(join(files, 'etc/passwd'), 'root:x:0:0::/:/bin/sh\napp:x:1000:1000::/:/bin/sh\n');
     writeFileSync(join(files, 'etc/group'), 'root:x:0:\napp:x:1000:\n');
+    // All Podmans of root share a cache of digests, by which one would skip a layer that another has pulled.
+    writeFileSync(join(files, 'etc/engine'), this.directory);
     execFileSync('tar', ['-C', files, '-cf', this.files, '.']);
     this.podman(
       'import',
