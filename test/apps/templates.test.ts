@@ -19,6 +19,8 @@ describe.skipIf(!canRunApps || !Object.values(images).every(({ isAvailable }) =>
   'templates',
   () => {
     let lab: AppLab;
+    /** The options that give access to the cluster once it is secure. */
+    let access: readonly string[] = [];
     beforeAll(async () => {
       lab = await AppLab.start();
       for (const [name, image] of Object.entries(images)) loadImage(lab.node.engine, image, name);
@@ -26,8 +28,8 @@ describe.skipIf(!canRunApps || !Object.values(images).every(({ isAvailable }) =>
     afterAll(() => lab.close());
 
     async function run(directory: string, ...args: readonly string[]): Promise<string> {
-      const { exitCode, stdout, stderr } = await lab.orionIn(directory, ...args);
-      expect(exitCode, stderr).toBe(0);
+      const { exitCode, stdout, stderr } = await lab.orionIn(directory, ...args, ...access);
+      if (exitCode !== 0) throw new Error(`orion ${args.join(' ')}: ${stderr}`);
       return stdout;
     }
 
@@ -91,16 +93,14 @@ describe.skipIf(!canRunApps || !Object.values(images).every(({ isAvailable }) =>
     });
 
     test('node counts visits in its database, with a password that a secure cluster generates', async () => {
-      await run(lab.directory, 'cluster', 'lock');
+      const locking = await run(lab.directory, 'cluster', 'lock');
+      access = ['--context', /^Context (\S+)/m.exec(locking)?.[1] ?? ''];
+      await run(lab.directory, 'cluster', 'lock', '--finish', '--yes');
       const { directory } = await start('node', 'shop', (cwd) => {
-        // The node has no registry, so it installs from a cache that this machine fills.
-        const registry = execFileSync('npm', ['config', 'get', 'registry'], { encoding: 'utf8' }).trim();
-        const cache = join(lab.directory, 'npm');
-        execFileSync('npm', ['install', '--no-audit', '--cache', cache], { cwd, stdio: 'pipe' });
-        writeFileSync(
-          join(cwd, '.npmrc'),
-          `offline=true\naudit=false\nregistry=${registry}\ncache=${cache}\n`,
-        );
+        // The node has no registry, so it gets the packages with the files.
+        execFileSync('npm', ['install', '--no-audit'], { cwd, stdio: 'pipe' });
+        writeFileSync(join(cwd, '.orionignore'), '');
+        writeFileSync(join(cwd, '.npmrc'), 'offline=true\naudit=false\n');
       });
       expect(existsSync(join(directory, 'passwords.env'))).toBe(false);
       expect(await run(directory, 'get', 'secrets')).toContain('shop-db-password');

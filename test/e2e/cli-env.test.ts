@@ -42,7 +42,7 @@ beforeAll(async () => {
   ].map(({ name, spec }) => ({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec }));
   writeFileSync(file, JSON.stringify(documents));
   const { exitCode, stderr } = await run('apply', '-f', file, '--wait');
-  expect(exitCode, stderr).toBe(0);
+  if (exitCode !== 0) throw new Error(stderr);
 });
 afterAll(() => cluster.stop());
 

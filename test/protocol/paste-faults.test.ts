@@ -78,7 +78,7 @@ test('a tab is named in the indentation of every line', () => {
       line.replace('  ', '\t'),
       line.replace(/ {2}(?! )/, '\t'),
     ]) {
-      expect(causesIn(lines.with(at, changed).join('\n')), changed).toEqual([`${at + 1} a tab`]);
+      expect(causesIn(lines.with(at, changed).join('\n'))).toEqual([`${at + 1} a tab`]);
     }
   }
 });

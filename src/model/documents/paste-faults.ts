@@ -28,13 +28,15 @@ interface Placed extends Suspect {
 /** Bounds the work for a text that consists of suspects. */
 const suspectsMax = 10_000;
 
+/** Without the column, which a repair shifts. */
+const keyOf = ({ line, message }: Issue): string => `${line} ${message.replace(/^column \d+/, '')}`;
+
 /** The causes of `issues`, the syntax errors of `text`; none if they have another cause. `issuesIn` parses a text. */
 export function pasteFaults(
   text: string,
   issues: readonly Issue[],
   issuesIn: (text: string) => readonly Issue[],
 ): readonly Issue[] {
-  const keyOf = ({ line, message }: Issue): string => `${line} ${message.replace(/^column \d+/, '')}`;
   const explains = (suspects: readonly Suspect[]): boolean => {
     if (suspects.length === 0) return false;
     const remaining = new Set(issuesIn(repaired(text, suspects)).map(keyOf));
@@ -91,7 +93,7 @@ function straysIn(source: string): readonly Placed[] {
 const isQuote = (character: string): boolean => character === '"' || character === "'";
 
 /** A line that opens or closes a code block of Markdown. */
-export const fenceLine = /^[^\S\n]*(?:`{3,}|~{3,})[^\n`]*$/m;
+export const fenceLine = /^[ \t]*(?:```|~~~).*/m;
 export const fenceMessage = 'a Markdown code fence was copied along: remove this line';
 
 function* fencesIn(text: string): Generator<Suspect> {

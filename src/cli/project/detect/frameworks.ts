@@ -75,7 +75,7 @@ const frameworks: readonly Framework[] = [
       if (/^\D*2\b/.test(project.versionOf('nuxt') ?? '')) return tool('nuxt', 'start');
       if (/\bgenerate\b/.test(project.script('build') ?? '')) return site('.output/public');
       const preset = /\bnitro\s*:\s*\{[^}]*/.exec(config)?.[0] ?? '';
-      if (/^node/.test(option(preset, 'preset') ?? 'node')) return nitroServer;
+      if ((option(preset, 'preset') ?? 'node').startsWith('node')) return nitroServer;
       return unusable("write nitro: { preset: 'node-server' } in nuxt.config");
     },
   },

@@ -71,7 +71,10 @@ export async function importEcosystem(file: string, environment: string | undefi
   const home = homeOf(file, apps);
   const deployed = mapOf(mapOf(mapOf(deploy)[environment ?? ''])['env']);
   const ecosystem = { home, text, environment, deployed, ports: new ProgramPorts() };
-  const titles = apps.map(titleOf);
+  // Two apps may have one name.
+  const titles = apps
+    .map(titleOf)
+    .map((title, at, all) => (all.indexOf(title) === at ? title : `${title}-${at + 1}`));
   const names = namesFor(titles);
   const drafts = apps.map((app, at) => ({
     app,
@@ -103,13 +106,10 @@ function homeOf(file: string, apps: readonly Raw[]): string {
   return places.find(hasScript) ?? places.find(listsPackages) ?? own;
 }
 
-/** Two apps may have one name, or none. */
-function titleOf(app: Raw, at: number, all: readonly Raw[]): string {
-  const plain = (one: Raw): string => {
-    const title = shown(one['name'] ?? '') || basename(String(one['script']), extname(String(one['script'])));
-    return isJob(one) ? title.slice(0, jobLimits.nameCharsMax - 4) : title;
-  };
-  return all.findIndex((one) => plain(one) === plain(app)) === at ? plain(app) : `${plain(app)}-${at + 1}`;
+function titleOf(app: Raw): string {
+  const script = String(app['script']);
+  const title = shown(app['name'] ?? '') || basename(script, extname(script));
+  return isJob(app) ? title.slice(0, jobLimits.nameCharsMax - 4) : title;
 }
 
 /** `finish` sets the port, and what depends on it. */
@@ -135,7 +135,7 @@ function convert(
   const program = new DirectoryProgram({ home, directory, command: commandOf(draft, app, home, directory) });
   program.setIn(draft);
   const files = [program.directory, program.root, home].map((place) => join(place, '.env'));
-  const [file = join(home, '.env')] = files.filter((one) => existsSync(one));
+  const file = files.find((one) => existsSync(one)) ?? join(home, '.env');
   const filed = setEnvFile(draft, file, { isNeeded: !isSent(program.root, file) || /\bdotenv\b/.test(text) });
   const env = valuesOf(draft, written, filed, text);
   if (isJob(app)) setSchedule(draft, app);

@@ -25,6 +25,11 @@ export class Passwords {
     return `      # It has ${Object.keys(variables).join(' and ')}.\n      envFile: ${passwordFile}`;
   }
 
+  /** As {@link lines}, for a service without other variables. */
+  only(variables: Readonly<Record<string, string>>): string {
+    return `${this.#areSecrets ? '      env:\n' : ''}${this.lines(variables)}`;
+  }
+
   /** The end of `spec`, after all {@link lines}. */
   get section(): string {
     if (!this.#areSecrets) {

@@ -30,12 +30,12 @@ export function programLines({ fields, notes }: Program): string {
     ...notes.map((note) => `# Note: ${note}.`),
     '# Nodes get the files of this directory, except those listed in .gitignore and .orionignore.',
     'source: .',
-    ...Object.entries(comments).flatMap(([field, comment]) =>
-      fields[field] === undefined
-        ? []
-        : [...(comment === undefined ? [] : [`# ${comment}`]), `${field}: ${inline(fields[field])}`],
-    ),
   ];
+  for (const [field, comment] of Object.entries(comments)) {
+    if (fields[field] === undefined) continue;
+    if (comment !== undefined) lines.push(`# ${comment}`);
+    lines.push(`${field}: ${inline(fields[field])}`);
+  }
   return lines.map((line) => `      ${line}`).join('\n');
 }
 

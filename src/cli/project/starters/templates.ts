@@ -70,9 +70,7 @@ ${localPort('redis', 6379, 6379)}
       health:
         ready: { command: [sh, -c, 'redis-cli ping | grep -q PONG'] }
       stop: { graceSeconds: 60 }
-      env:
-        TZ: UTC
-${passwords.lines({ REDISCLI_AUTH: 'redis-password' })}`;
+${passwords.only({ REDISCLI_AUTH: 'redis-password' })}`;
   return { manifest: manifestOf('redis', spec, passwords), next: 'orion exec redis -- redis-cli ping' };
 }
 
