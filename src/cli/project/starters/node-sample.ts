@@ -10,7 +10,7 @@ import pg from 'pg';
 
 // It reads PGHOST, PGPORT, PGUSER, PGPASSWORD and PGDATABASE.
 const database = new pg.Pool();
-database.on('error', (error) => console.error(\`a connection was lost: \${error.message}\`));
+database.on('error', (error) => process.stderr.write(\`a connection was lost: \${error.message}\\n\`));
 await database.query('create table if not exists visits (number serial primary key, time timestamptz default now())');
 
 const server = createServer(async (request, response) => {
@@ -18,7 +18,7 @@ const server = createServer(async (request, response) => {
     const { rows } = await database.query('insert into visits default values returning number');
     response.end(\`Visit number \${rows[0].number}\\n\`);
   } catch (error) {
-    console.error(error.message);
+    process.stderr.write(\`\${error.message}\\n\`);
     response.writeHead(503).end('The database is unavailable.\\n');
   }
 });
