@@ -134,7 +134,7 @@ export const suites: readonly Suite[] = [
     ['test/contract/', 'test/fuzz/', ...filesIn('e2e', 'refusals register-load')],
   ),
   tests('install', installer, filesIn('hosts', 'install'), 2), // four machines boot at once
-  tests('apps', ['agent/', 'src/cli/project/import/', 'src/proxy/', 'test/apps/'], ['test/apps/']),
+  tests('apps', ['agent/', 'src/cli/project/', 'src/proxy/', 'test/apps/'], ['test/apps/']),
   search(
     'compose',
     ['src/cli/project/', 'src/model/', 'test/compose/', 'test/importing/'],

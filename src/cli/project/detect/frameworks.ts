@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { textOf } from '../project.ts';
 import type { NodePackage } from './node-package.ts';
 
-export type Output =
+type Output =
   | { readonly kind: 'entry'; readonly entry: string; readonly env?: Readonly<Record<string, string>> }
   | { readonly kind: 'command'; readonly command: readonly string[] }
   | { readonly kind: 'site'; readonly path: string }
