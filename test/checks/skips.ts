@@ -1,5 +1,6 @@
 // The only tests that may be skipped. Any other skip fails the run: it usually means that a tool or a privilege is missing.
 
+import { findProgram } from '../agent/containers/engine.ts';
 import { isInHistory, releasedCommits } from '../released/build.ts';
 
 interface AllowedSkip {
@@ -23,6 +24,11 @@ const allowedSkips: readonly AllowedSkip[] = [
     test: /git history|^test\/e2e\/lock\.test\.ts: agents of the first release|^test\/e2e\/proxy-takeover\.test\.ts: (a proxy of release|with --proxy-as)/,
     reason: 'earlier releases are built from the git history, which this checkout lacks',
     when: () => !Object.values(releasedCommits).every(isInHistory),
+  },
+  {
+    test: /^test\/compose\/oracle\.test\.ts: |^test\/apps\/templates\.test\.ts: .*gitea/,
+    reason: 'Compose and Gitea come from conda-forge, and this machine has no micromamba',
+    when: () => findProgram('micromamba') === undefined,
   },
 ];
 

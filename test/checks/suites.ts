@@ -71,7 +71,7 @@ export const suites: readonly Suite[] = [
     [
       ...filesIn(
         'e2e',
-        `access certificates cli-reading disaster health hooks idle jobs joining locked main-job members metrics names
+        `access apps certificates cli-reading disaster health hooks idle jobs joining locked main-job members metrics names
          nodes plugins released-installed rollouts scale-to-zero secrets settings snapshots start-compose triggers tui tunnels`,
       ),
       ...filesIn('hosts', 'traffic'),
@@ -81,6 +81,7 @@ export const suites: readonly Suite[] = [
     slotsMax,
   ),
 
+  tests('apps', ['agent/', 'src/cli/project/', 'src/features/volumes/', 'src/proxy/'], ['test/apps/'], 2),
   program('chaos-broken', 'never', 'chaos/main.js --broken all'),
   program('events', 'never', 'events/main.js --events 400'),
   program('chaos', [...consensus, 'src/server/transport/', 'test/chaos/'], 'chaos/main.js --seconds 240'),
@@ -134,12 +135,7 @@ export const suites: readonly Suite[] = [
     ['test/contract/', 'test/fuzz/', ...filesIn('e2e', 'refusals register-load')],
   ),
   tests('install', installer, filesIn('hosts', 'install'), 2), // four machines boot at once
-  tests('apps', ['agent/', 'src/cli/project/', 'src/proxy/', 'test/apps/'], ['test/apps/']),
-  search(
-    'compose',
-    ['src/cli/project/', 'src/model/', 'test/compose/', 'test/importing/'],
-    'compose/main.js',
-  ),
+  tests('compose', ['src/cli/project/', 'src/model/', 'test/importing/'], ['test/compose/']),
   tests('security', ['src/server/security/', 'src/platform/pki/'], filesIn('e2e', 'lock')),
   tests(
     'network',
