@@ -101,6 +101,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     agentId,
     nodeId,
     clusterId: () => desired.clusterId,
+    isSecure: () => credentials.current !== undefined,
     directory: directory.path,
     onReport: (assignmentId) => reportAgain?.(assignmentId),
     leaseFile: lease.file,
@@ -118,6 +119,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     lacks,
     lookMs: timing.lookMs,
     onChange: () => session.reopen('the runtimes or hardware of this node have changed'),
+    onDevices: (devices) => session.capabilities.has('apps') && session.send({ type: 'devices', devices }),
   });
   await inventory.start();
   const nextSequence = createSequence(start);

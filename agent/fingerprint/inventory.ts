@@ -1,6 +1,7 @@
 // The runtimes and hardware that this node reports to the leader. They are rescanned periodically, so new software is usable
 // without a restart.
 
+import { isDeepStrictEqual } from 'node:util';
 import type { Capability } from '../../src/model/capabilities.ts';
 import type { Runtime as RuntimeName } from '../../src/model/objects.ts';
 import { engineProblemCharsMax, type MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
@@ -18,6 +19,8 @@ export interface InventoryOptions {
   readonly lookMs: number;
   /** The leader needs a new hello. */
   readonly onChange: () => void;
+  /** Called after each scan while they differ from those in the last hello. The leader decides whether that matters. */
+  readonly onDevices: (devices: string[]) => void;
 }
 
 export class Inventory {
@@ -25,6 +28,7 @@ export class Inventory {
   #installed: readonly RuntimeName[] = [];
   /** In the last hello. */
   #reported = '';
+  #reportedDevices: readonly string[] = [];
   #timer: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -47,7 +51,8 @@ export class Inventory {
   helloFor(known: ReadonlySet<Capability>): Pick<Extract<AgentUp, { type: 'hello' }>, 'runtimes' | 'facts'> {
     this.#reported = this.#current;
     const runtimes = this.#installed.filter((name) => known.has('runtimes') || isFirstRuntime(name));
-    const { devices: _devices, ...older } = this.#facts;
+    const { devices = [], ...older } = this.#facts;
+    this.#reportedDevices = devices;
     return { runtimes, ...(known.has('hardware') && { facts: known.has('apps') ? this.#facts : older }) };
   }
 
@@ -68,7 +73,10 @@ export class Inventory {
 
   async #rescan(): Promise<void> {
     await this.#look().catch(() => {}); // If the scan fails, such as when no process can be started, the previous result stays valid.
-    if (!this.#isClosed && this.#current !== this.#reported) this.#options.onChange();
+    if (this.#isClosed) return;
+    const { devices = [] } = this.#facts;
+    if (this.#current !== this.#reported) this.#options.onChange();
+    else if (!isDeepStrictEqual(devices, this.#reportedDevices)) this.#options.onDevices(devices);
     this.#wait();
   }
 
@@ -78,9 +86,9 @@ export class Inventory {
     this.#installed = await findInstalled(runtimes);
   }
 
-  /** The facts that placement depends on. A disk that is mounted occasionally is no reason for a new session. */
+  /** The facts that placement depends on. A disk or device that comes and goes is no reason for a new session. */
   get #current(): string {
-    const { disks: _disks, ...facts } = this.#facts;
+    const { disks: _disks, devices: _devices, ...facts } = this.#facts;
     return JSON.stringify([this.#installed, facts]);
   }
 }

@@ -170,10 +170,9 @@ export class Supervisor {
     await Promise.all(left);
     const every = (delayMs: number, poll: () => void): number =>
       this.#timers.push(setInterval(poll, delayMs));
-    every(timing.adoptedPollMs, () => this.#pollAdopted());
+    every(timing.adoptedPollMs, () => this.#pollLive());
     every(timing.stoppingPollMs, () => this.#pollStopping());
     every(timing.adoptedPollMs, () => this.#pollLease());
-    every(timing.adoptedPollMs, () => this.#pollFaults());
     this.#timers.push(setTimeout(() => this.#gate.open(), timing.launchHoldMs));
   }
 
@@ -573,21 +572,15 @@ export class Supervisor {
     return replica.phase.kind === 'running' && workload.ports.length > 0 && isReady;
   }
 
-  #pollAdopted(): void {
-    for (const unit of this.#units.values()) {
-      const live = unit.adopted ? processOf(unit.replica.phase) : undefined;
-      if (live === undefined || live.kind === 'stopping') continue;
-      if (this.#runtimeOf(unit).isAlive(live.process)) continue;
-      void this.#onEnded(unit, live.process);
-    }
-  }
-
-  #pollFaults(): void {
+  /** Finds the exits of adopted processes, and faults that only the runtime sees. */
+  #pollLive(): void {
     for (const unit of this.#units.values()) {
       const { phase, assigned } = unit.replica;
       if (phase.kind !== 'starting' && phase.kind !== 'running') continue;
-      const fault = this.#runtimeOf(unit).faultOf?.(assigned);
-      if (fault !== undefined) this.#onUnhealthy(assigned.assignmentId, phase.process, fault);
+      const runtime = this.#runtimeOf(unit);
+      const fault = runtime.faultOf?.(assigned);
+      if (unit.adopted && !runtime.isAlive(phase.process)) void this.#onEnded(unit, phase.process);
+      else if (fault !== undefined) this.#onUnhealthy(assigned.assignmentId, phase.process, fault);
     }
   }
 

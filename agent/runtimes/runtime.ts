@@ -42,6 +42,8 @@ export interface RuntimeOptions {
   readonly nodeId: string;
   /** Undefined until the agent has joined a cluster. */
   readonly clusterId: () => string | undefined;
+  /** Whether its cluster is secure. Absent: it is not. */
+  readonly isSecure?: () => boolean;
   /** The agent's directory. */
   readonly directory: string;
   /** `imageOf` or `imageVolumesOf` has changed for a replica that runs. */

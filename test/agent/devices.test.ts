@@ -7,8 +7,9 @@ import { listDevices } from '../../agent/fingerprint/devices.ts';
 import { findDisks } from '../../agent/fingerprint/disks.ts';
 import { mountsOf } from '../../agent/runtimes/containers/container-body.ts';
 import { devicesPart } from '../../agent/runtimes/containers/container-devices.ts';
+import { securityPart } from '../../agent/runtimes/containers/container-security.ts';
 import type { Node, ServiceSpec } from '../../src/model/objects.ts';
-import { missingDevices } from '../../src/model/scheduling/devices.ts';
+import { devicesMatter, missingDevices } from '../../src/model/scheduling/devices.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { assigned, script, temporaryDirectory } from './rig.ts';
 
@@ -40,7 +41,11 @@ test('a node lists its devices, except those that come and go, and services are 
   expect(devices).toEqual(['/dev/ttyUSB0', '/dev/dri/card0', stick]);
   const asked = [stick, '/dev/dri', '/dev/bus/usb', '/dev/ttyUSB1', '/dev/dr', '/dev/shm/planted'];
   const spec = { devices: asked.map((source) => ({ source })) } as ServiceSpec;
-  expect(missingDevices(spec, { status: { devices } } as Node)).toEqual(asked.slice(3));
+  expect(missingDevices(spec, devices)).toEqual(asked.slice(3));
+  const matters = (now: readonly string[]): boolean =>
+    devicesMatter([{ spec }], { status: { devices } } as Node, now);
+  const changes = [[...devices, '/dev/dm-3'], [...devices, '/dev/ttyUSB1'], devices.slice(0, 2)];
+  expect(changes.map(matters)).toEqual([false, true, true]);
 });
 
 test('a container gets each device of a directory, and does not start without its device', () => {
@@ -81,6 +86,15 @@ test("with SELinux, the engine relabels the agent's files, and not those of the 
     Mounts: [{ Source: '/srv/photos' }],
   });
   expect(mountsOf({}, mounted, false).Binds).toEqual([]);
+});
+
+test.each([
+  [true, {}, ['MKNOD']],
+  [true, { capAdd: ['NET_ADMIN'] }, []],
+  [false, {}, []],
+])('in a cluster that is secure: %s, a container with %j loses %j', (isSecure, container, CapDrop) => {
+  const replica = assigned('a', script('', { level: 3, container }));
+  expect(securityPart(replica, docker, isSecure).host).toMatchObject({ CapDrop });
 });
 
 test('a ZFS pool is one disk', async () => {

@@ -1,13 +1,16 @@
 // What the options and devices of a container do, on a real engine.
 
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Service } from '../../src/model/objects.ts';
-import { AppLab, canRunApps, image } from './app-lab.ts';
+import { AppLab, canRunApps, image, isDocker } from './app-lab.ts';
 
 const idle = { image, stop: { graceSeconds: 0 }, command: 'sleep 9999' };
+
+/** Docker asks for every capability, also for CAP_SYS_RESOURCE, which a sandbox may not have. */
+const privileged = !isDocker || /^CapBnd:\s+\w*f{9}$/m.test(readFileSync('/proc/self/status', 'utf8'));
 
 const router = {
   ...idle,
@@ -52,7 +55,7 @@ describe.skipIf(!canRunApps)('the options of a container', () => {
         ...idle,
         name: 'admin',
         devices: [{ source: '/dev/zero', target: '/dev/stick' }],
-        container: { network: 'host', privileged: true },
+        container: { network: 'host', privileged },
       },
       {
         ...idle,
@@ -151,7 +154,7 @@ describe.skipIf(!canRunApps)('the options of a container', () => {
     });
     expect(admin).toEqual({
       addresses: expect.stringContaining(lab.node.box.address),
-      privileged: 'may',
+      privileged: privileged ? 'may' : expect.stringContaining('denied'),
       devices: '1:5',
     });
   });

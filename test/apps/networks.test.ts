@@ -105,6 +105,17 @@ describe.skipIf(!canRunApps)('apps on one engine', () => {
     expect(run.status.lastLines).toEqual(Array.from({ length: 6 }, () => 'new'));
   });
 
+  test('an agent restores the firewall of its networks', async () => {
+    const { agent, box } = lab.node;
+    const tables = async (): Promise<readonly string[]> =>
+      (await box.run('nft', ['list', 'tables'])).stdout.match(/orion[\da-f]{10}$/gm) ?? [];
+    await agent.kill();
+    for (const table of await tables()) await box.run('nft', ['delete', 'table', 'inet', table]);
+    expect(await tables()).toEqual([]);
+    agent.start();
+    await lab.cluster.until('both tables are back', async () => (await tables()).length === 2);
+  });
+
   test('a network goes with its app, also if the agent has crashed meanwhile', async () => {
     expect(networks()).toEqual(['papers', 'photos']);
     await lab.apply('papers', { services: [] });

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { parseCapabilities, parseTolerant } from '../../src/model/capabilities.ts';
 import { agentUpSchema } from '../../src/protocol/agent/agent.ts';
-import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
+import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { clock, FakeAgent, hello, joined, liveness, peer, useGateway } from './harness.ts';
 
 useGateway();
@@ -103,4 +103,16 @@ test('an agent that cannot open secrets is not told of replicas that need them',
   };
   expect(await toldTo('n1', 'tolerant')).toBe(0);
   expect(await toldTo('n2', 'tolerant,secrets')).toBe(1);
+});
+
+test('an agent registers again only for a device that a service names', async () => {
+  const service = serviceRow('radio');
+  const devices = [{ source: '/dev/ttyUSB0' }];
+  peer.write({ after: nodeRow('n1') }, { after: { ...service, spec: { ...service.spec, devices } } });
+  const agent = await joined('n1');
+  agent.say({ type: 'devices', devices: ['/dev/dm-3'] });
+  agent.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 1, memory: 2 } });
+  await expect.poll(() => liveness).toContain('heartbeat n1');
+  agent.say({ type: 'devices', devices: ['/dev/ttyUSB0'] });
+  await agent.next('redirect');
 });

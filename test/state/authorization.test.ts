@@ -116,6 +116,20 @@ test('a container in the network namespace of a privileged one is privileged, to
   expect(protectionOf(lab.state, lab.service('inner'))).toContain('"vpn"');
 });
 
+test.each(['network', 'pid', 'ipc'])(
+  'a container whose %s a privileged one joins is privileged, too',
+  (option) => {
+    const lab = secure();
+    const plain = { runtime: 'container', image: 'app', app: 'shop' } as const;
+    const tool = { ...plain, ...mounting('/var/run/docker.sock'), container: { [option]: 'service:joined' } };
+    const services = { tool, joined: plain, other: plain };
+    lab.run(applying('shop', services));
+    const changing = (name: string): string =>
+      asDeveloper(lab, applying('shop', { ...services, [name]: { ...plain, image: 'mine' } }));
+    expect(['joined', 'other'].map(changing)).toEqual(['FORBIDDEN', 'OK']);
+  },
+);
+
 test('insecure clusters, level 2 and WebAssembly have no such rule', () => {
   for (const lab of [secure(3, 'converting'), secure(2)])
     expect(asDeveloper(lab, web(mounting('/etc')))).toBe('OK');

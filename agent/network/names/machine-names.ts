@@ -3,15 +3,11 @@
 // M1. Each is marked with a number that follows from the agent's directory, so the agents of one machine leave each other's alone.
 // M2. The route is `local`: the proxy can listen on every address in it, and containers reach these through their gateway.
 
-import { execFile } from 'node:child_process';
 import { resolve } from 'node:path';
 import { fnv1a } from '../../../src/lib/fnv.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
-import { isErrno } from '../../files.ts';
-import { agentLimits } from '../../limits.ts';
+import { runTool } from '../tools.ts';
 import { type Hosts, updateSharedHosts } from './hosts-file.ts';
-
-const packages = { ip: 'iproute2', nft: 'nftables' } as const;
 
 export class MachineNames {
   readonly #hostsFile: string;
@@ -33,12 +29,12 @@ export class MachineNames {
   async route(rules: string): Promise<void> {
     if (
       rules !== this.#rules ||
-      !(await succeeds(run('nft', ['list', 'chain', 'ip', this.#mark, 'guard'])))
+      !(await succeeds(runTool('nft', ['list', 'chain', 'ip', this.#mark, 'guard'])))
     ) {
       await this.#replaceTable(`table ip ${this.#mark} {${rules}}`);
       this.#rules = rules;
     }
-    await run('ip', ['route', 'replace', ...this.#route]);
+    await runTool('ip', ['route', 'replace', ...this.#route]);
   }
 
   async writeHosts(hosts: Hosts): Promise<void> {
@@ -51,13 +47,13 @@ export class MachineNames {
     if (!hadHosts && this.#rules === undefined) return;
     this.#rules = undefined;
     // Neither survives a reboot.
-    await succeeds(run('ip', ['route', 'delete', ...this.#route]));
+    await succeeds(runTool('ip', ['route', 'delete', ...this.#route]));
     await succeeds(this.#replaceTable(''));
   }
 
   /** In one transaction. Declaring the table first lets its deletion succeed. */
   #replaceTable(table: string): Promise<void> {
-    return run('nft', ['-f', '-'], `table ip ${this.#mark}\ndelete table ip ${this.#mark}\n${table}\n`);
+    return runTool('nft', ['-f', '-'], `table ip ${this.#mark}\ndelete table ip ${this.#mark}\n${table}\n`);
   }
 }
 
@@ -66,18 +62,3 @@ const succeeds = (work: Promise<void>): Promise<boolean> =>
     () => true,
     () => false,
   );
-
-function run(program: keyof typeof packages, args: readonly string[], input?: string): Promise<void> {
-  const env = { PATH: `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin` };
-  const options = { env, timeout: agentLimits.namesCommandMs, killSignal: 'SIGKILL' } as const;
-  return new Promise((done, fail) => {
-    const child = execFile(program, args, options, (error, _stdout, stderr) => {
-      if (error === null) return done();
-      const problem = isErrno(error, 'ENOENT')
-        ? `${program} is missing: install the package ${packages[program]}`
-        : `${program} failed: ${stderr.split('\n')[0] || error.message}`;
-      fail(new Error(problem));
-    });
-    child.stdin?.on('error', () => {}).end(input);
-  });
-}

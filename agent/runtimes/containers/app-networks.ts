@@ -6,7 +6,7 @@
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import { hash128 } from '../../../src/lib/hash.ts';
-import { closeBridge, forgetBridge } from './bridge-firewall.ts';
+import { closeBridges, forgetBridge } from './bridge-firewall.ts';
 import { labelNames } from './container-body.ts';
 import { agentFilter, listContainers } from './container-list.ts';
 import { type Engine, isStatus } from './engine.ts';
@@ -23,6 +23,8 @@ export class AppNetworks {
   readonly #agentId: string;
   /** N2: one entry for each container that is being created. */
   readonly #holds = new Set<{ readonly app: string }>();
+  /** The apps that have a network, as far as it knows. */
+  readonly #apps = new Set<string>();
   /** N3. */
   #turn: Promise<unknown> = Promise.resolve();
   /** Asking Podman is slow, so a good result is kept. */
@@ -53,15 +55,18 @@ export class AppNetworks {
   provide(app: string): Promise<readonly string[]> {
     return this.#inTurn(async () => {
       if ((await this.#find(this.nameOf(app))) === undefined) await this.#create(app);
-      const firewall = await closeBridge(this.#bridgeOf(app));
-      // Docker has its own name resolution, and does not forward to its bridges.
-      if (!(await this.#engine.isPodman())) return [];
+      this.#apps.add(app);
+      const firewall = await closeBridges([this.#bridgeOf(app)]);
+      this.#resolvesNames ||= !(await this.#engine.isPodman());
       const names = this.#resolvesNames ? undefined : await podmanNamesProblem(this.#engine);
       this.#resolvesNames = names === undefined;
-      return [names && `${names.problem}: ${names.hint}`, firewall].filter(
-        (problem) => problem !== undefined,
-      );
+      return [names && `${names.problem}: ${names.hint}`, firewall].filter((one) => one !== undefined);
     });
+  }
+
+  /** Restores the firewall, which another program may have flushed. Starts no program without a network. */
+  async protect(): Promise<void> {
+    await this.#inTurn(() => closeBridges([...this.#apps].map((app) => this.#bridgeOf(app))));
   }
 
   /** The address of this node on a network of the engine. */
@@ -69,7 +74,7 @@ export class AppNetworks {
     return (await this.#find(network))?.IPAM?.Config?.[0]?.Gateway;
   }
 
-  /** N2. Throws EngineError or EngineGone. */
+  /** N2. Throws the first failure, after it has tried every network. */
   removeUnused(): Promise<void> {
     return this.#inTurn(async () => {
       const used = new Set([...this.#holds].map(({ app }) => app));
@@ -78,13 +83,22 @@ export class AppNetworks {
       if (networks.length === 0) return;
       for (const { Labels } of await listContainers(this.#engine, this.#agentId))
         used.add(Labels[labelNames.app] ?? '');
+      const failures: unknown[] = [];
       for (const { Name, Labels } of networks) {
         const app = Labels?.[labelNames.app] ?? '';
-        if (used.has(app) || Name !== this.nameOf(app)) continue;
-        await this.#engine.ask({ method: 'DELETE', path: `/networks/${Name}` });
-        await forgetBridge(this.#bridgeOf(app));
+        if (Name !== this.nameOf(app)) continue;
+        this.#apps.add(app);
+        if (!used.has(app)) await this.#remove(app).catch((error: unknown) => failures.push(error));
       }
+      if (failures.length > 0) throw failures[0];
     });
+  }
+
+  /** The engine refuses while a container of the user is connected; `protect` then restores the table. */
+  async #remove(app: string): Promise<void> {
+    await forgetBridge(this.#bridgeOf(app)); // First: after a crash, only the network leads to its table.
+    await this.#engine.ask({ method: 'DELETE', path: `/networks/${this.nameOf(app)}` });
+    this.#apps.delete(app);
   }
 
   async #create(app: string): Promise<void> {

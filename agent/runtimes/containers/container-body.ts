@@ -72,6 +72,8 @@ export interface BodyOptions extends Omit<NetworkOptions, 'isHook'> {
   readonly hasAdoptedVolumes: boolean;
   readonly variables: Readonly<Record<string, string>>;
   readonly agentId: string;
+  /** The cluster has roles. */
+  readonly isSecure: boolean;
   /** B2. */
   readonly ulimits: readonly Ulimit[];
   /** The workload's mounts, verified by mounts/guard.ts. */
@@ -114,7 +116,7 @@ export function bodyOf(options: BodyOptions): {
     HostConfig: {
       ...network.host,
       ...devices.host,
-      ...securityPart(assigned, engine).host,
+      ...securityPart(assigned, engine, options.isSecure).host,
       ...mountsOf(volumes, [...mounts, ...options.files, ...devices.mounts]),
       Tmpfs: tmpfsOf(workload),
       ShmSize: container.shmSize,

@@ -6,14 +6,20 @@ import type { BodyPart } from './container-body.ts';
 import type { EngineKind } from './engine.ts';
 
 /** Throws if a seccomp profile cannot be read. */
-export function securityPart({ workload, mountRules }: Assigned, engine: EngineKind): BodyPart {
+export function securityPart(
+  { workload, mountRules }: Assigned,
+  engine: EngineKind,
+  isSecure: boolean,
+): BodyPart {
   const { privileged, capAdd = [], capDrop = [], securityOptions = [] } = workload.container ?? {};
   const CapAdd = capAdd.map(capabilityOf);
   const CapDrop = capDrop.map(capabilityOf);
   const isDecided =
     privileged === true || [...CapAdd, ...CapDrop].some((one) => ['ALL', 'MKNOD'].includes(one));
-  // A device file in a mount would give process services the disks of the node.
-  if (mountRules !== undefined && !isDecided) CapDrop.push('MKNOD');
+  // A device file in a mount or volume would give process services the disks of the node. Only an administrator adds capabilities,
+  // such as for a VPN that creates /dev/net/tun.
+  const isRestricted = isSecure && workload.level !== undefined && CapAdd.length === 0;
+  if ((mountRules !== undefined || isRestricted) && !isDecided) CapDrop.push('MKNOD');
   const options = engine.podman === undefined ? forDocker(securityOptions) : { SecurityOpt: securityOptions };
   return { host: { Privileged: privileged, CapAdd, CapDrop, ...options } };
 }

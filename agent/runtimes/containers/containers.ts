@@ -93,10 +93,11 @@ export class Containers {
     this.#mountGuard = new MountGuard(options.agentId);
   }
 
-  /** Takes over what earlier agents left at the engine. Throws EngineError or EngineGone. */
+  /** Takes over what earlier agents left at the engine. Called with each scan of the machine. Throws EngineError or EngineGone. */
   async takeOver(): Promise<void> {
     await this.#adopt();
-    if (!this.#isPruned) void this.#prune().catch(() => {}); // The next call retries.
+    const pruned = this.#isPruned ? Promise.resolve() : this.#prune().catch(() => {}); // The next call retries.
+    void pruned.then(() => this.#networks.protect());
   }
 
   /** Creates and starts a container. `begin` records what the next agent needs, before the start. Throws if it cannot run. */
@@ -399,6 +400,7 @@ export class Containers {
       disablesCheck,
       ports,
       variables,
+      isSecure: this.#options.isSecure?.() === true,
       agentId,
       serviceHosts: this.#options.names?.extraHosts ?? [],
       ulimits,

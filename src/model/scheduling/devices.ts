@@ -1,7 +1,8 @@
 // Which of the devices that a service asks for a node has.
 //
-// Each change of a node's list is a write to the log. So the list omits devices that come and go by themselves, or exist by the dozen on
-// every machine. Any node is taken to have those; if it does not, the start fails there, and the scheduler tries another node.
+// A node's list is written to the log when its agent connects, and again only if a change affects a service or job. It omits devices
+// that exist by the dozen on every machine. Any node is taken to have those; if it does not, the start fails there, and the scheduler
+// tries another node.
 
 import type { Node, ServiceSpec } from '../objects.ts';
 
@@ -13,10 +14,24 @@ const unlisted =
 
 export const isUnlistedDevice = (path: string): boolean => unlisted.test(path);
 
-/** A directory counts if it has a device. */
-export function missingDevices({ devices: asked = [] }: ServiceSpec, { status }: Node): readonly string[] {
-  const { devices = [] } = status;
+type Asking = Pick<ServiceSpec, 'devices'>;
+
+/** `devices`: the list of a node. A directory counts if it has a device. */
+export function missingDevices(
+  { devices: asked = [] }: Asking,
+  devices: readonly string[] = [],
+): readonly string[] {
   const has = (path: string): boolean => devices.some((one) => one === path || one.startsWith(`${path}/`));
   if (devices.length === devicesMax) return [];
   return asked.map(({ source }) => source).filter((path) => !isUnlistedDevice(path) && !has(path));
 }
+
+/** Whether it matters to one of `programs` that a node now has `devices`. */
+export const devicesMatter = (
+  programs: readonly { readonly spec: Asking }[],
+  { status }: Node,
+  devices: readonly string[],
+): boolean =>
+  programs.some(
+    ({ spec }) => missingDevices(spec, status.devices).join() !== missingDevices(spec, devices).join(),
+  );

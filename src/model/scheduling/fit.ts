@@ -152,10 +152,11 @@ const hasGpus: FitFilter = {
 const hasDevices: FitFilter = {
   name: 'devices',
   concerns: ({ spec }) => spec.devices !== undefined,
-  check: ({ spec }, node) => spec.devices === undefined || missingDevices(spec, node).length === 0,
+  check: ({ spec }, node) =>
+    spec.devices === undefined || missingDevices(spec, node.status.devices).length === 0,
   explain: (count) => `${count} node(s) lack the devices`,
   detail: ({ spec }, node) => {
-    const missing = missingDevices(spec, node);
+    const missing = missingDevices(spec, node.status.devices);
     return missing.length === 0 ? 'has all' : `lacks ${missing.join(' ')}`;
   },
 };

@@ -23,7 +23,7 @@ const defaultDirectories = ['/srv', '/mnt', '/media'];
 const adminOptions = ['privileged', 'capAdd', 'sysctls', 'securityOptions', 'pid', 'ipc'] as const;
 
 /** The part of a service, job or workload that these rules are about. */
-export type Program = Pick<Workload, 'runtime' | 'mounts' | 'volumes' | 'container' | 'devices'>;
+export type Program = Pick<Workload, 'app' | 'runtime' | 'mounts' | 'volumes' | 'container' | 'devices'>;
 
 export interface Permitted {
   /** See {@link permittedDirectories}. */

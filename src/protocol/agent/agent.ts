@@ -132,6 +132,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     created: z.array(volumeEpochSchema),
     removed: z.array(volumeIdSchema),
   }),
+  /** Only to peers with `apps`: its devices differ from those of its hello. If a service is affected, the leader asks for a new hello. */
+  z.strictObject({ type: z.literal('devices'), devices: machineFactsSchema.shape.devices.unwrap() }),
   /** Only to peers with `apps`: images that the agent has pulled, and would remove. */
   z.strictObject({ type: z.literal('images.ask'), images: z.array(namedImageSchema).max(askedImagesMax) }),
   /** Response to `credentials.ask`: its public keys, and the proof that it has them. */

@@ -22,6 +22,7 @@ import type { Log } from '../../lib/log.ts';
 import type { Pacer } from '../../lib/pacer.ts';
 import { type Capability, parseTolerant } from '../../model/capabilities.ts';
 import type { Event, Resources } from '../../model/objects.ts';
+import { devicesMatter } from '../../model/scheduling/devices.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
 import {
@@ -371,6 +372,9 @@ export class Session {
       case 'volumes':
         if (state.kind === 'live') this.#volumes.onReport(state.agent.nodeId, message);
         return;
+      case 'devices':
+        if (state.kind === 'live') this.#onDevices(state.agent, message.devices);
+        return;
       case 'images.ask':
         return this.#onImages(message);
       case 'credentials.offer':
@@ -385,6 +389,14 @@ export class Session {
       default:
         return unreachable(message);
     }
+  }
+
+  /** The agent registers again after a redirect. */
+  #onDevices({ nodeId }: AgentIdentity, devices: readonly string[]): void {
+    const { view } = this.#host.controlPlane;
+    const node = view.nodes.get(nodeId);
+    const programs = [...view.services.values(), ...view.table('job').values()];
+    if (node !== undefined && devicesMatter(programs, node, devices)) this.redirect();
   }
 
   #onImages({ images }: Extract<AgentUp, { type: 'images.ask' }>): void {

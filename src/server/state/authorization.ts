@@ -17,7 +17,7 @@ import {
   type Program,
 } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
-import { joinedServiceOf } from '../../model/services/container-options.ts';
+import { joinedServicesOf } from '../../model/services/container-options.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { featureNeedsAdmin } from './apply/registry.ts';
 import { refused } from './apply/validate.ts';
@@ -49,7 +49,7 @@ export function protectionOf(view: View, owner: Owner | undefined): string | und
   if (owner === undefined || !isEnforced(view)) return undefined;
   const privilege =
     ownPrivilegeOf(view, owner) ??
-    joinedPrivilegeOf(view, programsOf(view, owner)) ??
+    joinedPrivilegeOf(view, owner, programsOf(view, owner)) ??
     volumePrivilegeOf(view, programsOf(view, owner));
   return privilege && needsAdmin(owner, privilege);
 }
@@ -61,15 +61,32 @@ function ownPrivilegeOf(view: View, owner: Owner): string | undefined {
     .find((one) => one !== undefined);
 }
 
-/** In the network namespace of a privileged container, a program reaches that one's loopback and abstract sockets. */
-function joinedPrivilegeOf(view: View, programs: readonly Program[]): string | undefined {
-  const joined = (all: readonly Program[]): readonly Service[] =>
-    all.flatMap(({ container }) => view.services.get(joinedServiceOf(container?.network) ?? '') ?? []);
-  const reached = new Set(joined(programs));
-  for (const service of reached) {
-    const privilege = ownPrivilegeOf(view, service);
-    if (privilege !== undefined) return `shares the network of "${service.metadata.name}" that ${privilege}`;
-    for (const next of joined(programsOf(view, service))) reached.add(next);
+/**
+ * Containers that share a namespace reach each other's processes, memory or loopback, whichever joined the other. So each has the
+ * privileges of all that are connected to it.
+ */
+function joinedPrivilegeOf(view: View, owner: Owner, programs: readonly Program[]): string | undefined {
+  const apps = new Set(programs.flatMap(({ app }) => app ?? []));
+  if (apps.size === 0) return undefined;
+  const memberOf = (
+    one: Owner,
+    its: readonly Program[],
+  ): { owner: Owner; name: string; joins: readonly string[] } => ({
+    owner: one,
+    name: one.kind === 'Job' ? serviceNameOf(one.metadata.name) : one.metadata.name,
+    joins: its.flatMap(joinedServicesOf),
+  });
+  const own = memberOf(owner, programs);
+  const others = [...view.services.values(), ...view.table('job').values()]
+    .filter(({ spec }) => apps.has(spec.app ?? ''))
+    .map((one) => memberOf(one, programsOf(view, one)))
+    .filter(({ name }) => name !== own.name);
+  const reached = new Set([own]);
+  for (const member of reached) {
+    const privilege = member === own ? undefined : ownPrivilegeOf(view, member.owner);
+    if (privilege !== undefined) return `shares a namespace with "${member.name}" that ${privilege}`;
+    for (const other of others)
+      if (member.joins.includes(other.name) || other.joins.includes(member.name)) reached.add(other);
   }
   return undefined;
 }
@@ -152,7 +169,7 @@ function reasonForSpec(view: View, next: Owner, old: Owner | undefined): string 
   );
   const privilege =
     privilegeOf(next.spec, { directories: directoriesIn(view), inherited }) ??
-    joinedPrivilegeOf(view, [next.spec]) ??
+    joinedPrivilegeOf(view, next, [next.spec]) ??
     volumePrivilegeOf(view, [next.spec]);
   return privilege && needsAdmin(next, privilege);
 }

@@ -266,3 +266,20 @@ test("the engine's warnings are in the status of a running replica", async () =>
   await agentFor(leader);
   expect((await leader.status('a', { state: 'running' })).message).toBe(`warning: ${warning}`);
 });
+
+test('a network that is busy does not keep the others', async () => {
+  const deleted: string[] = [];
+  const nameOf = (app: string): string => networks.nameOf(app);
+  const { socket } = await play({
+    '/containers/json': saying([]),
+    '/networks?': (response) =>
+      saying(['a', 'b'].map((app) => ({ Name: nameOf(app), Labels: { 'orion.app': app } })))(response),
+    '/networks/': (response) => {
+      deleted.push(response.req.url ?? '');
+      response.writeHead(403).end('{"message":"it has active endpoints"}');
+    },
+  });
+  const networks = new AppNetworks(new Engine(() => socket), 'agent');
+  await expect(networks.removeUnused()).rejects.toThrow('active endpoints');
+  expect(deleted).toEqual(['a', 'b'].map((app) => `/networks/${nameOf(app)}`));
+});
