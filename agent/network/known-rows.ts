@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import type { NetworkRowOf, NetworkRows } from '../../src/model/network/network-rows.ts';
+import { namesKey, type NetworkRowOf, type NetworkRows } from '../../src/model/network/network-rows.ts';
 import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
@@ -65,8 +65,9 @@ export class KnownRows {
     return this.#rows.get(`service/${name}`) as NetworkRowOf['service'] | undefined;
   }
 
-  /** By service. */
-  get ports(): ReadonlyMap<string, NetworkRowOf['service']['ports']> {
+  /** The ports of the services that get a name, by service. Undefined while the cluster does not use names. */
+  get named(): ReadonlyMap<string, NetworkRowOf['service']['ports']> | undefined {
+    if (!this.#rows.has(namesKey)) return undefined;
     const names = [...this.#rows.keys()].flatMap((key) => /^service\/(.+)/.exec(key)?.[1] ?? []);
     return new Map(names.map((name) => [name, this.service(name)?.ports ?? []]));
   }

@@ -100,7 +100,7 @@ export class Network {
       log,
     });
     this.#unsubscribe = credentials.onChange(() => this.#link.refresh());
-    options.names?.update(this.#rows.ports); // Before any replica starts.
+    options.names?.update(this.#rows.named); // Before any replica starts.
   }
 
   /** Starts from the rows that an earlier agent saved. */
@@ -132,7 +132,7 @@ export class Network {
 
   onMessage(message: NetworkMessage): void {
     if (message.type === 'network') {
-      if (this.#rows.onMessage(message)) this.#options.names?.update(this.#rows.ports);
+      if (this.#rows.onMessage(message)) this.#options.names?.update(this.#rows.named);
       const { version: told, complete, rows } = message;
       this.#link.send({ type: 'rows', version: told, complete, rows });
       this.#decide();

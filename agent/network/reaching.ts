@@ -11,9 +11,16 @@ const pauseMs = 20;
  * Resolves when the proxy listens at all `urls`, `isWanted` returns false, or on timeout. `urls` is called again for each
  * attempt.
  */
-export async function untilReached(urls: () => readonly string[], isWanted: () => boolean): Promise<void> {
+export const untilReached = (urls: () => readonly string[], isWanted: () => boolean): Promise<void> =>
+  untilReady(() => areReached(urls()), isWanted);
+
+/** Resolves when `isReady` returns true, `isWanted` returns false, or on timeout. */
+export async function untilReady(
+  isReady: () => boolean | Promise<boolean>,
+  isWanted: () => boolean,
+): Promise<void> {
   const endMs = performance.now() + patienceMs;
-  while (isWanted() && !(await areReached(urls())) && performance.now() < endMs) await sleep(pauseMs);
+  while (isWanted() && !(await isReady()) && performance.now() < endMs) await sleep(pauseMs);
 }
 
 async function areReached(urls: readonly string[]): Promise<boolean> {

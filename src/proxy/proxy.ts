@@ -148,6 +148,7 @@ export class Proxy implements Heir {
       log,
       onChange: () => this.#tellListening(),
       isOpenOnIpv6: (port) => isOpenOnIpv6(this.#tcp, port),
+      isRouted: () => this.#published.isRouted,
     });
     this.#links = new LinkServer({
       path,

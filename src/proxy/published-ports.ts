@@ -42,6 +42,10 @@ export class PublishedPorts {
     });
   }
 
+  get isRouted(): boolean {
+    return this.#isRouted;
+  }
+
   /** `isExposed`: other machines may connect. */
   expose(isExposed: boolean): void {
     if (isExposed === this.#isExposed) return;

@@ -5,13 +5,16 @@ import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { agentLimits } from '../../agent/limits.ts';
+import { KnownRows } from '../../agent/network/known-rows.ts';
 import { ContainerHosts } from '../../agent/network/names/container-hosts.ts';
 import { type Hosts, updateSharedHosts, withHosts } from '../../agent/network/names/hosts-file.ts';
 import { rulesOf, type ServicePorts } from '../../agent/network/names/rules.ts';
 import { ServiceNames } from '../../agent/network/names/service-names.ts';
+import { proxyStep } from '../../agent/network/proxy-step.ts';
+import type { Launch } from '../../agent/replicas/step.ts';
 import { labelNames } from '../../agent/runtimes/containers/container-body.ts';
 import { Engine } from '../../agent/runtimes/containers/engine.ts';
-import type { NetworkRowOf } from '../../src/model/network/network-rows.ts';
+import { namesKey, type NetworkRowOf, type NetworkRows } from '../../src/model/network/network-rows.ts';
 import { routedAddressOf, urlOfService } from '../../src/model/network/service-address.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
@@ -39,6 +42,18 @@ test("in a container, the engine's copies of names count, and extraHosts of the 
   const before = '192.0.2.1\tdb.orion\n247.16.0.1\tdb.orion\n247.16.0.1 db.orion # m\n10.88.0.2\tapp-0\n';
   expect(withHosts(before, db)).toBe(before);
   expect(withHosts(before, web)).toBe('192.0.2.1\tdb.orion\n10.88.0.2\tapp-0\n247.16.0.2\tweb.orion\n');
+});
+
+// Quadratic parsing of these would exceed the timeout.
+test.each([
+  ['spaces in a comment', '247.16.0.1 db.orion # ', ' ', '\rx\rx'],
+  ['spaces after a name', '247.16.0.1 db.orion', ' ', 'x'],
+  ['spaces before a name', '247.16.0.1', ' ', 'x'],
+  ['suffixes', '247.16.0.1 db', '.orion', ' x'],
+  ['line breaks', '', '\n', 'x'],
+])('a hosts file that is full of %s is parsed', (_, start, filler, end) => {
+  const text = start + filler.repeat(500_000) + end;
+  expect(withHosts(text, web).slice(text.length)).toBe('\n247.16.0.2\tweb.orion\n');
 });
 
 test('agents share a hosts file, which keeps its inode, and is as before when they have left', async () => {
@@ -123,6 +138,45 @@ test('without services nothing is added, and no timer runs', async () => {
     [],
     [],
   ]);
+});
+
+test('services get names only while the leader says that the cluster uses them', async () => {
+  const rows = new KnownRows(await tempDirectory(), () => {});
+  const { names, machine } = startNames();
+  const tell = async (changed: NetworkRows): Promise<void> => {
+    const version = { epoch: 1, term: 1, version: 1 };
+    if (rows.onMessage({ type: 'network', version, complete: false, rows: changed }))
+      names.update(rows.named);
+    await names.settled;
+  };
+  await tell({ 'service/db': { ports: [{ name: 'sql', protocol: 'tcp', port: 18_000 }], replicas: [] } });
+  await vi.runAllTimersAsync();
+  expect([machine.route.mock.calls, machine.writeHosts.mock.calls]).toEqual([[], []]);
+  await tell({ [namesKey]: {} });
+  expect(names.extraHosts).toEqual([`db.orion:${routedAddressOf('db')}`]);
+  await tell({ [namesKey]: null });
+  expect([names.isRouted, names.extraHosts]).toEqual([false, []]);
+});
+
+test.each([
+  ['a replica of level 3 waits', { workload: { level: 3 } }, true],
+  ['an attempt with dependencies waits', { workload: { level: 3, run: {} }, urls: {} }, true],
+  ['an older replica does not wait', { workload: {}, urls: {} }, false],
+  ['an attempt that may be of an older job does not wait', { workload: { level: 3, run: {} } }, false],
+])('%s for names whose row arrives after its assignment', async (_, assigned, waits) => {
+  const { names } = startNames();
+  vi.useRealTimers();
+  onTestFinished(() => names.close());
+  const launch = {
+    replica: { assigned },
+    refreshUrls: () => [],
+    isWanted: () => true,
+    waitFor: (_what: string, work: Promise<unknown>) => work,
+  } as unknown as Launch;
+  const arrival = setImmediate(() => names.update(services('db')));
+  await proxyStep(names).run?.(launch);
+  clearImmediate(arrival);
+  expect(names.extraHosts).toHaveLength(waits ? 1 : 0);
 });
 
 test('a failure is reported, gives containers no dead addresses, and ends by itself', async () => {

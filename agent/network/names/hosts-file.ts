@@ -3,6 +3,7 @@
 // H1. Other lines are never changed.
 // H2. The file is edited in place, because it may be a mount point, and keeps its owner and security label. It is valid after each
 //     system call.
+// H3. A container can write anything into its file, so the time to parse it must be linear in its size.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +23,7 @@ const lockSeconds = 2;
 export function withHosts(text: string, hosts: Hosts, mark?: string): string {
   const missing = new Map(hosts);
   const kept = text.split(/(?<=\n)/).filter((line) => {
-    const [, address = '', name = '', comment] = /^(\S+)\s+(\S+\.orion)\s*(?:# (.*)\s*)?$/.exec(line) ?? [];
+    const [, address = '', name = '', comment] = /^(\S+)\s+(\S+\.orion)\s*(?:# (\S+)\s*)?$/.exec(line) ?? [];
     if (!isRoutedAddress(address) || (mark !== undefined && comment !== mark)) return true;
     const isCurrent = hosts.get(name) === address;
     if (isCurrent) missing.delete(name);

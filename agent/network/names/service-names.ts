@@ -4,6 +4,7 @@
 // S2. One update runs at a time, and requests that arrive meanwhile share the next one.
 // S3. Firewall reloads and cloud-init undo parts of it, so it is verified periodically.
 // S4. It stays when the agent stops, as replicas and the proxy do. It goes with the last service that has ports.
+// S5. Nothing is added until the leader says that the cluster uses names, so an upgrade alone changes no machine.
 //
 // Why not DNS: Podman 4.3 resolves the names of an app only for containers that have no other DNS server, and forwards the rest to the
 // machine's resolver, which several programs compete to configure. All names would also depend on the proxy.
@@ -59,6 +60,7 @@ export class ServiceNames {
   #wanted: { readonly rules: string; readonly hosts: Hosts } | undefined;
   /** The names whose rules are loaded. */
   #hosts: Hosts = new Map();
+  #isEnabled = false;
   #isRouted: boolean | undefined;
   #problem: string | undefined;
   #areContainersBehind = false;
@@ -67,6 +69,11 @@ export class ServiceNames {
 
   constructor(options: ServiceNamesOptions) {
     this.#options = options;
+  }
+
+  /** S5. */
+  get isEnabled(): boolean {
+    return this.#isEnabled;
   }
 
   /** Whether the machine has the routed addresses of services. Undefined before the first update has ended. */
@@ -95,8 +102,11 @@ export class ServiceNames {
     return Object.fromEntries(Object.entries(urls).map(([service, url]) => [service, routedUrl(url)]));
   }
 
-  update(services: ServicePorts): void {
+  /** `named`: undefined while the cluster does not use names. */
+  update(named: ServicePorts | undefined): void {
     if (this.#isClosed) return;
+    this.#isEnabled = named !== undefined;
+    const services: ServicePorts = named ?? new Map();
     const rules = services.size === 0 ? undefined : rulesOf(services);
     if (rules === this.#wanted?.rules && this.#isRouted !== undefined) return;
     const hosts = new Map([...services.keys()].map((name) => [hostOfService(name), routedAddressOf(name)]));

@@ -93,6 +93,10 @@ export const jobStatusSchema = z.strictObject({
   bindings: bindingsSchema,
   volumes: placedVolumesSchema,
   appNode: appNodeSchema,
+  level: z
+    .int()
+    .optional()
+    .describe('Feature level at which it was created or last changed. Absent: below 3.'),
   nextTick: timestamp.optional().describe('When the schedule is due next.'),
   missed: z.array(missedTickSchema).describe('The latest ticks that created no run, oldest report first.'),
   missedCount: z.int().min(0).describe('Entries that `missed` has had so far.'),

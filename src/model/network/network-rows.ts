@@ -48,6 +48,8 @@ export const networkRowSchemas = {
     ),
   }),
   route: routeSpecSchema,
+  /** A feature that agents turn on only while its row exists, such as {@link namesKey}. */
+  feature: z.strictObject({}),
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
   /**
@@ -117,6 +119,9 @@ export type NodeProxy = z.infer<typeof nodeProxySchema>;
 
 /** Such as `service/web`. */
 export type NetworkKey = `${NetworkKind}/${string}`;
+
+/** The cluster uses `NAME.orion` (service-address.ts). */
+export const namesKey = 'feature/names' satisfies NetworkKey;
 
 /** By key; null: the row is gone. */
 export type NetworkRows = Readonly<Record<string, NetworkRowOf[NetworkKind] | null>>;

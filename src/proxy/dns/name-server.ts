@@ -24,6 +24,8 @@ export interface DnsServerOptions {
   readonly onChange?: () => void;
   /** Whether this proxy takes TCP connections at a port of `::1`. Default: at none. */
   readonly isOpenOnIpv6?: (port: number) => boolean;
+  /** Whether the machine has the routed addresses of services. Default: no. */
+  readonly isRouted?: () => boolean;
   /** Upstream servers. Default: the machine's DNS servers. */
   readonly servers?: () => readonly ServerAddress[];
   readonly clock?: Clock;
@@ -158,11 +160,12 @@ export class DnsServer {
   async #respond(message: Buffer, by: 'udp' | 'tcp'): Promise<Buffer | undefined> {
     const query = readQuery(message);
     if (!('question' in query)) return query.answer;
-    const { table, isOpenOnIpv6 = () => false, log } = this.#options;
+    const { table, isOpenOnIpv6 = () => false, isRouted = () => false, log } = this.#options;
     try {
       const isInternet = query.question.class === 1;
       const own = isInternet
-        ? (resolveService(query.question, { table, isOpenOnIpv6 }) ?? resolveHost(query.question, table))
+        ? (resolveService(query.question, { table, isOpenOnIpv6, isRouted: isRouted() }) ??
+          resolveHost(query.question, table))
         : undefined;
       const answer =
         own === undefined

@@ -15,6 +15,8 @@ interface ServiceNamesOptions {
   readonly table: Pick<NetworkTable, 'get'>;
   /** Whether this proxy takes TCP connections for a published port at `::1`. */
   readonly isOpenOnIpv6: (port: number) => boolean;
+  /** Whether the machine translates the other numbers of ports (`aliases`), which it does only for IPv4. */
+  readonly isRouted: boolean;
 }
 
 const soa: Answer = {
@@ -49,7 +51,7 @@ export function resolveService(question: Question, options: ServiceNamesOptions)
 function recordsOf(
   labels: readonly string[],
   type: number,
-  { table, isOpenOnIpv6 }: ServiceNamesOptions,
+  { table, isOpenOnIpv6, isRouted }: ServiceNamesOptions,
 ): readonly Answer[] | undefined {
   const service = labels.at(-1);
   if (service === undefined) return type === types.soa || type === types.any ? [soa] : [];
@@ -62,7 +64,10 @@ function recordsOf(
       ports.length > 0 &&
       ports.every(
         ({ protocol, port, publish, aliases }) =>
-          protocol === 'tcp' && publish === port && aliases === undefined && isOpenOnIpv6(port),
+          protocol === 'tcp' &&
+          publish === port &&
+          (!isRouted || aliases === undefined) &&
+          isOpenOnIpv6(port),
       );
     return type === types.aaaa && isOnIpv6 ? [{ type: 'AAAA', name, ttl, data: '::1' }] : [];
   }

@@ -3,7 +3,7 @@
 import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
-import { parseNetworkKey } from '../../model/network/network-rows.ts';
+import { namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
 import { type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
@@ -27,6 +27,7 @@ export function networkKeys(view: NetworkView): readonly NetworkKey[] {
     ...keysIn('certificate', view.table('certificate').values()),
     ...keysIn('node', view.nodes.values()),
     ...zoneKeys(view.settings.get(dnsSetting)),
+    namesKey,
   ];
 }
 
@@ -40,12 +41,32 @@ const zoneKeys = (setting: RowChange['after']): readonly NetworkKey[] =>
     ? localZones(setting.spec.data).map(({ zone }): NetworkKey => `zone/${zone}`)
     : [];
 
+/** Only a new revision or a deletion can affect {@link usesNames}, which may read every service. */
+function namesKeys({ before, after }: RowChange): readonly NetworkKey[] {
+  const isSame =
+    (before?.kind === 'Service' &&
+      after?.kind === 'Service' &&
+      before.status.revision === after.status.revision) ||
+    (before?.kind === 'Job' && after?.kind === 'Job' && before.status.level === after.status.level);
+  return isSame && before.metadata.uid === after.metadata.uid ? [] : [namesKey];
+}
+
+/** Names change the machines, so an upgrade alone must not turn them on. A service or job of level 3 does. */
+function usesNames(view: NetworkView): boolean {
+  for (const { metadata } of view.services.values()) {
+    if (view.revisionsOf(metadata.name).some(({ level }) => level !== undefined)) return true;
+  }
+  return [...view.table('job').values()].some(({ status }) => status.level !== undefined);
+}
+
 /** The keys of the rows that a change of an object may affect. */
 export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[] {
   const object = after ?? before;
   switch (object?.kind) {
     case 'Service':
-      return [`service/${object.metadata.name}`];
+      return [`service/${object.metadata.name}`, ...namesKeys({ before, after })];
+    case 'Job':
+      return namesKeys({ before, after });
     case 'Assignment':
       return isOffered(before) || isOffered(after) ? [`service/${object.spec.service}`] : [];
     case 'Route':
@@ -73,6 +94,8 @@ export function networkRow(key: NetworkKey, view: NetworkView): Row | undefined 
       return certificateRow(name ?? '', view);
     case 'node':
       return nodeRow(name ?? '', view);
+    case 'feature':
+      return key === namesKey && usesNames(view) ? {} : undefined;
     case 'zone':
       return zoneRow(name ?? '', view);
     default:

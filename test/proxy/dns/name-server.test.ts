@@ -32,6 +32,10 @@ const rows: NetworkRows = {
     replicas: [],
   },
   'service/api': { ports: [{ name: 'http', protocol: 'tcp', port: 4000, publish: 4000 }], replicas: [] },
+  'service/site': {
+    ports: [{ name: 'http', protocol: 'tcp', port: 8080, publish: 8080, aliases: [80] }],
+    replicas: [],
+  },
   'zone/home.arpa': { ttl: 60 },
   'route/shop': { ...route, host: 'shop.home.arpa' },
   'route/apps': { ...route, host: '*.apps.home.arpa' },
@@ -113,6 +117,14 @@ test('a service has the address ::1 when all its ports are open there', async ()
   const { resolver } = await start({ isOpenOnIpv6: (port) => port === 4000 });
   expect(await resolver.resolve6('api.orion')).toEqual(['::1']);
   await expect(resolver.resolve6('web.orion')).rejects.toMatchObject({ code: 'ENODATA' });
+});
+
+test('a service with other port numbers loses ::1 only while the machine translates them', async () => {
+  const plain = await start({ isOpenOnIpv6: () => true });
+  expect(await plain.resolver.resolve6('site.orion')).toEqual(['::1']);
+  const routed = await start({ isOpenOnIpv6: () => true, isRouted: () => true });
+  expect(await routed.resolver.resolve6('api.orion')).toEqual(['::1']);
+  await expect(routed.resolver.resolve6('site.orion')).rejects.toMatchObject({ code: 'ENODATA' });
 });
 
 test('hosts of routes in a local zone lead to the nodes, others are forwarded', async () => {

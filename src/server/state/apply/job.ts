@@ -78,8 +78,9 @@ export function refusedJobs(
 
 export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }: ManifestJob): ObjectChange {
   const existing = overlay.get('job', name);
+  const level = overlay.level >= 3 && { level: overlay.level };
   if (existing === undefined) {
-    const first: Job['status'] = { runs: 0, active: 0, missed: [], missedCount: 0 };
+    const first: Job['status'] = { runs: 0, active: 0, missed: [], missedCount: 0, ...level };
     const status = statusInApp(overlay, spec.app, first);
     overlay.put('job', { kind: 'Job', metadata: overlay.metadata({ name, labels, owner }), spec, status });
     return { kind: 'Job', name, action: 'created' };
@@ -98,7 +99,7 @@ export function applyJob(overlay: Overlay, owner: string, { name, labels, spec }
     ...existing,
     metadata: { ...existing.metadata, labels },
     spec,
-    status: statusInApp(overlay, spec.app, keepsSchedule ? existing.status : unscheduled),
+    status: statusInApp(overlay, spec.app, { ...(keepsSchedule ? existing.status : unscheduled), ...level }),
   };
   overlay.put('job', job); // J3
   pruneRuns(overlay, job);
