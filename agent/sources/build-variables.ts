@@ -1,7 +1,9 @@
 // The variables of a replica that its build gets. From feature level 3 they are part of the key of the build (versions.ts), so they leave out
-// what differs between replicas of one service, or between runs of one job. A build never gets secrets or ports.
+// what differs between replicas of one service, or between runs of one job. A build never gets secrets or ports, nor the
+// paths of volumes: it runs before they are verified.
 
 import { urlVariableOf } from '../../src/model/network/service-address.ts';
+import { volumeVariablePrefix } from '../../src/model/services/volumes.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
 const ofOneReplica = new Set([
@@ -15,7 +17,8 @@ const ofOneReplica = new Set([
 ]);
 
 /** Whether the build of a revision from level 3 on gets this variable. */
-export const isShared = (name: string): boolean => !ofOneReplica.has(name);
+export const isShared = (name: string): boolean =>
+  !ofOneReplica.has(name) && !name.startsWith(volumeVariablePrefix);
 
 /** The variables that the cluster sets, sorted by name. The others are the same for all builds on a node. */
 export function buildVariablesOf({

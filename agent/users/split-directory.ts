@@ -16,7 +16,7 @@ import { OrionError } from '../../src/lib/errors.ts';
 import { makeDirectory } from '../files.ts';
 import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';
-import { dataName } from '../volumes/paths.ts';
+import { dataName, isDiskMissing, volumesDirectoryOf } from '../volumes/paths.ts';
 import { type Access, giveDirectory, takeDirectory, takeTree } from './ownership.ts';
 import { commandAs, type SystemUser } from './users.ts';
 
@@ -53,7 +53,10 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
     if (!isDirectory(entry)) takeTree(entry, 0o600);
     else if (fs.lstatSync(entry).uid === 0) giveVersion(entry, user);
   }
-  for (const entry of take(join(path, 'volumes'), { mode: 0o710, gid: user.gid })) {
+  // Without their disk, only the replicas with volumes fail. A link of another user is replaced, wherever it leads.
+  const volumes = volumesDirectoryOf(path);
+  const isAway = isDiskMissing(volumes) && fs.lstatSync(volumes).uid === 0;
+  for (const entry of isAway ? [] : take(volumes, { mode: 0o710, gid: user.gid })) {
     if (!isDirectory(entry)) takeTree(entry, 0o600);
     else {
       takeDirectory(entry, { mode: fs.lstatSync(entry).mode & 0o711 }); // The mode says whether processes use it.

@@ -6,7 +6,7 @@
 //   .deleted.UID/      one that is being removed
 //
 // D1. A volume appears with one rename, complete and durable. It disappears with one, too.
-// D2. A directory is removed only if its marker has the uid of a deleted volume, or says that no program has started on it.
+// D2. A directory is removed only if its marker has the uid of a deleted volume, or if it is empty and no program has started on it.
 // D3. Directories are 0700, until a program that is not root needs the path.
 
 import { execFile } from 'node:child_process';
@@ -16,7 +16,7 @@ import { promisify } from 'node:util';
 import type { VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import { dataName, volumesDirectoryOf } from './paths.ts';
+import { dataName, isDiskMissing, volumesDirectoryOf } from './paths.ts';
 
 export const markerName = 'volume.json';
 
@@ -27,6 +27,13 @@ export class VolumeDirectories {
 
   constructor(agentDirectory: string) {
     this.#root = volumesDirectoryOf(agentDirectory);
+  }
+
+  /** Why no volume can be created or removed now. */
+  obstacle(): string | undefined {
+    return isDiskMissing(this.#root)
+      ? `the target of the link ${this.#root} is missing: mount its disk`
+      : undefined;
   }
 
   /** Without links: an operator may have moved `volumes/` to another disk. */
@@ -83,6 +90,8 @@ export class VolumeDirectories {
 
   /** D1, D2. Frees the name; {@link purge} removes the files. */
   retire({ name, uid }: VolumeId): void {
+    const obstacle = this.obstacle();
+    if (obstacle !== undefined) throw new Error(obstacle);
     if (this.markerOf(name)?.uid !== uid) return;
     fs.renameSync(this.pathOf(name), this.pathOf(`.deleted.${uid}`));
     syncDirectory(this.#root);
@@ -102,6 +111,15 @@ export class VolumeDirectories {
 /** False for a link. */
 export const isDirectory = (path: string): boolean =>
   fs.lstatSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
+
+export function isEmpty(path: string): boolean {
+  const directory = fs.opendirSync(path);
+  try {
+    return directory.readSync() === null;
+  } finally {
+    directory.closeSync();
+  }
+}
 
 /** Unlike fs.rm, rm(1) follows no link that a service puts in the place of a directory meanwhile. */
 export async function removeAll(path: string): Promise<void> {

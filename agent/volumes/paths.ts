@@ -1,12 +1,16 @@
 // Where volumes are on a node, and how replicas get to see them.
 
-import { realpathSync } from 'node:fs';
+import { existsSync, lstatSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
 import { volumeVariableOf } from '../../src/model/services/volumes.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 
 export const volumesDirectoryOf = (agentDirectory: string): string => join(agentDirectory, 'volumes');
+
+/** Whether `volumes`, the directory of all volumes, is a link to a disk that is not mounted. */
+export const isDiskMissing = (volumes: string): boolean =>
+  !existsSync(volumes) && lstatSync(volumes, { throwIfNoEntry: false }) !== undefined;
 
 /** The part of a volume's directory that services see. */
 export const dataName = 'data';

@@ -15,7 +15,7 @@ import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
 import type { SystemUser } from '../users/users.ts';
-import { isDirectory, removeAll, syncDirectory, type VolumeDirectories } from './directories.ts';
+import { isDirectory, isEmpty, removeAll, syncDirectory, type VolumeDirectories } from './directories.ts';
 import { dataName } from './paths.ts';
 
 const run = promisify(execFile);
@@ -94,13 +94,4 @@ async function moveInto(data: string, incoming: string): Promise<void> {
   }
   syncDirectory(data);
   await removeAll(incoming);
-}
-
-function isEmpty(path: string): boolean {
-  const directory = fs.opendirSync(path);
-  try {
-    return directory.readSync() === null;
-  } finally {
-    directory.closeSync();
-  }
 }

@@ -6,6 +6,8 @@
 // V3. Data is removed only when the leader sends its uid, and after the last replica with that uid has left. A directory that the
 //     cluster does not know, as after a restore, stays, and blocks a new volume of its name.
 // V4. The operations on one name run one at a time.
+// V5. The marker loses `isNew`, durably, before the first start. Until then another volume may replace the directory, but only
+//     while it is empty: an operator may have copied data into it.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -23,7 +25,7 @@ import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { SystemUser } from '../users/users.ts';
-import { markerName, VolumeDirectories } from './directories.ts';
+import { isEmpty, markerName, VolumeDirectories } from './directories.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
 /** How often a waiting replica looks at its assignment. */
@@ -126,6 +128,8 @@ export class Volumes {
 
   async #create({ name, uid, epoch }: VolumeEpoch, seeder: Seeder): Promise<string | undefined> {
     const directories = this.#directories;
+    const obstacle = directories.obstacle();
+    if (obstacle !== undefined) return obstacle;
     const marker = directories.markerOf(name);
     if (marker?.uid === uid || (marker === undefined && directories.hasData(name))) {
       // An earlier attempt created it, or an operator put data there.
@@ -133,8 +137,8 @@ export class Volumes {
       if (marker?.epoch !== epoch) directories.mark(name, { ...marker, format: 1, uid, epoch });
       return undefined;
     }
-    if (marker?.isNew === true) {
-      directories.retire({ name, uid: marker.uid });
+    if (marker?.isNew === true && (!directories.hasData(name) || isEmpty(directories.dataOf(name)))) {
+      directories.retire({ name, uid: marker.uid }); // V5
       await directories.purge({ name, uid: marker.uid });
     } else if (marker !== undefined) {
       return `${directories.pathOf(name)} has the data of an earlier volume of this name: delete its ${markerName} to use that data, or move the directory away to start empty`; // V3
@@ -163,7 +167,7 @@ export class Volumes {
       return `the volume ${name} ${state} in ${directories.pathOf(name)}: mount its disk or restore that directory; to start without its data, mount a volume with another name`;
     }
     const { isNew: _isNew, ...used } = await seedLate(directories, marker, seeder);
-    if (!isDeepStrictEqual(used, marker)) directories.mark(name, used);
+    if (!isDeepStrictEqual(used, marker)) directories.mark(name, used); // V5
     if (runtime.mountsAsRoot?.() !== true) directories.openPath(name);
     const path = join(directories.dataOf(name), mount.subPath ?? '');
     if (!fs.existsSync(path)) await runtime.createMountSource(assigned, path);

@@ -3,9 +3,11 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { buildVariablesOf } from '../../agent/sources/build-variables.ts';
+import { withVolumePaths } from '../../agent/volumes/paths.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { until } from '../e2e/until.ts';
-import { forever, script } from './rig.ts';
+import { assigned, forever, script } from './rig.ts';
 import { claim, VolumeRig } from './volume-rig.ts';
 
 const volumes = [{ volume: 'db' }];
@@ -100,6 +102,50 @@ test('a directory on which nothing has started does not block its name', async (
     rig.leader.desire(rig.replica('first', appending(), { ...claim, isNew: true })),
   );
   expect(await rig.create('second', appending(), next)).toMatchObject({ reason: 'COMPLETED' });
+});
+
+test('a directory on which nothing has started is kept if an operator has copied data into it', async () => {
+  const rig = await VolumeRig.start();
+  await rig.reported('created', () =>
+    rig.leader.desire(rig.replica('first', appending(), { ...claim, isNew: true })),
+  );
+  fs.writeFileSync(join(rig.data, 'rows'), 'copied');
+  expect(await rig.run('second', appending(), { ...next, isNew: true })).toMatchObject({
+    reason: 'VOLUME_MISSING',
+  });
+  expect(rowsOf(rig)).toBe('copied');
+});
+
+test('the marker is no longer new when the first program starts, so no crash can leave it so', async () => {
+  const rig = await VolumeRig.start();
+  const copying = `const data = process.env.ORION_VOLUME_DB;
+    require('fs').copyFileSync(data + '/../volume.json', data + '/rows')`;
+  await rig.create('first', script(copying, { volumes, restart: 'never' }));
+  expect(JSON.parse(rowsOf(rig))).toEqual({ format: 1, uid: claim.uid, epoch: 1 });
+});
+
+test('a build, which runs before the marker is verified, does not get the path of a volume', () => {
+  const replica = withVolumePaths('/agent', assigned('first', appending()));
+  expect(replica.workload.env).toHaveProperty('ORION_VOLUME_DB');
+  expect(Object.fromEntries(buildVariablesOf(replica))).not.toHaveProperty('ORION_VOLUME_DB');
+});
+
+test('while the disk behind a link is missing, no volume is opened or created, and afterwards the data is back', async () => {
+  const rig = await withData();
+  const link = join(rig.dataDir, 'volumes');
+  const disk = join(rig.dataDir, 'disk');
+  rig.leader.desire();
+  await rig.restart(() => {
+    fs.renameSync(link, `${disk}.away`);
+    fs.symlinkSync(disk, link);
+  });
+  const missing = { reason: 'VOLUME_MISSING' };
+  expect(await rig.run('old', appending())).toMatchObject(missing);
+  expect(await rig.run('new', appending(), { ...next, isNew: true })).toMatchObject(missing);
+  expect(fs.existsSync(link)).toBe(false);
+  fs.renameSync(`${disk}.away`, disk);
+  await rig.run('back', appending());
+  expect(rowsOf(rig)).toBe('xx');
 });
 
 test('data is removed only for its own uid, after its last replica, and links are not followed', async () => {

@@ -359,6 +359,17 @@ describe.skipIf(!canRun)('--run-as', () => {
     expect(fs.readdirSync(join(dataDir, 'volumes'))).toEqual(['new', 'old']);
   });
 
+  test("root's link to a missing disk of volumes stays, and the user's is replaced", () => {
+    const dataDir = temporaryDirectory();
+    const link = join(dataDir, 'volumes');
+    fs.symlinkSync(join(dataDir, 'unmounted'), link);
+    splitDirectory(dataDir, nobody());
+    expect([fs.lstatSync(link).isSymbolicLink(), fs.existsSync(link)]).toEqual([true, false]);
+    fs.lchownSync(link, nobody().uid, nobody().gid);
+    splitDirectory(dataDir, nobody());
+    expect(fs.lstatSync(link).isDirectory()).toBe(true);
+  });
+
   test('a data directory that the user could replace, or that holds other files, is refused', async () => {
     const leader = await gateway();
     const parent = directoryOfNobody();

@@ -4,9 +4,11 @@ import type { ServiceSpec } from '../objects.ts';
 
 type Mounting = Pick<ServiceSpec, 'volumes'>;
 
+export const volumeVariablePrefix = 'ORION_VOLUME_';
+
 /** The variable in which a process finds the path of `volume`. */
 export const volumeVariableOf = (volume: string): string =>
-  `ORION_VOLUME_${volume.toUpperCase().replaceAll('-', '_')}`;
+  `${volumeVariablePrefix}${volume.toUpperCase().replaceAll('-', '_')}`;
 
 /** Each once. */
 export const volumeNamesOf = ({ volumes = [] }: Mounting): readonly string[] => [
