@@ -19,6 +19,7 @@ import {
 import { secretsOf } from '../../model/security/secret-references.ts';
 import { joinedServicesOf } from '../../model/services/container-options.ts';
 import { settingsOf } from '../../model/services/references.ts';
+import { volumeNamesOf } from '../../model/services/volumes.ts';
 import { featureNeedsAdmin } from './apply/registry.ts';
 import { refused } from './apply/validate.ts';
 import { same } from './same.ts';
@@ -91,15 +92,16 @@ function joinedPrivilegeOf(view: View, owner: Owner, programs: readonly Program[
   return undefined;
 }
 
-/** A privileged container may run what it finds in its volumes. */
+/** A privileged container may run what it finds in its volumes, and its sockets there work in a read-only mount, too. */
 function volumePrivilegeOf(view: View, programs: readonly Program[]): string | undefined {
-  const written = programs.flatMap(({ volumes = [] }) => volumes).filter(({ readOnly }) => readOnly !== true);
-  for (const name of new Set(written.map(({ volume }) => volume))) {
-    for (const user of view.table('volume').get(name)?.status.usedBy ?? []) {
-      const owner = ownerNamed(view, user);
-      const privilege = owner && ownPrivilegeOf(view, owner);
-      if (privilege !== undefined) return `writes to the volume "${name}" of "${user}" that ${privilege}`;
-    }
+  const names = new Set(programs.flatMap(volumeNamesOf));
+  if (names.size === 0) return undefined;
+  for (const owner of [...view.services.values(), ...view.table('job').values()]) {
+    const its = programsOf(view, owner);
+    const shared = its.flatMap(volumeNamesOf).find((name) => names.has(name));
+    const privilege = shared && (ownPrivilegeOf(view, owner) ?? joinedPrivilegeOf(view, owner, its));
+    if (privilege !== undefined)
+      return `shares the volume "${shared}" with "${owner.metadata.name}" that ${privilege}`;
   }
   return undefined;
 }
