@@ -1,11 +1,13 @@
 // The life of a volume in the state: who may mount it, when it counts as created, and how it is deleted.
 
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { objectSchemas, type Volume } from '../../src/model/objects.ts';
+import { unbindHint } from '../../src/model/services/binding.ts';
 import { protectionOf } from '../../src/server/state/authorization.ts';
+import { Overlay } from '../../src/server/state/overlay.ts';
 import { Lab, ownCapabilities } from './lab.ts';
 
 const service = (name: string, mount: object = {}, more: object = {}): object => ({
@@ -14,6 +16,8 @@ const service = (name: string, mount: object = {}, more: object = {}): object =>
   mounts: [{ volume: 'data', target: '/data', ...mount }],
   ...more,
 });
+
+const files = { source: '/srv/files', target: '/files' };
 
 function applying(
   owner: string,
@@ -38,6 +42,15 @@ class VolumeLab extends Lab {
 
   get volume(): Volume {
     return objectSchemas.Volume.parse(this.state.table('volume').get('data'));
+  }
+
+  statusOf(volume: string): Volume['status'] | undefined {
+    return this.state.table('volume').get(volume)?.status;
+  }
+
+  /** Places replica 0, which reports that it has started with data in /srv/files. */
+  bindTo(node: string, name: string): void {
+    this.report(this.place(name, 0, node), 'running', { data: { mounts: [files.source], imageVolumes: [] } });
   }
 
   placeOn(node: string, index = 0): string | undefined {
@@ -166,6 +179,67 @@ test('unbind does not take a service away from its volume', () => {
     expect(lab.refusal({ kind: 'service.unbind', name: 'db', node })).toBe('CONFLICT');
 });
 
+test.each([
+  ['changed', undefined],
+  ['changed', 'n2'],
+  ['deleted and applied again', undefined],
+])('when the node is dead and the service is %s with a new volume, unbind (to: %s) frees it', (how, node) => {
+  const lab = new VolumeLab();
+  const mounting = (volume: string): CommandBody =>
+    applying('shop', { services: [service('db', {}, { mounts: [{ volume, target: '/data' }, files] })] });
+  const unbind = { kind: 'service.unbind', name: 'db', node } as const;
+  lab.run(mounting('data'));
+  lab.bindTo('n1', 'db');
+  lab.reportCreated('n1');
+  lab.lose('n1');
+  expect(lab.refusal(unbind)).toBe('CONFLICT');
+  if (how !== 'changed') lab.run({ kind: 'service.delete', name: 'db' });
+  lab.run(mounting('fresh'));
+  expect(lab.statusOf('fresh')).toMatchObject({ phase: 'creating', node: 'n1' });
+  expect(unbindHint(lab.service('db'))).toContain('orion unbind db');
+  expect(lab.refusal(unbind)).toBeUndefined();
+  expect(lab.statusOf('fresh')?.node).toBe(node);
+  expect(lab.placeOn('n2')).toBeUndefined();
+  expect(lab.statusOf('fresh')).toMatchObject({ phase: 'creating', node: 'n2', epoch: 2 });
+  expect(lab.volume.status).toMatchObject({ phase: 'ready', node: 'n1' });
+});
+
+test.each([
+  ['a volume', { volume: 'data', target: '/data' }],
+  ['a binding', files],
+])('the volume of a member that has not started gets the node on which its app has %s', (_, mount) => {
+  const lab = new VolumeLab();
+  const services = [service('db', {}, { mounts: [mount] }), service('web', { volume: 'uploads' })];
+  lab.run(applying('shop', { together: true, services }));
+  lab.run(applying('ops', { services: [service('backup', { volume: 'uploads', readOnly: true })] }));
+  lab.run({ kind: 'app.place', fence: lab.fence, app: 'shop', node: 'n1' });
+  if (mount === files) lab.bindTo('n1', 'db');
+  else {
+    lab.placeOn('n1');
+    lab.reportCreated('n1');
+  }
+  expect(lab.statusOf('uploads')).toMatchObject({ phase: 'creating', node: 'n1' });
+  expect(lab.refusal(lab.creation('backup', 0, 'n2'))).toBe('STALE');
+  expect(lab.refusal(lab.creation('backup', 0, 'n1'))).toBeUndefined();
+});
+
+test('a report makes apply read all volumes only if it can change their nodes', () => {
+  const lab = new VolumeLab();
+  const replica = lab.place('db', 0, 'n1');
+  const scan = vi.spyOn(Overlay.prototype, 'volumes');
+  onTestFinished(() => scan.mockRestore());
+  lab.report(replica, 'starting');
+  expect(scan).not.toHaveBeenCalled();
+  lab.report(replica, 'failed', { reason: 'IMAGE_FAILED' });
+  expect(lab.service('db').status.volumes).toBeUndefined();
+  lab.report(replica, 'starting');
+  expect(lab.service('db').status.volumes).toEqual([{ name: 'data', node: 'n1' }]);
+  lab.reportCreated('n1');
+  scan.mockClear();
+  for (const isReady of [false, true]) lab.report(replica, 'running', { ready: isReady });
+  expect(scan).not.toHaveBeenCalled();
+});
+
 test('another manifest reads a volume, but writes to it only if it lists it as external', () => {
   const lab = ready();
   const external = [{ name: 'data', external: true }];
@@ -195,18 +269,40 @@ function secure(): VolumeLab {
   return lab;
 }
 
-test('a developer may not write to a volume that a privileged container mounts', () => {
+const privileged = service('root', { readOnly: true }, { container: { privileged: true } });
+
+const asDeveloper = (lab: Lab, spec: object): unknown =>
+  lab.state.dryRun(applying('blog', spec), { term: 1, time: lab.time }, 'developer').result;
+
+const reading = { services: [service('blog', { readOnly: true })] };
+
+test.each(['services', 'jobs'])(
+  'a developer may not mount a volume of privileged %s, even read-only',
+  (section) => {
+    const lab = secure();
+    expect(protectionOf(lab.state, lab.service('db'))).toBeUndefined();
+    expect(asDeveloper(lab, reading)).toMatchObject({ kind: 'applied' });
+    lab.run(applying('ops', { [section]: [privileged] }));
+    expect(protectionOf(lab.state, lab.service('db'))).toContain('admin');
+    const writing = { services: [service('blog')], volumes: [{ name: 'data', external: true }] };
+    for (const spec of [reading, writing])
+      expect(asDeveloper(lab, spec)).toMatchObject({ code: 'FORBIDDEN' });
+    expect(asDeveloper(lab, { services: [service('blog', { volume: 'own' })] })).toMatchObject({
+      kind: 'applied',
+    });
+  },
+);
+
+test('a privileged replica of an old revision protects its volume until it has ended', () => {
   const lab = secure();
-  const privileged = service('root', { readOnly: true }, { container: { privileged: true } });
-  expect(protectionOf(lab.state, lab.service('db'))).toBeUndefined();
   lab.run(applying('ops', { services: [privileged] }));
-  expect(protectionOf(lab.state, lab.service('db'))).toContain('admin');
-  const asDeveloper = (spec: object): unknown =>
-    lab.state.dryRun(applying('blog', spec), { term: 1, time: lab.time }, 'developer').result;
-  expect(asDeveloper({ services: [service('blog', { readOnly: true })] })).toMatchObject({ kind: 'applied' });
-  expect(
-    asDeveloper({ services: [service('blog')], volumes: [{ name: 'data', external: true }] }),
-  ).toMatchObject({ code: 'FORBIDDEN' });
+  const old = lab.place('root', 0, 'n1');
+  lab.run(applying('ops', { services: [{ name: 'root', image: 'db:1' }] }));
+  expect(lab.volume.status.usedBy).toEqual(['db']);
+  expect(asDeveloper(lab, reading)).toMatchObject({ code: 'FORBIDDEN' });
+  lab.run(lab.stopping(old));
+  lab.report(old, 'exited', { reason: 'STOPPED' });
+  expect(asDeveloper(lab, reading)).toMatchObject({ kind: 'applied' });
 });
 
 test('a container with a volume gets the rules of a secure cluster, which forbid device files', () => {

@@ -1,10 +1,11 @@
 // Derives where volumes are, after each command that concerns one (V1 to V4 of schema.ts).
 //
-// P1. Volumes that are mounted together get the same node: that of a `ready` one, else that to which a user is bound, else that of a
-//     user's replica. Without any of these, a volume is `pending`.
+// P1. Volumes that are mounted together, or by members of one app, get the same node: that of a `ready` one, else that to which a
+//     user or a member of its app is bound, else that of a user's replica. Without any of these, a volume is `pending`.
 // P2. Each service and job lists the nodes of its volumes, so that `boundNode` needs no other row. A volume that has its node
 //     only from replicas which cannot start there is left out, so that they may try another.
 // P3. Each replica lists the uid and epoch of those of its volumes that are on its node.
+// P4. A second run changes nothing, so none is needed until one of its inputs changes.
 
 import { asService } from '../../model/jobs/jobs.ts';
 import type { Assignment, Job, Service, Volume } from '../../model/objects.ts';
@@ -14,9 +15,16 @@ import type { VolumeClaim } from '../../model/services/volume-schema.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
+import { withField } from '../../server/state/with-field.ts';
 
 /** By the name of a volume: the services and jobs that mount it. */
 type Users = ReadonlyMap<string, readonly Service[]>;
+
+/** P1: volumes that need the same node, and the services and jobs that tie them together. */
+interface Group {
+  readonly names: readonly string[];
+  readonly services: readonly Service[];
+}
 
 /** Where volumes that are not ready belong. */
 interface Site {
@@ -42,8 +50,8 @@ export function placeVolumes(overlay: Overlay): void {
     const { metadata, status } = volume;
     if (status.phase !== 'ready' && !sites.has(metadata.name)) {
       const group = groupOf(overlay, metadata.name, users);
-      const site = siteOf(overlay, group, users);
-      for (const name of group) sites.set(name, site);
+      const site = siteOf(overlay, group);
+      for (const name of group.names) sites.set(name, site);
     }
     const usedBy = (users.get(metadata.name) ?? []).map((one) => one.metadata.name);
     const next = {
@@ -59,31 +67,49 @@ export function placeVolumes(overlay: Overlay): void {
   }
 }
 
+/** P4. Most reports of a replica change none of the inputs. */
 function concernsVolumes(overlay: Overlay): boolean {
-  if (overlay.written('volume').length > 0) return true;
+  if (overlay.changes('volume', (volume) => volume)) return true;
   if (overlay.sizeBefore('volume') === 0) return false;
   return (
-    [...overlay.written('service'), ...overlay.written('job')].some(hasVolumes) ||
-    overlay.written('assignment').some(({ spec }) => spec.workload.volumes !== undefined)
+    overlay.changes('service', inputsOfOwner) ||
+    overlay.changes('job', inputsOfOwner) ||
+    overlay.changes('assignment', inputsOfReplica)
   );
 }
 
-/** P1. `first` and the volumes that are mounted with it, directly or through others that are not ready. */
-function groupOf(overlay: Overlay, first: string, users: Users): readonly string[] {
-  const group = new Set([first]);
-  for (const name of group) {
+/** P4: all that this file reads of a service or job. */
+function inputsOfOwner(owner: Service | Job): unknown {
+  const { spec, status } = owner;
+  return hasVolumes(owner) || spec.app !== undefined ? [spec, status.bindings, status.volumes] : undefined;
+}
+
+/** P4: all that this file reads of a replica. */
+const inputsOfReplica = (replica: Assignment): unknown =>
+  replica.spec.workload.volumes && [replica.spec, isLive(replica), isFaultOfNode(replica)];
+
+/** P1. `first` and the volumes that are tied to it, directly or through others that are not ready. */
+function groupOf(overlay: Overlay, first: string, users: Users): Group {
+  const names = new Set([first]);
+  const services = new Map<string, Service>();
+  for (const name of names) {
     if (overlay.get('volume', name)?.status.phase === 'ready') continue;
-    for (const { spec } of users.get(name) ?? []) for (const other of volumeNamesOf(spec)) group.add(other);
+    for (const user of users.get(name) ?? []) {
+      if (services.has(user.metadata.name)) continue;
+      for (const member of user.spec.app === undefined ? [user] : overlay.membersOf(user.spec.app)) {
+        services.set(member.metadata.name, member);
+        for (const other of volumeNamesOf(member.spec)) names.add(other);
+      }
+    }
   }
-  return [...group];
+  return { names: [...names], services: [...services.values()] };
 }
 
 /** P1. */
-function siteOf(overlay: Overlay, group: readonly string[], users: Users): Site {
-  const volumes = group.flatMap((name) => overlay.get('volume', name) ?? []);
+function siteOf(overlay: Overlay, { names, services }: Group): Site {
+  const volumes = names.flatMap((name) => overlay.get('volume', name) ?? []);
   const ready = volumes.find(({ status }) => status.phase === 'ready');
   if (ready !== undefined) return { node: ready.status.node };
-  const services = [...new Set(group.flatMap((name) => users.get(name) ?? []))];
   const bound = services
     .flatMap(
       (service) => service.status.bindings?.filter((one) => one === bindingOf(service, one.index)) ?? [],
@@ -92,7 +118,7 @@ function siteOf(overlay: Overlay, group: readonly string[], users: Users): Site 
   if (bound !== undefined) return { node: bound.node };
   const replicas = services
     .flatMap(({ metadata }) => overlay.assignmentsOfService(metadata.name))
-    .filter((replica) => isLive(replica) && group.some((name) => mountsVolume(replica.spec.workload, name)));
+    .filter((replica) => isLive(replica) && names.some((name) => mountsVolume(replica.spec.workload, name)));
   const isFaulty = replicas.every(isFaultOfNode);
   const nodes = replicas.filter((one) => isFaulty || !isFaultOfNode(one)).map(({ spec }) => spec.node);
   return {
@@ -115,8 +141,9 @@ function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<
     return node === undefined || sites.get(name)?.isFaulty === true ? [] : [{ name, node }];
   });
   if (same(owner.status.volumes ?? [], volumes)) return;
-  if (owner.kind === 'Job') overlay.put('job', { ...owner, status: withVolumes(owner.status, volumes) });
-  else overlay.put('service', { ...owner, status: withVolumes(owner.status, volumes) });
+  if (owner.kind === 'Job')
+    overlay.put('job', { ...owner, status: withField(owner.status, 'volumes', volumes) });
+  else overlay.put('service', { ...owner, status: withField(owner.status, 'volumes', volumes) });
 }
 
 /** P3. */
@@ -130,11 +157,5 @@ function updateReplica(overlay: Overlay, replica: Assignment): void {
     return [{ name, uid: volume.metadata.uid, epoch, ...(phase === 'creating' && { isNew: true }) }];
   });
   if (!same(spec.volumes ?? [], claims))
-    overlay.put('assignment', { ...replica, spec: withVolumes(spec, claims) });
-}
-
-function withVolumes<Part extends object>(part: Part, volumes: readonly object[]): Part {
-  const next = { ...part, volumes };
-  if (volumes.length === 0) Reflect.deleteProperty(next, 'volumes');
-  return next;
+    overlay.put('assignment', { ...replica, spec: withField(spec, 'volumes', claims) });
 }

@@ -120,13 +120,17 @@ export function returnHint(node: Node | undefined): string {
   return spec.schedulable === false ? `\`orion node uncordon ${metadata.name}\` lets it run there; ` : '';
 }
 
-export function unbindHint({ metadata: { name }, spec, status }: Service): string {
+export function unbindHint(service: Service): string {
+  const { metadata, spec, status } = service;
+  const { name } = metadata;
   const volume = status.volumes?.[0]?.name;
-  if (volume === undefined && spec.app !== undefined)
-    return `to move the app, stop its services, copy the data of all of them and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start all of them without data`;
-  return volume === undefined
+  if (volume !== undefined) {
+    const then = activeBindings(service).length > 0 ? `, and run \`orion unbind ${name}\`` : '';
+    return `the volume ${volume} does not move; to start without its data, mount a volume with another name${then}`;
+  }
+  return spec.app === undefined
     ? `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`
-    : `the volume ${volume} does not move; to start without its data, mount a volume with another name`;
+    : `to move the app, stop its services, copy the data of all of them and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start all of them without data`;
 }
 
 /** One line for each volume and each bound replica, for `why` and `describe`. */

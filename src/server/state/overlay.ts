@@ -129,13 +129,14 @@ export class Overlay {
     return this.#writes[table]?.has(name) === true;
   }
 
-  /** The rows that this entry has put or deleted, both as they were and as they are. */
-  written<Name extends TableName>(table: Name): readonly RowOf[Name][] {
+  /** Whether this entry changes `partOf` any row. The part of a row that does not exist is undefined. */
+  changes<Name extends TableName>(table: Name, partOf: (row: RowOf[Name]) => unknown): boolean {
     const writes: ReadonlyMap<string, RowOf[Name] | undefined> | undefined = this.#writes[table];
-    if (writes === undefined) return [];
-    return [...writes]
-      .flatMap(([name, row]) => [this.#tables[table].get(name) as RowOf[Name] | undefined, row])
-      .filter((row) => row !== undefined);
+    for (const [name, after] of writes ?? []) {
+      const before = this.#tables[table].get(name) as RowOf[Name] | undefined;
+      if (!same(before && partOf(before), after && partOf(after))) return true;
+    }
+    return false;
   }
 
   /** The table's size before this entry's writes. */

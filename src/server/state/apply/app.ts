@@ -29,6 +29,7 @@ import { isFaultOfNode, isReserving } from '../../../model/services/replica.ts';
 import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
+import { withField } from '../with-field.ts';
 import { askToStop } from './assignment.ts';
 import { recordEvent } from './event.ts';
 import { rootOf } from './outcome.ts';
@@ -90,18 +91,13 @@ function stopOutside(overlay: Overlay, { replicas }: App, node: string | undefin
 
 function setAppNode(overlay: Overlay, member: Service, appNode: AppNode | undefined): void {
   const job = overlay.get('job', jobNameOf(member.metadata.name) ?? '');
-  if (job !== undefined) return overlay.put('job', { ...job, status: withAppNode(job.status, appNode) });
-  const status = withAppNode(member.status, appNode);
+  if (job !== undefined)
+    return overlay.put('job', { ...job, status: withField(job.status, 'appNode', appNode) });
+  const status = withField(member.status, 'appNode', appNode);
   // The deadline of an unfinished rollout counts from now.
   const isRollingOut = overlay.revisionsOf(member.metadata.name).at(-1)?.result !== 'complete';
   const rollout = isRollingOut && { rollout: { ...status.rollout, since: overlay.time } };
   overlay.put('service', { ...member, status: { ...status, ...rollout } });
-}
-
-function withAppNode<Status extends object>(status: Status, appNode: AppNode | undefined): Status {
-  const next = { ...status, appNode };
-  if (appNode === undefined) Reflect.deleteProperty(next, 'appNode');
-  return next;
 }
 
 /** Y2: the status of a service or job that is written with `app`. */
@@ -112,7 +108,7 @@ export function statusInApp<Status extends Pick<Service['status'], 'appNode'>>(
 ): Status {
   if ((app === undefined) === (status.appNode === undefined)) return status;
   const name = app && nodeOfApp({ members: overlay.membersOf(app) });
-  return withAppNode(status, name === undefined ? undefined : { name });
+  return withField(status, 'appNode', name === undefined ? undefined : { name });
 }
 
 /**

@@ -7,6 +7,7 @@
 //     same name and image volumes.
 // D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
 // D6. For a member of an app, `orion unbind` applies to all members.
+// D7. `orion unbind` never leaves a `ready` volume behind. Any other has no data yet, and follows the bindings.
 
 import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
@@ -29,6 +30,7 @@ import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { byCodeUnits } from '../row.ts';
 import { same } from '../same.ts';
+import { withField } from '../with-field.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
 type LeftData = NonNullable<Node['status']['leftData']>;
@@ -59,14 +61,8 @@ function putBindings(
   const bindings = [...before.filter((one) => !isReplaced(one) && !obsolete(one)), ...added];
   bindings.sort((a, b) => a.index - b.index || byCodeUnits(a.node, b.node));
   if (same(before, bindings)) return;
-  if (row.kind === 'Job') overlay.put('job', { ...row, status: withBindings(row.status, bindings) });
-  else overlay.put('service', { ...row, status: withBindings(row.status, bindings) });
-}
-
-function withBindings<Status extends object>(status: Status, bindings: readonly Binding[]): Status {
-  const next = { ...status, bindings };
-  if (bindings.length === 0) Reflect.deleteProperty(next, 'bindings');
-  return next;
+  if (row.kind === 'Job') overlay.put('job', { ...row, status: withField(row.status, 'bindings', bindings) });
+  else overlay.put('service', { ...row, status: withField(row.status, 'bindings', bindings) });
 }
 
 const union = (a: readonly string[] = [], b: readonly string[]): string[] =>
@@ -187,7 +183,9 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   }
   const owners = app === undefined ? [owner] : overlay.membersOf(app);
   for (const { metadata, status } of owners) {
-    const volume = status.volumes?.find((one) => one.node !== node);
+    const volume = status.volumes?.find(
+      (one) => one.node !== node && overlay.get('volume', one.name)?.status.phase === 'ready', // D7
+    );
     if (volume === undefined) continue;
     const message = `"${metadata.name}" mounts the volume "${volume.name}", which stays on ${volume.node}. To start without its data, mount a volume with another name.`;
     return refused('CONFLICT', message);
