@@ -55,11 +55,8 @@ describe.skipIf(!canRunApps)('apps on one engine', () => {
     expect(await outputOf('photos-web', asking)).toBe('photos\nphotos\nphotos');
     expect(await outputOf('papers-web', 'wget -qO- db:7103')).toBe('papers');
     const other = await addressOf('photos-db');
-    const reach = `timeout 2 wget -qO- ${other}:7103`;
-    expect([await outputOf('photos-web', reach), await outputOf('papers-web', reach)]).toEqual([
-      'photos',
-      '',
-    ]);
+    expect(await outputOf('photos-web', `wget -qO- ${other}:7103`)).toBe('photos');
+    expect(await outputOf('papers-web', `timeout 2 wget -qO- ${other}:7103 || echo closed`)).toBe('closed');
   });
 
   test('a container keeps its own port, and its variable PORT', async () => {

@@ -20,7 +20,7 @@ test.skipIf(!canRunApps)('a pulled image stays while a revision names it', async
   const images = (): string =>
     engine
       .cli('images', '--format', '{{.Repository}}')
-      .match(/(?<=localhost\/)\w+/g)
+      .match(/(?<=localhost\/)\w+$/gm)
       ?.toSorted()
       .join() ?? '';
 

@@ -123,7 +123,11 @@ export class TestEngine {
 
   async remove(): Promise<void> {
     await this.stop();
-    this.podman('rm', '--all', '--force', '--depend', '--time', '0');
+    // Containers that share a namespace go before their owners, which are older. `--depend` does not work with `--all`.
+    const joined = this.podman('ps', '--all', '--quiet', '--sort=created', '--filter=label=orion.owners');
+    for (const id of (joined.match(/\w+/g) ?? []).toReversed())
+      this.podman('rm', '--force', '--time', '0', id);
+    this.podman('rm', '--all', '--force', '--time', '0');
     this.#endMonitors();
     unmountBelow(this.directory);
     rmSync(this.directory, { recursive: true, force: true });
