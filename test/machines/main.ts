@@ -1,4 +1,4 @@
-// Installs orion on three machines with a real systemd, and runs an Express app and PostgreSQL on them:
+// Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
 //   npm run test:machines [-- fresh | upgrade] [--keep]
 // Needs root, and the Debian packages debootstrap and postgresql. `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { until } from '../e2e/until.ts';
+import { assertNamesWork, startApp, visitApp } from './compose-app.ts';
 import {
   apply,
   assertIsolated,
@@ -63,6 +64,10 @@ export const fresh: Scenario = (writer) => ({
     await untilDoctorIsContent();
   },
   'ten updates of the database under inserts': () => updateDatabase(writer, 10),
+  'a Compose app of a web server, PostgreSQL and Redis responds on every machine': async () => {
+    await startApp();
+    await assertNamesWork();
+  },
   'a drain': async () => {
     await first.type(`orion node drain ${second.name} --deadline 2s`);
     await until('the database has left its node', async () => (await replicasOf('db')).length === 0);
@@ -76,6 +81,7 @@ export const fresh: Scenario = (writer) => ({
     await assertServing(writer);
   },
   'a pulled plug': async () => {
+    const rows = await visitApp(first);
     await second.power('pull');
     await until('the node is down', () =>
       first.type(`orion wait node ${second.name} --for status.state=down --timeout 10s`),
@@ -83,6 +89,8 @@ export const fresh: Scenario = (writer) => ({
     await untilResponds(3_000, 'express', [first, third]);
     await second.power('up');
     await assertServing(writer);
+    assert.ok((await visitApp(first)) > rows, 'the app has kept its rows');
+    await assertNamesWork();
   },
   'uninstall, and then uninstall --data': async () => {
     await third.type('orion uninstall --yes');

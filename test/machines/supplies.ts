@@ -1,4 +1,4 @@
-// What the machines find in /share: Node, two builds of orion, an Express app with its packages, and an image of PostgreSQL.
+// What the machines find in /share: Node, two builds of orion, an Express app with its packages, an image of PostgreSQL, and a Compose app.
 
 import {
   cpSync,
@@ -13,6 +13,8 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
+import { guestbookDirectory, guestbookImages } from '../apps/guestbook.ts';
+import { packImage } from '../apps/images.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { directory, hostAddress, run, share } from './machine.ts';
 
@@ -31,6 +33,7 @@ export function postgresPrograms(): string {
 export async function prepareSupplies(): Promise<void> {
   rmSync(share, { recursive: true, force: true });
   mkdirSync(share, { recursive: true });
+  supplyGuestbook();
   await Promise.all([
     supplyNode(),
     supplyOrion(projectRoot, 'current'),
@@ -38,6 +41,12 @@ export async function prepareSupplies(): Promise<void> {
     supplyApp(),
     supplyImage(),
   ]);
+}
+
+function supplyGuestbook(): void {
+  cpSync(guestbookDirectory, join(share, 'guestbook'), { recursive: true });
+  for (const [part, image] of Object.entries(guestbookImages))
+    packImage(image, join(share, `guestbook/${part}.tar`));
 }
 
 /** In the layout of Node's own tarball. */
