@@ -18,6 +18,7 @@ import { Writable } from 'node:stream';
 import { afterEach, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { parse } from 'yaml';
 import { ManifestFiles } from '../../src/cli/project/manifest-file.ts';
+import { isSent } from '../../src/cli/project/sent-files.ts';
 import { manifestFor, sampleProgram } from '../../src/cli/project/starters/project-manifest.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
@@ -176,7 +177,7 @@ test.each(['postgres', 'redis', 'gitea', 'node'])(
 test('the template node runs the project that is there, and keeps its password in a private file', async () => {
   writeFileSync('app.js', '');
   expect(await initTemplate('node', 'open')).toBe(0);
-  expect(readdirSync('.')).toEqual(['app.js', 'orion.yaml', 'passwords.env']);
+  expect(readdirSync('.')).toEqual(['.orionignore', 'app.js', 'orion.yaml', 'passwords.env']);
   expect(statSync('passwords.env').mode & 0o077).toBe(0);
   const [app, database] = (await readManifest())?.services ?? [];
   expect(app?.spec).toMatchObject({
@@ -190,6 +191,40 @@ test('a template writes nothing if one of its files exists, or if it is unknown'
   writeFileSync('passwords.env', 'mine');
   expect([await initTemplate('redis', 'open'), await initTemplate('mysql', 'open')]).toEqual([5, 2]);
   expect(readdirSync('.')).toEqual(['passwords.env']);
+});
+
+test('no source has the passwords of a template', async () => {
+  writeFileSync('index.html', '');
+  writeFileSync('.orionignore', 'drafts');
+  expect(await initTemplate('node', 'open')).toBe(0);
+  expect(readFileSync('.orionignore', 'utf8')).toMatch(/^drafts\n/);
+  expect(['index.html', 'passwords.env'].map((file) => isSent(directory, join(directory, file)))).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test.each(['echo "the first of two long lines"\necho "the second"', `echo ${'a'.repeat(40)}\necho b`])(
+  'init keeps the lines of --build %j',
+  async (build) => {
+    writeFileSync('a', '');
+    expect((await orion(['init', '--build', build, '--command', './a'])).exitCode).toBe(0);
+    expect((await readManifest())?.services[0]?.spec.build).toBe(build);
+  },
+);
+
+test('a manifest with the passwords of a Compose file is private', async () => {
+  writeFileSync('compose.yaml', 'services: { db: { image: db, environment: [DB_PASSWORD] } }');
+  writeFileSync('.env', 'DB_PASSWORD=hunter2');
+  expect((await orion(['init'])).stderr).toContain('out of git');
+  expect(statSync('orion.yaml').mode & 0o077).toBe(0);
+});
+
+test('init takes the program if the Compose file only builds it', async () => {
+  writeFileSync('compose.yaml', 'services: { web: { build: . } }');
+  writeFileSync('server.js', '');
+  expect((await orion(['init'])).exitCode).toBe(0);
+  expect((await readManifest())?.services).toMatchObject([{ spec: { entry: 'server.js' } }]);
 });
 
 test('init imports a Compose file, as start does', async () => {

@@ -55,7 +55,12 @@ test('a secure cluster gets the passwords as secrets, and a second start changes
     exitCode: 0,
   });
   const first = await versions();
-  expect(Object.keys(first)).toEqual(['shop-db-postgres-password', 'shop-user-db', 'shop-web-database-url']);
+  expect(Object.keys(first)).toEqual([
+    'shop-config-motd',
+    'shop-db-postgres-password',
+    'shop-user-db',
+    'shop-web-database-url',
+  ]);
   expect(JSON.stringify(await client.listAll('services'))).not.toContain('correct-horse');
 
   expect(servicesIn(await orion(['start', directory, '--no-wait'], env))).toBe(unchanged);
@@ -66,6 +71,30 @@ test('a secure cluster gets the passwords as secrets, and a second start changes
   await orion(['start', directory, '--no-wait'], env);
   const changed = Object.entries(await versions()).filter(([name, version]) => first[name] !== version);
   expect(changed.map(([name]) => name)).toEqual(['shop-db-postgres-password', 'shop-web-database-url']);
+
+  const start = async (text: string, name: string): Promise<Outcome> =>
+    orion(['start', folderWith({ 'compose.yaml': text }, name), '--no-wait'], env);
+  const withPassword = (service: string, variable: string): string =>
+    `services: { ${service}: { image: a, environment: { ${variable}: other } } }`;
+  const apply = async (name: string, spec: object): Promise<unknown> =>
+    client.apply(JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec }), {
+      format: 'json',
+    });
+  await apply('blocker', {
+    services: [{ name: 'blocker', image: 'a', ports: [{ name: 'http', target: 80, publish: 18_080 }] }],
+    secrets: [{ name: 'blog-db-password', random: 32 }],
+  });
+  const before = await versions();
+  expect((await start(withPassword('db', 'PASSWORD'), 'blog')).stderr).toMatch(
+    /secret\/blog-db-password .*generated/,
+  );
+  expect((await start(withPassword('postgres', 'PASSWORD'), 'shop-db')).stderr).toContain(
+    'service/shop-db uses it',
+  );
+  writeFileSync(join(directory, '.env'), 'PASSWORD=third\n');
+  writeFileSync(join(directory, 'compose.yaml'), compose.replace('configs: [motd]', 'ports: ["18080:80"]'));
+  expect((await orion(['start', directory, '--no-wait'], env)).stderr).toContain('blocker');
+  expect(await versions()).toEqual(before);
 });
 
 test('an insecure cluster keeps generated values, and start neither replaces other services nor skips an edit', async () => {
@@ -95,4 +124,48 @@ test('an insecure cluster keeps generated values, and start neither replaces oth
   expect((await start(partial)).stderr).toMatch(/Left out: b[^]*--yes/);
   expect((await client.listAll('services')).items).toHaveLength(2);
   expect(servicesIn(await start(partial, '--yes'))).toBe('service/partial-a created\n');
+});
+
+test('start tells projects of one name apart, prunes on request, and keeps starting programs', async () => {
+  const cluster = await Cluster.start({ peers: 1, agents: 1 });
+  onTestFinished(() => cluster.stop());
+  await cluster.atHighestLevel();
+  const start = (...args: string[]): Promise<Outcome> =>
+    orion(['start', ...args, '--no-wait'], { ORION_PEERS: cluster.peerUrls().join(',') });
+  const withData = (name: string): string =>
+    `services: { ${name}: { image: a, volumes: [data:/data] } }\nvolumes: { data: {} }`;
+
+  const first = folderWith({ 'compose.yaml': withData('db') }, 'docker');
+  expect((await start(first)).stderr).toContain('docker-data is new');
+  for (const name of ['db', 'other']) {
+    const second = folderWith({ 'compose.yaml': withData(name) }, 'docker');
+    expect((await start(second)).stderr).toMatch(/service\/docker-db exists.*--name docker/);
+  }
+  writeFileSync(join(first, 'compose.yaml'), withData('store'));
+  expect((await start(first)).stderr).toContain('--prune');
+  const pruned = await start(first, '--prune');
+  expect(servicesIn(pruned)).toBe('service/docker-store created\nservice/docker-db deleted\n');
+  expect(pruned.stderr).not.toContain('is new');
+  const moved = folderWith({ 'compose.yaml': 'services: { web: { image: a } }' }, 'docker');
+  expect(await start(moved, '--name', 'docker')).toMatchObject({
+    exitCode: 0,
+    stderr: expect.stringContaining('service/docker-store is not in the file') as string,
+  });
+
+  const procfile = (): string => folderWith({ Procfile: 'worker: sleep 600' }, 'tasks');
+  expect((await start(procfile())).exitCode).toBe(0);
+  expect((await start(procfile())).stderr).toContain('--name tasks');
+  expect((await start(procfile(), '--name', 'tasks')).exitCode).toBe(0);
+
+  const built = folderWith({ 'compose.yaml': 'services: { web: { build: . } }', 'index.html': '' }, 'built');
+  expect(servicesIn(await start(built))).toBe('service/built created\n');
+
+  const beside = folderWith({ 'compose.yaml': 'services: { db: { image: a } }', 'index.html': '' }, 'beside');
+  expect((await start(beside)).stderr).toContain('not a static site');
+  expect(servicesIn(await start(beside, '--replicas', '1'))).toBe('service/beside created\n');
+  expect(servicesIn(await start(join(beside, 'compose.yaml')))).toBe('service/beside-db unchanged\n');
+
+  const site = folderWith({ Procfile: 'web: sleep 600', 'index.html': '' }, 'site');
+  await start(site, '--replicas', '1');
+  expect(servicesIn(await start(site))).toBe('service/site unchanged\n');
 });

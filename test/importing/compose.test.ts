@@ -1,5 +1,6 @@
 // How the parts of a Compose file become a manifest, and what the comments say about the rest.
 
+import { chmodSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import type { Cluster } from '../../src/cli/project/import/compose/translate/app.ts';
@@ -11,6 +12,7 @@ import { folderWith } from './folder.ts';
 const clusterWith = (facts: Partial<Cluster> = {}): Cluster => ({
   isSecure: true,
   settings: new Set(),
+  volumes: new Set(),
   mountSources: new Set(),
   localNodes: { kind: 'all' },
   ...facts,
@@ -37,6 +39,7 @@ test('a key that nothing reads gets a comment, at any depth, and an unknown one 
       },
     },
     { volumes: { v: { colour: 'red' }, unused: { driver: 'other' } }, models: { a: { model: 'b' } } },
+    clusterWith({ volumes: new Set(['app-v']) }),
   );
   expect(app.summary.map((line) => /^(EDIT)?.*?Left out: ([\w.]+)/.exec(line)?.slice(1))).toEqual([
     ['EDIT', 'volumes.v.colour'],
@@ -50,7 +53,9 @@ test('a key that nothing reads gets a comment, at any depth, and an unknown one 
 test('what a manifest cannot have is marked at its field', () => {
   const app = appOf({ web: { volumes: ['/srv/a,b:/data'] } });
   expect(() => app.manifest).toThrow(/not valid/);
-  expect(app.text).toMatch(/# EDIT: app-web\.mounts\[0\]\.source: .*commas\n\s*source: \/srv\/a,b/);
+  expect(app.text).toMatch(
+    /# EDIT: Apply refuses app-web\.mounts\[0\]\.source: .*commas\n\s*source: \/srv\/a,b/,
+  );
 });
 
 test('a line break in a value cannot leave its comment', () => {
@@ -117,6 +122,24 @@ test('external volumes and shares need an edit, whose comment has no password', 
   );
   expect(app.edits).toEqual([expect.stringContaining('legacy'), expect.stringContaining('//nas/films')]);
   expect(app.text).not.toContain('hunter2');
+});
+
+test('a new volume is announced, and urgent while a service mounts the path of an earlier import', () => {
+  const summaryIn = (cluster?: Cluster): readonly string[] =>
+    appOf({ db: { restart: 'always', volumes: ['data:/data'] } }, { volumes: { data: {} } }, cluster).summary;
+  for (const cluster of [undefined, clusterWith()])
+    expect(summaryIn(cluster)).toEqual([expect.stringMatching(/^The volume app-data .*\/srv\/app\/data/)]);
+  expect(summaryIn(clusterWith({ volumes: new Set(['app-data']) }))).toEqual([]);
+  expect(summaryIn(clusterWith({ mountSources: new Set(['/srv/app/data']) }))).toEqual([
+    expect.stringMatching(/^EDIT: .*\/srv\/app\/data/),
+  ]);
+});
+
+test('a volume that is declared later does not take the name of an anonymous one', () => {
+  const volumesOf = (others: object): unknown =>
+    appOf({ db: { volumes: ['/data'] } }, others).service('db').volumes;
+  expect(volumesOf({})).toMatchObject([{ volume: expect.stringMatching(/^app-db-data-\w+$/) as string }]);
+  expect(volumesOf({ volumes: { db_data: {} } })).toEqual(volumesOf({}));
 });
 
 describe('routes', () => {
@@ -254,7 +277,7 @@ describe('passwords and files', () => {
       'secret/app-token': 'tok-12345',
       'secret/app-web-etc-other-conf': 'listen 80;\n',
       'secret/app-web-etc-site-conf': 'listen 80;\n',
-      'setting/app-config-motd': 'Hello from app',
+      'secret/app-config-motd': 'Hello from app',
     });
     expect(app.service('web').secrets?.env?.['DB_URL']).toBe(
       'postgres://app:${secrets.app-web-db-url}@db/app',
@@ -270,6 +293,23 @@ describe('passwords and files', () => {
       expect.stringContaining(`${join(app.directory, 'db.txt')} is on this machine`),
     );
     expect(JSON.stringify(app.stored)).not.toContain('battery-staple');
+  });
+
+  test.each([
+    ['listen 80;', 0o644, 0],
+    ['listen 80;', 0o600, 1],
+    ['db:\n  password: hunter2', 0o644, 1],
+    ['url = postgres://me:hunter2@db', 0o644, 1],
+    ['-----BEGIN OPENSSH PRIVATE KEY-----', 0o644, 1],
+  ])('the file %j with mode %i needs %i edits to become a setting', (text, mode, count) => {
+    const directory = folderWith({
+      'compose.yaml': 'services: { web: { image: web, volumes: [./file:/file:ro] } }',
+      file: text,
+    });
+    chmodSync(join(directory, 'file'), mode);
+    const editsIf = (isSecure: boolean): number =>
+      new ComposeApp(directory, {}, clusterWith({ isSecure, localNodes: { kind: 'none' } })).edits.length;
+    expect([editsIf(false), editsIf(true)]).toEqual([count, 0]);
   });
 
   test('a writable directory with files is urgent until a service of the cluster mounts it', () => {

@@ -1,9 +1,11 @@
 // Ecosystem files of PM2 and Procfiles as manifests. test/apps/processes.test.ts runs the cases that serve requests.
 
+import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { findingsOf, textOfDraft } from '../../src/cli/project/import/draft.ts';
+import { argumentsOf } from '../../src/cli/project/import/command-line.ts';
+import { findingsOf, summaryOf, textOfDraft } from '../../src/cli/project/import/draft.ts';
 import { draftOfFile } from '../../src/cli/project/import/importing.ts';
 import { ManifestFiles } from '../../src/cli/project/manifest-file.ts';
 import { copyOfCase, folderWith, programsIn } from './folder.ts';
@@ -244,11 +246,7 @@ test.each<[object, Files, string]>([
   [{ script: 'a.js', env: { 'a-b': 1 } }, { 'a.js': '' }, 'a-b'],
   [{ script: 'a.js' }, { 'a.js': 'process.env.NODE_APP_INSTANCE' }, 'ORION_REPLICA_INDEX'],
   [{ script: 'a.js', autorestart: false, cron_restart: 'daily' }, { 'a.js': '' }, 'schedule'],
-  [
-    { script: 'a.js', autorestart: false, cron: '@daily', instances: 200 },
-    { 'a.js': '' },
-    'Apply refuses parallel',
-  ],
+  [{ script: 'a.js', autorestart: false, cron: '@daily', instances: 200 }, { 'a.js': '' }, '.parallel: '],
   [{ script: 'serve', env: { PM2_SERVE_BASIC_AUTH: 'true' } }, {}, 'auth'],
 ])('PM2: %j says what to do', async (app, files, hint) => {
   expect((await ofApps([app], files)).edits).toEqual([expect.stringContaining(hint)]);
@@ -357,6 +355,20 @@ test('lines of a Procfile become services, and the release runs before web start
   });
   expect(text).not.toContain('b c');
   expect(edits).toEqual([]);
+});
+
+test('the summary names the passwords of .env', async () => {
+  const directory = folderWith({ Procfile: 'web: sleep 9', '.env': 'A=1\nDB_PASSWORD=hunter2\n' });
+  const options = { environment: undefined, profiles: [], env: {} };
+  const summary = summaryOf(await draftOfFile(join(directory, 'Procfile'), options)).join('\n');
+  expect(summary).toContain('plain text: DB_PASSWORD.');
+  expect(summary).not.toContain('hunter2');
+});
+
+test('the name of a directory in PATH stays text', () => {
+  const bin = 'a"$b`c`\\';
+  const [shell = '', ...args] = argumentsOf({ kind: 'words', words: ['printenv', 'PATH'] }, [bin]);
+  expect(execFileSync(shell, args, { encoding: 'utf8' })).toContain(`/${bin}:`);
 });
 
 test('every line of a Procfile finds the packages of each list', async () => {

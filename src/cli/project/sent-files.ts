@@ -10,12 +10,12 @@ import { textOf } from './project.ts';
 export const ignoreFiles = { directory: ['.gitignore', '.orionignore'], git: ['.orionignore'] };
 
 /** Whether `path` is `directory` or below it. Both are absolute. */
-export const isWithin = (directory: string, path: string): boolean =>
+export const contains = (directory: string, path: string): boolean =>
   !/^\.\.(?:\/|$)/.test(relative(directory, path));
 
 /** Whether `file` exists and is sent with `directory`. Both are absolute. */
 export function isSent(directory: string, file: string): boolean {
-  if (!isWithin(directory, file) || !existsSync(file)) return false;
+  if (!contains(directory, file) || !existsSync(file)) return false;
   const selectionIn = ignoreRules(directory, { fileNames: ignoreFiles.directory, textOf });
   const parts = relative(directory, file).split('/').filter(Boolean);
   return parts.every((name, at) => {

@@ -26,3 +26,15 @@ export function passwordParts(name: string, value: string): readonly string[] {
 }
 
 export const holdsPassword = (name: string, value: string): boolean => passwordParts(name, value).length > 1;
+
+/** The names of those variables that hold a password. */
+export const passwordsIn = (variables: Readonly<Record<string, string>>): readonly string[] =>
+  Object.entries(variables).flatMap(([name, value]) => (holdsPassword(name, value) ? [name] : []));
+
+/** Whether the text of a file has a private key, or a line such as `password: …` or `TOKEN=…`. */
+export const showsPassword = (text: string): boolean =>
+  text.includes('PRIVATE KEY-----') ||
+  text.split('\n').some((line) => {
+    const [, name = '', value = ''] = /^\W*(?:export )?(\w[\w.-]*)["']?\s*[:=]\s*(.*)/.exec(line) ?? [];
+    return holdsPassword(name, value) || holdsPassword('', line);
+  });

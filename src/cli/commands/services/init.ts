@@ -1,19 +1,20 @@
 // `orion init`: writes a commented orion.yaml for the project in this directory, for a template, or for a sample server.
 
 import { Option } from 'clipanion';
-import { lstatSync, readdirSync, writeFileSync } from 'node:fs';
-import { basename } from 'node:path';
+import { appendFileSync, lstatSync, readdirSync, writeFileSync } from 'node:fs';
+import { basename, resolve } from 'node:path';
 import { present } from '../../../lib/assert.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { printable } from '../../../views/text.ts';
 import { ClientCommand } from '../../orion-command.ts';
-import { programAt } from '../../project/detect/paths.ts';
+import { detectedIn, programAt } from '../../project/detect/paths.ts';
 import { processFileAt } from '../../project/detect/process-files.ts';
 import type { Program } from '../../project/detect/program.ts';
 import { composeFileIn } from '../../project/import/compose/file-names.ts';
-import { summaryOf, textOfDraft } from '../../project/import/draft.ts';
+import { programsOf, summaryOf, textOfDraft } from '../../project/import/draft.ts';
 import { draftOfFile } from '../../project/import/importing.ts';
 import { nameFrom } from '../../project/project.ts';
+import { isSent } from '../../project/sent-files.ts';
 import { nodeSample } from '../../project/starters/node-sample.ts';
 import { passwordFile, Passwords } from '../../project/starters/passwords.ts';
 import {
@@ -23,13 +24,17 @@ import {
   sampleServer,
 } from '../../project/starters/project-manifest.ts';
 import { gitea, node, postgres, redis, type Template } from '../../project/starters/templates.ts';
+import { passwordsIn } from '../../project/variable-values.ts';
 
 const fileName = 'orion.yaml';
+const ignoreFile = '.orionignore';
 const templates = { postgres, redis, gitea, node };
 const templateNames = Object.keys(templates).join(', ');
 
 interface Result {
   readonly manifest: string;
+  /** Whether the manifest contains passwords. */
+  readonly isPrivate?: boolean;
   /** Further files, by name. */
   readonly files?: Readonly<Record<string, string>>;
   /** What follows "it runs". */
@@ -43,7 +48,7 @@ export class InitCommand extends ClientCommand {
   static override usage = {
     category: 'This machine',
     description: `Write a commented ${fileName} for the project in this directory, or from a template.`,
-    details: `It runs what \`orion start .\` would run. Only a directory without a project gets a small ${sampleFile}, too. The passwords of a template are secrets if the current cluster is secure, and are otherwise written to ${passwordFile}. The command never changes existing files, or the cluster.`,
+    details: `It runs what \`orion start .\` would run. Only a directory without a project gets a small ${sampleFile}, too. The passwords of a template are secrets if the current cluster is secure, and are otherwise written to ${passwordFile}, which is added to ${ignoreFile}. The command changes no other existing file, and never the cluster.`,
     examples: [
       ['For the project in this directory', '$0 init'],
       ['For a project that is not detected', "$0 init --build 'go build -o server .' --command ./server"],
@@ -65,7 +70,13 @@ export class InitCommand extends ClientCommand {
     const files = { [fileName]: result.manifest, ...result.files };
     for (const file of Object.keys(files)) assertAbsent(file);
     for (const [file, text] of Object.entries(files)) {
-      writeFileSync(file, text, { flag: 'wx', mode: file === passwordFile ? 0o600 : 0o666 });
+      const isPrivate = file === passwordFile || result.isPrivate === true;
+      writeFileSync(file, text, { flag: 'wx', mode: isPrivate ? 0o600 : 0o666 });
+    }
+    // An apply omits its `envFile`, but `orion start .` would send it.
+    if (passwordFile in files && isSent(process.cwd(), resolve(passwordFile))) {
+      appendFileSync(ignoreFile, `\n${passwordFile}\n`);
+      this.say(`note: ${passwordFile} was added to ${ignoreFile}, so that it is never sent to the nodes`);
     }
     const written = new Intl.ListFormat('en-GB').format(Object.keys(files));
     this.print(`${written} written; it runs ${result.runs}. Next: orion apply -f ${fileName}\n`);
@@ -75,11 +86,8 @@ export class InitCommand extends ClientCommand {
   async #ofDirectory(): Promise<Result> {
     const file =
       (this.command ?? this.build) === undefined ? (composeFileIn('.') ?? processFileAt('.')) : undefined;
-    if (file !== undefined) {
-      const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
-      for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
-      return { manifest: textOfDraft(draft, file), runs: `what ${file} lists` };
-    }
+    const imported = file === undefined ? undefined : await this.#ofFile(file);
+    if (imported !== undefined) return imported;
     const program = this.#program();
     if (program !== undefined) return { manifest: manifestFor(program, 1), runs: program.description };
     return {
@@ -87,6 +95,26 @@ export class InitCommand extends ClientCommand {
       files: { [sampleFile]: sampleServer },
       runs: sampleFile,
     };
+  }
+
+  /** Undefined if nothing in `file` can run, but the directory has a program. */
+  async #ofFile(file: string): Promise<Result | undefined> {
+    const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
+    const program = detectedIn('.');
+    if (program !== undefined && programsOf(draft).length === 0) {
+      this.say(`note: ${file} is not used, because nothing in it can run: orion import ${file} says why`);
+      return undefined;
+    }
+    for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
+    if (program !== undefined)
+      this.say(
+        `note: ${fileName} does not run ${program.description}. To start that: orion start . --port PORT`,
+      );
+    const isPrivate = programsOf(draft).some(
+      (one) => passwordsIn((one.get('env') ?? {}) as Record<string, string>).length > 0,
+    );
+    if (isPrivate) this.say(`note: ${fileName} contains passwords: keep it out of git`);
+    return { manifest: textOfDraft(draft, file), isPrivate, runs: `what ${file} lists` };
   }
 
   async #ofTemplate(name: string): Promise<Result> {

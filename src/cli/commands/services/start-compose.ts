@@ -4,14 +4,17 @@
 // S1. Setting a secret replaces the replicas that use it, and its value cannot be read back. So the user's
 //     configuration directory keeps a digest of each value with its version, and an unchanged secret is not set again.
 //     A digest in the cluster would let every viewer guess passwords.
+// S2. For the same reason, existing values are replaced only after a dry run, which needs the missing ones.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { OrionClient } from '../../../client/index.ts';
-import { isOrionError, messageOf } from '../../../lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { Node, Secret } from '../../../model/objects.ts';
+import { secretsOf } from '../../../model/security/secret-references.ts';
+import { settingsOf } from '../../../model/services/references.ts';
 import { makeDirectories } from '../../../platform/fs/directories.ts';
 import { contextFileOf, type Environment } from '../../connection/context-file.ts';
 import { objectName } from '../../kinds.ts';
@@ -19,6 +22,7 @@ import { type ComposeDraft, importCompose } from '../../project/import/compose/c
 import type { LoadOptions } from '../../project/import/compose/load/project.ts';
 import type { Cluster, Stored } from '../../project/import/compose/translate/app.ts';
 import { findObject } from '../inspect/observe.ts';
+import { itemsOf, ownerOf, programsIn } from './start-owner.ts';
 
 /** Keeps an app on the node that has its files. The value is the name of that node. */
 const nodeLabel = 'orion/node';
@@ -29,15 +33,17 @@ export async function importFor(
   paths: readonly string[],
   options: LoadOptions,
 ): Promise<ComposeDraft> {
-  const [{ mode }, settings, services, nodes] = await Promise.all([
+  const [{ mode }, settings, services, nodes, volumes] = await Promise.all([
     client.security(),
     client.listAll('settings'),
     client.listAll('services'),
     client.listAll('nodes'),
+    itemsOf(client.listAll('volumes')),
   ]);
   return importCompose(paths, options, {
     isSecure: mode === 'locked',
     settings: new Set(settings.items.map(({ metadata }) => metadata.name)),
+    volumes: new Set(volumes.map(({ metadata }) => metadata.name)),
     mountSources: new Set(
       services.items.flatMap(({ spec }) => spec.mounts ?? []).map(({ source }) => source),
     ),
@@ -62,12 +68,13 @@ interface Reporting {
   readonly say: (text: string) => void;
 }
 
-/** Gives the cluster what the manifest of `draft` refers to. */
+/** Gives the cluster what the manifest of `draft` refers to. `dryRun` throws if the cluster would refuse it. */
 export async function prepareCluster(
   client: OrionClient,
   draft: ComposeDraft,
-  reporting: Reporting,
+  { dryRun, ...reporting }: Reporting & { readonly dryRun: () => Promise<unknown> },
 ): Promise<void> {
+  const existing = await replaceableValues(client, draft);
   const placements = draft.services.map(
     (service) => service.get('placement') as { labels?: Record<string, string> } | undefined,
   );
@@ -75,12 +82,43 @@ export async function prepareCluster(
   if (node !== undefined && (await client.get('nodes', node)).metadata.labels[nodeLabel] !== node) {
     await client.label(node, { [nodeLabel]: node });
   }
-  for (const value of draft.stored) {
+  const store = async (value: Stored): Promise<void> => {
     const isSet = await (value.kind === 'secret'
       ? storeSecret(client, value, reporting)
       : storeSetting(client, value));
     if (isSet) reporting.say(`${objectName(value.kind, value.name)} set`);
+  };
+  // S2.
+  for (const value of draft.stored) if (!existing.includes(value)) await store(value);
+  if (existing.length > 0) await dryRun();
+  for (const value of existing) await store(value);
+}
+
+/** The values of `draft` that exist. Throws `CONFLICT` for one that is not this project's to replace. */
+async function replaceableValues(client: OrionClient, draft: ComposeDraft): Promise<readonly Stored[]> {
+  const [programs, routes] = await Promise.all([programsIn(client), itemsOf(client.listAll('routes'))]);
+  const others = [...programs, ...routes].filter((one) => ownerOf(one) !== draft.name);
+  const existing: Stored[] = [];
+  for (const value of draft.stored) {
+    const { kind, name, isGenerated } = value;
+    const known = await findObject(client, kind === 'secret' ? 'secrets' : 'settings', name);
+    if (known === undefined || isGenerated) continue;
+    const refusal = (reason: string): OrionError =>
+      new OrionError(
+        'CONFLICT',
+        `${objectName(kind, name)} would be overwritten, but ${reason}: choose another name with --name`,
+      );
+    if (known.kind === 'Secret' && known.spec.generated !== undefined)
+      throw refusal('the cluster generated it');
+    const user = others.find((one) =>
+      one.kind === 'Route'
+        ? kind === 'secret' && one.spec.auth === name
+        : (kind === 'secret' ? secretsOf : settingsOf)(one.spec).has(name),
+    );
+    if (user !== undefined) throw refusal(`${objectName(user.kind, user.metadata.name)} uses it`);
+    existing.push(value);
   }
+  return existing;
 }
 
 async function storeSetting(client: OrionClient, { name, data, isGenerated }: Stored): Promise<boolean> {

@@ -14,8 +14,8 @@ import { confirm } from '../../confirm.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { imageProgram } from '../../project/detect/images.ts';
 import { startedJob } from '../../project/detect/job.ts';
-import { hasSameOrigin } from '../../project/detect/origin.ts';
-import { programAt } from '../../project/detect/paths.ts';
+import { hasSameOrigin, importLabels } from '../../project/detect/origin.ts';
+import { detectedIn, programAt } from '../../project/detect/paths.ts';
 import { processFileAt } from '../../project/detect/process-files.ts';
 import type { Program } from '../../project/detect/program.ts';
 import { type PublishedPort, startedService } from '../../project/detect/service.ts';
@@ -26,6 +26,7 @@ import {
   findingsOf,
   type ManifestDraft,
   namedPath,
+  programsOf,
   summaryOf,
 } from '../../project/import/draft.ts';
 import { draftOfFile } from '../../project/import/importing.ts';
@@ -34,6 +35,7 @@ import { findObject, objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
 import { serviceNameIn, writeServices } from './service-writes.ts';
+import { assertSameProject, isListed, ownerOf, programsIn } from './start-owner.ts';
 
 export class StartCommand extends FollowCommand {
   static override paths = [['start']];
@@ -42,7 +44,7 @@ export class StartCommand extends FollowCommand {
     description:
       'Start a stopped service, or run a program, directory, image or Compose file without a manifest.',
     details:
-      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
+      'NAME is looked up as a service, then as a file or directory, then as a container image. A directory is uploaded to the nodes, which install its packages. Starting the same path again deploys the changed files and keeps replicas, variables and ports. A service or project that was started from another directory or image is replaced only if `--name` names it. A Compose file, or a directory that has one, is imported as by `orion import` and applied; a secure cluster stores its passwords as secrets. An ecosystem file of PM2 or a Procfile is imported and applied, too. `orion export` prints the manifest.',
     examples: [
       ['Run an app on port 3000 of every node', '$0 start app.js --port 3000'],
       ['Run two replicas of the project in this directory', '$0 start . --replicas 2'],
@@ -56,7 +58,7 @@ export class StartCommand extends FollowCommand {
 
   names = Option.Rest({ name: 'NAME|FILE|DIR|IMAGE', required: 1 });
   name = Option.String('--name', {
-    description: 'Name of the service or Compose project (default: from the file, directory or image)',
+    description: 'Name of the service or imported project (default: from the file, directory or image)',
   });
   port = Option.String('--port', {
     description: 'Port to publish on every node; add :PORT if the program listens on a fixed port',
@@ -75,6 +77,9 @@ export class StartCommand extends FollowCommand {
   envFiles = Option.Array('--env-file', {
     description: 'Variables for Compose, instead of .env; may be repeated',
   });
+  prune = Option.Boolean('--prune', false, {
+    description: 'Delete what the imported file no longer lists; volumes stay',
+  });
   yes = Option.Boolean('--yes', false, { description: 'Start an imported file although it needs edits' });
 
   protected override async run(): Promise<void> {
@@ -91,12 +96,15 @@ export class StartCommand extends FollowCommand {
     if (this.profiles.length > 0 || this.envFiles !== undefined) {
       throw new OrionError('USAGE', '--profile and --env-file are for Compose files');
     }
-    if (service === undefined && this.names.length === 1) {
-      const file = this.#processFile(first);
-      if (file === undefined) return this.#startNew(client, first);
-      const options = { environment: undefined, profiles: [], env: this.context.env };
-      return this.#startImported(client, await draftOfFile(file, options));
+    const isNew = service === undefined && this.names.length === 1;
+    const file = isNew ? await this.#processFile(client, first) : undefined;
+    if (file !== undefined) {
+      const draft = await draftOfFile(file, { environment: undefined, profiles: [], env: this.context.env });
+      return this.#startImported(client, { ...draft, name: this.#nameOf(draft) });
     }
+    if (this.prune)
+      throw new OrionError('USAGE', '--prune is for Compose files, ecosystem files and Procfiles');
+    if (isNew) return this.#startNew(client, first);
     if (wishes.length > 0) {
       const message = `${objectName('service', first)} already exists, and ${wishes.join(', ')} would change it: orion edit service ${first}, or start a path again, such as ./${first}`;
       throw new OrionError('USAGE', message);
@@ -121,81 +129,88 @@ export class StartCommand extends FollowCommand {
     return Object.entries(given).flatMap(([option, value]) => (value === undefined ? [] : [`--${option}`]));
   }
 
-  /** A directory stays a single program if options describe one, or if it was started as one before. */
   async #isCompose(client: OrionClient, path: string): Promise<boolean> {
     if (!isCompose(path)) return false;
-    const wishes = this.#wishes().filter((option) => option !== '--name');
-    if (!statSync(path).isDirectory()) {
-      if (wishes.length === 0) return true;
-      throw new OrionError(
-        'USAGE',
-        `${wishes.join(', ')} cannot change a Compose app: edit ${path}, or its .env`,
-      );
-    }
-    if (wishes.length > 0) return false;
-    let program: Program;
-    try {
-      program = this.#programOf(path);
-    } catch (error) {
-      if (isOrionError(error, 'USAGE')) return true;
-      throw error;
-    }
-    const existing = await findObject(client, 'services', this.name ?? program.name);
-    return existing === undefined || existing.spec.app !== undefined || !hasSameOrigin(existing, program);
+    if (statSync(path).isDirectory()) return !(await this.#staysProgram(client, path));
+    const wishes = this.#programWishes();
+    if (wishes.length === 0) return true;
+    throw new OrionError(
+      'USAGE',
+      `${wishes.join(', ')} cannot change a Compose app: edit ${path}, or its .env`,
+    );
   }
 
-  /** The ecosystem file or Procfile to import. A directory stays a single program if options describe one. */
-  #processFile(path: string): string | undefined {
+  /** The ecosystem file or Procfile to import. */
+  async #processFile(client: OrionClient, path: string): Promise<string | undefined> {
     const file = processFileAt(path);
-    const wishes = this.#wishes();
-    if (file === undefined || wishes.length === 0) return file;
-    if (file !== path) return undefined;
+    if (file === undefined) return undefined;
+    if (file !== path) return (await this.#staysProgram(client, path)) ? undefined : file;
+    const wishes = this.#programWishes();
+    if (wishes.length === 0) return file;
     const message = `${wishes.join(', ')} cannot change what ${path} lists: edit it, or the result of orion import ${path}`;
     throw new OrionError('USAGE', message);
   }
 
+  #programWishes(): readonly string[] {
+    return this.#wishes().filter((option) => option !== '--name');
+  }
+
+  /** A directory stays a single program if options describe one, or if it was started as one before. */
+  async #staysProgram(client: OrionClient, directory: string): Promise<boolean> {
+    if (this.#programWishes().length > 0) return true;
+    const program = detectedIn(directory);
+    if (program === undefined) return false;
+    const existing = await findObject(client, 'services', this.name ?? program.name);
+    return existing !== undefined && hasSameOrigin(existing, program);
+  }
+
   async #startCompose(client: OrionClient): Promise<void> {
     const { names, name, profiles, envFiles, context } = this;
+    const [first = ''] = names;
     const options = { name, profiles, envFiles, env: context.env, isExact: names.length > 1 };
     const { importFor, prepareCluster } = await import('./start-compose.ts');
     const draft = await importFor(client, names, options);
+    const program = detectedIn(first);
+    if (program !== undefined && draft.services.length === 0) {
+      this.say(
+        `note: the Compose file is not used, because nothing in it can run: orion import ${first} says why`,
+      );
+      return this.#startNew(client, first);
+    }
+    if (program !== undefined) {
+      this.say(
+        `note: this starts the services of the Compose file, not ${program.description}. To start that: orion start ${first} --port PORT`,
+      );
+    }
     const say = (text: string): void => this.say(text);
-    await this.#startImported(client, draft, () => prepareCluster(client, draft, { env: context.env, say }));
+    await this.#startImported(client, draft, (dryRun) =>
+      prepareCluster(client, draft, { env: context.env, say, dryRun }),
+    );
   }
 
   /** Applies the manifest of an import. `prepare` runs once nothing speaks against that. */
   async #startImported(
     client: OrionClient,
     draft: ManifestDraft,
-    prepare?: () => Promise<void>,
+    prepare?: (dryRun: () => Promise<unknown>) => Promise<void>,
   ): Promise<void> {
+    const { prune } = this;
     const given = this.names.join(' ');
     const names = draft.services.map(({ name }) => name);
     for (const line of summaryOf(draft)) this.say(`note: ${printable(line)}`);
-    if (names.length === 0 && (draft.jobs ?? []).length === 0) {
+    if (programsOf(draft).length === 0) {
       throw new OrionError('USAGE', `nothing in ${given} can be started: orion import ${given} says why`);
     }
-    const existing = (await client.listAll('services')).items.filter(({ metadata }) =>
-      names.includes(metadata.name),
-    );
-    for (const { metadata, spec } of existing) {
-      const isSame =
-        (metadata.owner ?? metadata.name) === draft.name &&
-        (spec.app !== undefined) === (draft.together === true);
-      if (isSame || (this.name !== undefined && metadata.owner === draft.name)) continue;
-      const message = `${objectName('service', metadata.name)} exists, and was not started from ${given}: choose another name ${draft.together ? 'with --name' : 'in the file'}`;
-      throw new OrionError('CONFLICT', message);
-    }
+    const programs = await programsIn(client);
+    assertSameProject(draft, programs, { given, isNamed: this.name !== undefined });
+    for (const program of programsOf(draft)) program.set('labels', importLabels(draft.directory));
     if (!this.yes && findingsOf(draft).some(({ urgency }) => urgency === 'todo')) {
-      await confirm(
-        this.context,
-        `${given} will not run as written; see EDIT above, and orion import ${given}`,
-      );
+      await confirm(this.context, `${given} needs an edit; see EDIT above, and orion import ${given}`);
     }
     const response = await this.#filesOf(documentOfDraft(draft))
       .then(async (files) => {
-        await prepare?.();
-        return applyFiles(client, files, { dryRun: false, prune: false });
+        await prepare?.(() => applyFiles(client, files, { dryRun: true, prune }));
+        return applyFiles(client, files, { dryRun: false, prune });
       })
       .catch((error: unknown) => {
         if (!isOrionError(error) || error.issues.length === 0) throw error;
@@ -203,7 +218,13 @@ export class StartCommand extends FollowCommand {
         const issues = error.issues.map(({ path, message }) => ({ path: namedPath(draft, path), message }));
         throw new OrionError(error.code, `${given} cannot be started:`, { issues, cause: error });
       });
-    for (const { metadata, spec } of existing) if (spec.stopped === true) await client.start(metadata.name);
+    for (const one of programs.filter((program) => ownerOf(program) === draft.name)) {
+      const { name } = one.metadata;
+      if (isListed(draft, one)) {
+        if (one.kind === 'Service' && one.spec.stopped === true) await client.start(name);
+      } else if (!prune)
+        this.say(`note: ${objectName(one.kind, name)} is not in the file, and stays: --prune deletes it`);
+    }
     await this.show(this.outputFormat(), response, applyViews);
     this.warn((response.warnings ?? []).filter((warning) => !warning.includes('stays so')));
     if (this.wait === false || names.length === 0) return;
@@ -302,8 +323,8 @@ export class StartCommand extends FollowCommand {
   }
 
   /** Throws `USAGE`. */
-  #nameOf(program: Program): string {
-    const name = this.name ?? program.name;
+  #nameOf(detected: { readonly name: string }): string {
+    const name = this.name ?? detected.name;
     if (!namePattern.test(name)) throw new OrionError('USAGE', `--name "${name}": ${nameRule}`);
     return name;
   }

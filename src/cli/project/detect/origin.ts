@@ -9,9 +9,24 @@ import type { Program } from './program.ts';
 /** Its value is a digest of the directory's path, because a path is not a valid label value. */
 const originLabel = 'started-from';
 
+/** The same for what a file in that directory lists. Unlike a single program, it keeps no changes when it is started again. */
+const importLabel = 'imported-from';
+
+const digestOf = (directory: string): string => hash128(realpathSync(directory)).slice(0, 12);
+
 function originOf({ fields: { source } }: Program): string | undefined {
-  return typeof source === 'string' ? hash128(realpathSync(source)).slice(0, 12) : undefined;
+  return typeof source === 'string' ? digestOf(source) : undefined;
 }
+
+export const importLabels = (directory: string): Service['metadata']['labels'] => ({
+  [importLabel]: digestOf(directory),
+});
+
+export const isImportedFrom = ({ metadata }: Service | Job, directory: string): boolean =>
+  metadata.labels[importLabel] === digestOf(directory);
+
+export const isStartedFrom = ({ metadata }: Service | Job, directory: string): boolean =>
+  metadata.labels[originLabel] === digestOf(directory);
 
 /** The labels of a service that runs `program` from now on. */
 export function withOrigin(

@@ -2,7 +2,7 @@
 
 import { existsSync, type Stats, statSync } from 'node:fs';
 import { basename, dirname, extname, join, relative, resolve } from 'node:path';
-import { OrionError } from '../../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { splitShellWords } from '../../../model/manifest/shell-words.ts';
 import { nameFrom } from '../project.ts';
 import { isTooBroad } from '../sent-files.ts';
@@ -46,6 +46,17 @@ export function programAt(path: string, wanted: Wanted, workingDirectory: string
     fields: { ...found.fields, build: wanted.build },
     description: `${found.description.replace(/, after `.*`$/, '')}, after \`${wanted.build}\``,
   };
+}
+
+/** The program in the directory `path`, if detection finds one without any option. */
+export function detectedIn(path: string): Program | undefined {
+  if (statOf(path)?.isDirectory() !== true) return undefined;
+  try {
+    return programAt(path, {}, process.cwd());
+  } catch (error) {
+    if (isOrionError(error, 'USAGE')) return undefined;
+    throw error;
+  }
 }
 
 function statOf(place: string): Stats | undefined {

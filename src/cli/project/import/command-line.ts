@@ -37,7 +37,8 @@ export function simpleCommandsIn(line: string): readonly (readonly string[])[] {
 export function argumentsOf(command: CommandLine, bins: readonly string[]): readonly string[] {
   if (command.kind === 'words' && bins.length === 0) return command.words;
   const line = lineOf(command);
-  const path = bins.length === 0 ? '' : `export PATH="${bins.map((bin) => `$PWD/${bin}:`).join('')}$PATH"; `;
+  const first = bins.map((bin) => `$PWD/${bin.replaceAll(/["$`\\]/g, String.raw`\$&`)}:`).join('');
+  const path = first === '' ? '' : `export PATH="${first}$PATH"; `;
   // With `exec`, signals reach the program.
   const isSimple = command.kind === 'words' || !/[&|;\n()]|^\s*(?:\w+=|(?:exec|source|cd|\.) )/.test(line);
   // PM2 and Heroku use bash, which a node may lack.

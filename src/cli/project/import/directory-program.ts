@@ -5,7 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path';
 import { builtBy } from '../detect/frameworks.ts';
 import { type Listening, listeningIn, listeningOf, sourceOf } from '../detect/listening.ts';
 import { NodePackage } from '../detect/node-package.ts';
-import { isSent, isTooBroad, isWithin } from '../sent-files.ts';
+import { contains, isSent, isTooBroad } from '../sent-files.ts';
 import { argumentsOf, type CommandLine, inDirectory, lineOf, parseLine } from './command-line.ts';
 import type { ServiceDraft } from './draft.ts';
 import { type Needs, needsOf, sayMissing } from './program-needs.ts';
@@ -13,7 +13,7 @@ import { listsPackages, pythonBin, type Toolchain, toolchainsIn } from './toolch
 
 /** The path as written in a manifest in the working directory. */
 export function pathFor(path: string): string {
-  if (!isWithin(process.cwd(), path)) return path;
+  if (!contains(process.cwd(), path)) return path;
   return path === process.cwd() ? '.' : `./${relative(process.cwd(), path)}`;
 }
 
@@ -128,7 +128,7 @@ export class DirectoryProgram {
   /** The nearest directory at or above `path` that lists packages, and that is sent. */
   #projectOf(path: string): string {
     const { root } = this;
-    if (path === root || !isWithin(root, path)) return root;
+    if (path === root || !contains(root, path)) return root;
     const isOwn = listsPackages(path) && isSent(root, path) && !relative(root, path).includes('node_modules');
     return isOwn ? path : this.#projectOf(dirname(path));
   }
@@ -201,9 +201,9 @@ function afterChangeOfDirectory(options: ProgramOptions): Pick<ProgramOptions, '
 /** `directory`, or a parent within `home` if that has the program, its packages or its workspace. */
 function rootOf(home: string, directory: string, files: readonly string[]): string {
   let root = directory;
-  for (let parent = directory; parent !== home && isWithin(home, parent);) {
+  for (let parent = directory; parent !== home && contains(home, parent);) {
     parent = dirname(parent);
-    const lacksFile = files.some((file) => isWithin(parent, file) && !isWithin(root, file));
+    const lacksFile = files.some((file) => contains(parent, file) && !contains(root, file));
     const hasPackages =
       listsPackages(parent) && (!listsPackages(root) || new NodePackage(parent).isWorkspace);
     if (lacksFile || (hasPackages && !isTooBroad(parent))) root = parent;

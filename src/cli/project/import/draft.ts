@@ -75,6 +75,8 @@ export class ServiceDraft extends Findings {
 export interface ManifestDraft {
   /** The project's name, which becomes the owner. */
   readonly name: string;
+  /** The project's directory. Absolute. */
+  readonly directory: string;
   readonly together?: true;
   readonly services: readonly ServiceDraft[];
   readonly jobs?: readonly ServiceDraft[];
@@ -83,6 +85,11 @@ export interface ManifestDraft {
   /** Comments on the whole file, or on omitted services. A string has the urgency `check`. */
   readonly notes: readonly (string | Finding)[];
 }
+
+export const programsOf = ({ services, jobs = [] }: ManifestDraft): readonly ServiceDraft[] => [
+  ...services,
+  ...jobs,
+];
 
 /** The manifest without its comments. */
 export function documentOfDraft({ name, together, services, jobs = [], lists }: ManifestDraft): object {
@@ -143,9 +150,12 @@ export function summaryOf(draft: ManifestDraft): readonly string[] {
   );
 }
 
-/** The path of an issue, with the name of its service instead of its position. */
-export const namedPath = ({ services }: ManifestDraft, path: string): string =>
-  path.replace(/^spec\.services\[(\d+)\]/, (whole, at: string) => services[Number(at)]?.name ?? whole);
+/** The path of an issue, with the name of its service or job instead of its position. */
+export const namedPath = (draft: ManifestDraft, path: string): string =>
+  path.replace(
+    /^spec\.(services|jobs)\[(\d+)\]/,
+    (whole, list: 'services' | 'jobs', at: string) => draft[list]?.[Number(at)]?.name ?? whole,
+  );
 
 const marked = (urgency: Urgency, text: string): string => (urgency === 'todo' ? `EDIT: ${text}` : text);
 

@@ -10,7 +10,7 @@ import { existsSync } from 'node:fs';
 import { basename, extname, isAbsolute, join, relative, resolve } from 'node:path';
 import type { Raw } from '../../../model/documents/raw.ts';
 import { textOf } from '../project.ts';
-import { isTooBroad, isWithin } from '../sent-files.ts';
+import { contains, isTooBroad } from '../sent-files.ts';
 import { type CommandLine, parseLine } from './command-line.ts';
 import { pathFor } from './directory-program.ts';
 import { type ServiceDraft, shown } from './draft.ts';
@@ -75,7 +75,7 @@ export function commandOf(draft: ServiceDraft, app: Raw, home: string, directory
   const args = wordsOf(app['args']).map(local);
   const script = portable(draft, fileOf(draft, local(written), directory), directory);
   const file = resolve(directory, script);
-  const isProgram = !isWithin(home, file) && !isWithin(directory, file);
+  const isProgram = !contains(home, file) && !contains(directory, file);
   const isKnown = Object.hasOwn(interpreters, extname(script));
   if (!isKnown && (isProgram || (!script.includes('/') && !existsSync(file)))) {
     leaveOut('a program of its own', 'node_args', 'interpreter');

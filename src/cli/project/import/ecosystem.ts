@@ -7,7 +7,7 @@ import { jobLimits } from '../../../lib/limits.ts';
 import { isRaw, type Raw } from '../../../model/documents/raw.ts';
 import { portFrom } from '../detect/listening.ts';
 import { nameFrom } from '../project.ts';
-import { isSent, isWithin } from '../sent-files.ts';
+import { contains, isSent } from '../sent-files.ts';
 import { DirectoryProgram } from './directory-program.ts';
 import { Findings, type ManifestDraft, namesFor, ServiceDraft, shown } from './draft.ts';
 import { commandOf, directoryOf, wordsOf } from './ecosystem-command.ts';
@@ -85,6 +85,7 @@ export async function importEcosystem(file: string, environment: string | undefi
   for (const { finish } of steps.toSorted((a, b) => Number(b.listens) - Number(a.listens))) finish();
   return {
     name: nameFrom(basename(home)),
+    directory: home,
     services: drafts.filter(({ app }) => !isJob(app)).map(({ draft }) => draft),
     jobs: drafts.filter(({ app }) => isJob(app)).map(({ draft }) => draft),
     notes: findings.all,
@@ -98,7 +99,7 @@ const inheritedIn = (text: string): readonly string[] =>
 /** PM2 resolves paths against the directory in which it is started: that of the file, or one above, for `config/pm2.json`. */
 function homeOf(file: string, apps: readonly Raw[]): string {
   const own = dirname(resolve(file));
-  const places = isWithin(process.cwd(), own) ? [own, process.cwd()] : [own];
+  const places = contains(process.cwd(), own) ? [own, process.cwd()] : [own];
   const hasScript = (place: string): boolean =>
     apps.some(({ cwd, script }) =>
       existsSync(resolve(place, typeof cwd === 'string' ? cwd : '.', String(script))),

@@ -5,7 +5,6 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { parseDocument } from '../../../model/documents/document.ts';
 import { isRaw } from '../../../model/documents/raw.ts';
 import { foreignKind, foreignProgram } from '../../../model/manifest/foreign-files.ts';
-import { describeIssue } from '../../output/report.ts';
 import { textOfFile } from '../input-text.ts';
 import { importCompose } from './compose/compose.ts';
 import { isCompose } from './compose/file-names.ts';
@@ -13,7 +12,7 @@ import type { LoadOptions } from './compose/load/project.ts';
 import type { ManifestDraft } from './draft.ts';
 import { importEcosystem } from './ecosystem.ts';
 import { importProcfile, processLine } from './procfile.ts';
-import { validated } from './validation.ts';
+import { errorIn, validated } from './validation.ts';
 
 interface ImportOptions extends LoadOptions {
   /** Of PM2: `production` for `env_production`. */
@@ -26,8 +25,7 @@ export async function draftOfFile(file: string, options: ImportOptions): Promise
     return await imported(file, options);
   } catch (error) {
     if (!isOrionError(error) || error.issues.length === 0) throw error;
-    const issues = error.issues.map((issue) => describeIssue(issue, file));
-    throw new OrionError(error.code, [`${file}: ${error.message}`, ...issues].join('\n'), { cause: error });
+    throw errorIn(file, error);
   }
 }
 

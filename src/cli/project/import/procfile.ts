@@ -63,7 +63,7 @@ export function importProcfile(file: string): ManifestDraft {
     }
     return draft;
   });
-  return { name: nameFrom(basename(home)), services, notes: findings.all };
+  return { name: nameFrom(basename(home)), directory: home, services, notes: findings.all };
 }
 
 function processesIn(file: string, findings: Findings): Map<string, string> {

@@ -4,7 +4,7 @@ import { existsSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';
 import { NodePackage } from '../detect/node-package.ts';
 import { textOf } from '../project.ts';
-import { isSent, isWithin } from '../sent-files.ts';
+import { contains, isSent } from '../sent-files.ts';
 import { simpleCommandsIn } from './command-line.ts';
 import type { ServiceDraft } from './draft.ts';
 import { pythonBin, toolchainsIn } from './toolchains.ts';
@@ -127,7 +127,7 @@ function sayMissingFile(draft: ServiceDraft, file: string, place: Place & { read
     if (!isExecutable) draft.todo(`${name} is not executable: chmod +x ${name}`);
   } else if (builds) {
     draft.note(`The build must make ${name}.`, 'build');
-  } else if (existsSync(file) && isWithin(root, file)) {
+  } else if (existsSync(file) && contains(root, file)) {
     draft.todo(
       `${name} is ignored, so it is not sent: write !${name.split('/')[0] ?? ''} in .orionignore, or a build that makes it.`,
     );

@@ -7,7 +7,7 @@ import { agentVariables } from '../../../model/manifest/rules.ts';
 import { parseEnvFile } from '../env-file.ts';
 import { textOfFile } from '../input-text.ts';
 import { isSent } from '../sent-files.ts';
-import { holdsPassword, literal } from '../variable-values.ts';
+import { literal, passwordsIn } from '../variable-values.ts';
 import { type DirectoryProgram, pathFor } from './directory-program.ts';
 import type { ServiceDraft } from './draft.ts';
 
@@ -28,6 +28,13 @@ export function setEnvFile(
         `${basename(file)} is not sent; each apply reads it. Its values are visible in the cluster: keep passwords in secrets.`,
         'envFile',
       );
+      const passwords = passwordsIn(variables).join(', ');
+      if (passwords !== '') {
+        draft.say(
+          `Passwords of ${basename(file)} that the cluster stores in plain text: ${passwords}. In a manifest, use orion secret set and \${secrets.NAME}.`,
+          'envFile',
+        );
+      }
     }
     return variables;
   } catch (error) {
@@ -54,7 +61,7 @@ export function setVariables(
     else env[name] = literal(value);
   }
   if (Object.keys(env).length > 0) draft.set('env', env);
-  const passwords = Object.keys(env).filter((name) => holdsPassword(name, env[name] ?? ''));
+  const passwords = passwordsIn(env);
   if (passwords.length > 0) {
     draft.say(
       `Passwords in plain text: ${passwords.join(', ')}. Use orion secret set and \${secrets.NAME}.`,

@@ -1,11 +1,19 @@
-// The last step of an import: a value that apply would refuse gets a comment that says what to write.
+// The mistakes that an import finds: in the file that it reads, and in the manifest that it makes.
 
-import { isOrionError } from '../../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { partsOf } from '../../../model/documents/document.ts';
 import { parseManifests } from '../../../model/manifest/manifest.ts';
-import { documentOfDraft, type Finding, type ManifestDraft } from './draft.ts';
+import { describeIssue } from '../../output/report.ts';
+import { documentOfDraft, type Finding, type ManifestDraft, namedPath } from './draft.ts';
 
-export function validated(draft: ManifestDraft): ManifestDraft {
+/** `error` with its issues in the message, each with file and line. */
+export function errorIn(file: string, error: OrionError): OrionError {
+  const issues = error.issues.map((issue) => describeIssue(issue, file));
+  return new OrionError(error.code, [`${file}: ${error.message}`, ...issues].join('\n'), { cause: error });
+}
+
+/** The last step of an import: a value that apply would refuse gets a comment that says what to write. */
+export function validated<Draft extends ManifestDraft>(draft: Draft): Draft {
   try {
     parseManifests(JSON.stringify(documentOfDraft(draft)), 'json', {
       readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 0 }),
@@ -13,10 +21,11 @@ export function validated(draft: ManifestDraft): ManifestDraft {
     });
     return draft;
   } catch (error) {
-    if (!isOrionError(error, 'INVALID')) throw error;
-    const findings = error.issues.map(({ path, message }): Finding => ({
+    if (!isOrionError(error)) throw error;
+    const issues = error.issues.length > 0 ? error.issues : [{ path: '', message: error.message }];
+    const findings = issues.map(({ path, message }): Finding => ({
       urgency: 'todo',
-      text: `Apply refuses ${path.replace(/^spec\.\w+\[\d+\]\./, '')}: ${message}`,
+      text: path === '' ? message : `Apply refuses ${namedPath(draft, path)}: ${message}`,
       path: partsOf(path) as Finding['path'],
     }));
     return { ...draft, notes: [...draft.notes, ...findings] };

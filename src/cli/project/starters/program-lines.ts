@@ -4,13 +4,15 @@ import { stringify } from 'yaml';
 import type { Program } from '../detect/program.ts';
 
 /** A value in one line of YAML. */
-export const inline = (value: unknown): string =>
-  stringify(value, {
+export function inline(value: unknown): string {
+  const text = stringify(value, {
     collectionStyle: 'flow',
     flowCollectionPadding: !Array.isArray(value),
     blockQuote: false,
     lineWidth: 0,
   }).trim();
+  return text.includes('\n') ? JSON.stringify(value) : text;
+}
 
 /** In the order in which they are written. */
 const comments: Readonly<Record<string, string | undefined>> = {

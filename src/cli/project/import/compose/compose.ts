@@ -6,10 +6,8 @@
 // C3. The manifest is valid, or an urgent comment says what to edit.
 
 import { basename, dirname } from 'node:path';
-import { isOrionError } from '../../../../lib/errors.ts';
-import { partsOf } from '../../../../model/documents/document.ts';
-import { parseManifests } from '../../../../model/manifest/manifest.ts';
-import { documentOfDraft, type Finding, Findings, type ManifestDraft, namedPath } from '../draft.ts';
+import { Findings, type ManifestDraft } from '../draft.ts';
+import { validated } from '../validation.ts';
 import { overrideFileIn } from './file-names.ts';
 import { type LoadOptions, loadProject, type Project } from './load/project.ts';
 import { type App, type Cluster, type Member, type Stored, withoutAbsent } from './translate/app.ts';
@@ -59,8 +57,10 @@ export function importCompose(
     routes: [],
   };
   translate(app);
-  const draft = {
+  // C3.
+  return validated({
     name: validName(project.name),
+    directory: project.directory,
     together: true as const,
     services: [...app.members.values()].map((member) => member.draft),
     lists: {
@@ -68,8 +68,8 @@ export function importCompose(
       secrets: [...app.randomSecrets].map(([name, recipe]) => Object.assign({ name }, recipe)),
     },
     notes: findings.all,
-  };
-  return { ...draft, notes: [...findings.all, ...problemsOf(draft)], stored: [...app.stored.values()] };
+    stored: [...app.stored.values()],
+  });
 }
 
 function translate(app: App): void {
@@ -125,20 +125,4 @@ function reportFiles({ files, oddities }: Project, findings: Findings): void {
     findings.say(`Not read: ${override}. To merge it, name it after the other files.`);
   }
   for (const oddity of oddities) findings.say(oddity);
-}
-
-/** C3. */
-function problemsOf(draft: ManifestDraft): readonly Finding[] {
-  try {
-    parseManifests(JSON.stringify(documentOfDraft(draft)), 'json');
-    return [];
-  } catch (error) {
-    if (!isOrionError(error)) throw error;
-    if (error.issues.length === 0) return [{ urgency: 'todo', text: error.message, path: [] }];
-    return error.issues.map(({ path, message }) => ({
-      urgency: 'todo',
-      text: `${namedPath(draft, path)}: ${message}`,
-      path: partsOf(path).map((part) => (typeof part === 'number' ? part : String(part))),
-    }));
-  }
 }

@@ -7,6 +7,7 @@ import { isRaw } from '../../../../../model/documents/raw.ts';
 import type { ValuePath } from '../../../../../model/documents/yaml-value.ts';
 import { describeIssue } from '../../../../output/report.ts';
 import { textOfFile } from '../../../input-text.ts';
+import { errorIn } from '../../validation.ts';
 import { errorAt, Field, type Origin } from './field.ts';
 import { interpolate, type Scope } from './interpolation.ts';
 import { plainText } from './scalars.ts';
@@ -25,8 +26,7 @@ export function documentsIn(file: string, oddities?: Set<string>): readonly Sour
     return documents;
   } catch (error) {
     if (!isOrionError(error) || error.code === 'USAGE') throw error;
-    const issues = error.issues.map((issue) => describeIssue(issue, file));
-    throw new OrionError(error.code, [`${file}: ${error.message}`, ...issues].join('\n'), { cause: error });
+    throw errorIn(file, error);
   }
 }
 

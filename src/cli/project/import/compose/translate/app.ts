@@ -12,6 +12,8 @@ export interface Cluster {
   readonly isSecure: boolean;
   /** The names of its settings. */
   readonly settings: ReadonlySet<string>;
+  /** The names of its volumes. */
+  readonly volumes: ReadonlySet<string>;
   /** The paths that its services mount. */
   readonly mountSources: ReadonlySet<string>;
   /** Which of its nodes run on this machine, and so have the files next to the Compose file. */

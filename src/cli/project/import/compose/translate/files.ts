@@ -3,6 +3,7 @@
 
 import { posix } from 'node:path';
 import { limits } from '../../../../../lib/limits.ts';
+import { showsPassword } from '../../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { hostMount, type Mount, smallTextAt, storedFile } from './host-paths.ts';
@@ -62,12 +63,18 @@ function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: 
     );
   }
   unset.checkText(data, app);
-  const stored = storedFile(app, { title, path, data, isSecret });
+  // Variables may have put passwords into a config.
+  const fitsSecret = cluster !== undefined && data !== '' && Buffer.byteLength(data) <= limits.secretBytesMax;
+  const stored = storedFile(app, { title, path, data, isSecret: isSecret || fitsSecret });
   if (cluster === undefined) {
     const what = variable === undefined ? `the content of ${key}` : `the value of ${variable}`;
     findings.todo(`Store ${what} first, or let orion start do it: ${commandFor(kind, stored[kind] ?? '')}`);
-  } else if (stored[kind] === undefined)
-    findings.say(`The secret ${key} is a setting, which is not encrypted: orion cluster lock`);
+  } else if (stored.secret === undefined && (isSecret || showsPassword(data))) {
+    const hint = cluster.isSecure ? 'it is too large for a secret' : 'orion cluster lock';
+    findings.say(
+      `The ${isSecret ? 'secret' : 'config'} ${key} is a setting, which is not encrypted: ${hint}`,
+    );
+  }
   return stored;
 }
 

@@ -5,6 +5,7 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { limits } from '../../../../../lib/limits.ts';
 import { decodeText } from '../../../../../lib/text-encoding.ts';
 import { isWithin } from '../../../../../model/security/privileges.ts';
+import { showsPassword } from '../../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
 import type { File } from './files.ts';
@@ -49,9 +50,12 @@ export function hostMount(
     if (data !== undefined) {
       const isSecret = Buffer.byteLength(data) <= limits.secretBytesMax;
       const file = storedFile(app, { title: `${title} ${place.target}`, path: place.target, data, isSecret });
-      draft.say(
-        `${source} is sent as a ${file.secret === undefined ? 'setting, which is not encrypted' : 'secret'}.`,
-      );
+      if (file.secret !== undefined) draft.say(`${source} is sent as a secret.`);
+      else if ((statSync(source).mode & 0o004) === 0 || showsPassword(data)) {
+        draft.todo(
+          `${source} looks private, but would be sent as a setting, which everyone who can read the cluster sees. Copy it to the nodes instead, and mount it from a path outside the project.`,
+        );
+      } else draft.say(`${source} is sent as a setting, which is not encrypted.`);
       return file;
     }
     checkLocalPath(member, app, source, isReadOnly);

@@ -1,6 +1,7 @@
 // `volumes`, `volumes_from` and `tmpfs` of a service. Named and anonymous volumes become volumes of orion.
 
 import { posix } from 'node:path';
+import { nameFrom } from '../../../project.ts';
 import type { Field } from '../load/field.ts';
 import { cleanPath } from '../load/long-forms.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
@@ -23,7 +24,7 @@ export function setMounts(member: Member, app: App): void {
       item.accept();
       draft.todo(`Left out: the mount of type ${type} at ${target}.`);
     } else if (source === undefined || source.text() === '') {
-      const volume = app.volumeNames.of(`${owner.title} ${target}`);
+      const volume = app.volumeNames.of(`${owner.title} ${target}`, { hasDigest: true });
       draft.note(`The anonymous volume at ${target} is now ${volume}, which its replicas share.`, 'mounts');
       all.push({ volume, ...place });
     } else
@@ -86,7 +87,7 @@ function namedMount(
   source: Field,
   { subPath, ...place }: Pick<Mount, 'target' | 'readOnly'> & { readonly subPath: string | undefined },
 ): Mount | File {
-  const { project, findings, volumeNames } = app;
+  const { project, cluster, findings, volumeNames } = app;
   const key = source.text();
   const definition = definitionOf(project, 'volumes', source);
   const volume = volumeNames.of(key);
@@ -121,13 +122,20 @@ function namedMount(
     findings.todo(`orion does not mount the volume ${key}. Mount it at ${path} on the nodes${how}`);
     return { source: posix.join(path, subPath ?? ''), ...place, shared: true };
   }
-  if (external !== undefined) {
+  // Where the import of earlier releases kept its data.
+  const earlier = `/srv/${nameFrom(project.name)}/${nameFrom(key)}`;
+  if (cluster?.mountSources.has(earlier) === true) {
+    findings.todo(
+      `A service keeps data in ${earlier}, which the volume ${volume} does not have. To keep using it, write that path instead of ${key}.`,
+    );
+  } else if (external !== undefined) {
     findings.todo(
       `The external volume ${external} belongs to Docker, and its data is not in the new volume ${volume}. To use that data, mount its directory as source: docker volume inspect ${external}`,
     );
-  } else
-    findings.note(
-      `The volume ${volume} is new: it does not have the data of Compose's volume ${engineName}.`,
+  } else if (cluster?.volumes.has(volume) !== true) {
+    findings.say(
+      `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import.`,
     );
+  }
   return { volume, ...place, ...(subPath !== undefined && { subPath }) };
 }

@@ -35,11 +35,13 @@ export class Names {
     for (const title of [...sorted.filter((one) => one === slugOf(one)), ...sorted]) this.of(title);
   }
 
-  of(title: string): string {
+  /** `hasDigest`: for a part without a name of its own, so that a part that is added later cannot take its name. */
+  of(title: string, { hasDigest = false } = {}): string {
     const known = this.#byTitle.get(title);
     if (known !== undefined) return known;
     const own = slugOf(title);
     let name = validName(own === this.#project ? own : `${this.#project}-${own}`);
+    if (hasDigest) name = withDigest(name, title);
     while (this.#taken.has(name)) name = withDigest(name, `${name} ${title}`);
     this.#taken.add(name);
     this.#byTitle.set(title, name);

@@ -1,0 +1,49 @@
+// Which services and jobs `orion start` may replace for an imported file. An equal owner is not enough: the owner
+// defaults to the name of the directory, and many directories are called `docker`.
+
+import type { OrionClient } from '../../../client/index.ts';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
+import type { Job, Service } from '../../../model/objects.ts';
+import { objectName } from '../../kinds.ts';
+import { isImportedFrom, isStartedFrom } from '../../project/detect/origin.ts';
+import type { ManifestDraft } from '../../project/import/draft.ts';
+
+/** The items of `list`. An older cluster, which lacks their kind, has none. */
+export async function itemsOf<Item>(
+  list: Promise<{ readonly items: readonly Item[] }>,
+): Promise<readonly Item[]> {
+  try {
+    return (await list).items;
+  } catch (error) {
+    if (isOrionError(error, 'NOT_FOUND')) return [];
+    throw error;
+  }
+}
+
+export async function programsIn(client: OrionClient): Promise<readonly (Service | Job)[]> {
+  const [services, jobs] = await Promise.all([client.listAll('services'), itemsOf(client.listAll('jobs'))]);
+  return [...services.items, ...jobs];
+}
+
+export const ownerOf = ({ metadata }: Pick<Service, 'metadata'>): string => metadata.owner ?? metadata.name;
+
+export const isListed = (draft: ManifestDraft, { kind, metadata }: Service | Job): boolean =>
+  (kind === 'Job' ? (draft.jobs ?? []) : draft.services).some(({ name }) => name === metadata.name);
+
+/** Throws `CONFLICT` if `draft` would take the names, and so the data, of another project. `isNamed`: `--name` was given. */
+export function assertSameProject(
+  draft: ManifestDraft,
+  programs: readonly (Service | Job)[],
+  { given, isNamed }: { readonly given: string; readonly isNamed: boolean },
+): void {
+  for (const one of programs) {
+    const isOwned = ownerOf(one) === draft.name;
+    const isSame =
+      isImportedFrom(one, draft.directory) || (!isListed(draft, one) && isStartedFrom(one, draft.directory));
+    if (isOwned ? isNamed || isSame : !isListed(draft, one)) continue;
+    const where = draft.together || !isListed(draft, one) ? 'with --name' : 'in the file';
+    const replace = isOwned ? `, or take over that project and its data with --name ${draft.name}` : '';
+    const message = `${objectName(one.kind, one.metadata.name)} exists, and was not started from ${given}: choose another name ${where}${replace}`;
+    throw new OrionError('CONFLICT', message);
+  }
+}
