@@ -8,13 +8,6 @@ import { runTool } from '../../network/tools.ts';
 
 /** Idempotent. Returns a warning for the user if it fails. */
 export async function closeBridges(bridges: readonly string[]): Promise<string | undefined> {
-  const tableOf = (bridge: string): string => `${deletionOf(bridge)}
-table inet ${bridge} {
-  chain forward {
-    type filter hook forward priority -1
-    oifname "${bridge}" iifname != "${bridge}" ct state new drop
-  }
-}`;
   try {
     await nft(bridges.map(tableOf).join('\n'));
     return undefined;
@@ -25,6 +18,14 @@ table inet ${bridge} {
 
 /** A table that stays matches no packet. */
 export const forgetBridge = (bridge: string): Promise<void> => nft(deletionOf(bridge)).catch(() => {});
+
+const tableOf = (bridge: string): string => `${deletionOf(bridge)}
+table inet ${bridge} {
+  chain forward {
+    type filter hook forward priority -1
+    oifname "${bridge}" iifname != "${bridge}" ct state new drop
+  }
+}`;
 
 /** Declaring the table first lets its deletion succeed. */
 const deletionOf = (table: string): string => `table inet ${table}\ndelete table inet ${table}`;

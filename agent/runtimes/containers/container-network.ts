@@ -14,7 +14,7 @@ import { type EngineKind, isPodmanBefore } from './engine.ts';
 type Ports = Readonly<Record<string, number>>;
 
 /** The ids of running containers, by the service that `service:NAME` names. */
-export type Owners = Readonly<Record<string, string>>;
+type Owners = Readonly<Record<string, string>>;
 
 export interface NetworkOptions {
   readonly assigned: Assigned;

@@ -30,8 +30,10 @@ export interface Batch {
 const secondOf = (time: string): number => Math.floor(Date.parse(time) / 1_000) || 0;
 
 /** Each is a frame, or a line if the container has a terminal: `2026-12-22T12:20:47.411532077Z TEXT`. */
-export async function* entriesOfStream(stream: Readable, hasTerminal: boolean): AsyncGenerator<Batch> {
-  if (hasTerminal) return yield* entriesOfLines(stream);
+export const entriesOfStream = (stream: Readable, hasTerminal: boolean): AsyncGenerator<Batch> =>
+  hasTerminal ? entriesOfLines(stream) : entriesOfFrames(stream);
+
+async function* entriesOfFrames(stream: Readable): AsyncGenerator<Batch> {
   const frames = new Frames();
   for await (const piece of stream)
     yield { entries: frames.push(piece as Buffer).map(({ data }) => entryOf(data)) };
@@ -45,10 +47,11 @@ function entryOf(data: Buffer): Entry {
 /** A longer line is cut. */
 const lineCharsMax = 1_024 ** 2;
 
+const batchOf = (lines: readonly string[]): Batch => ({
+  entries: lines.map((line) => entryOf(Buffer.from(line, 'latin1'))),
+});
+
 async function* entriesOfLines(stream: Readable): AsyncGenerator<Batch> {
-  const batchOf = (lines: readonly string[]): Batch => ({
-    entries: lines.map((line) => entryOf(Buffer.from(line, 'latin1'))),
-  });
   let rest = '';
   for await (const piece of stream) {
     const lines = (rest + (piece as Buffer).toString('latin1')).split('\n');

@@ -105,10 +105,12 @@ function appIssues(service: Raw, { services }: Surroundings): readonly RuleIssue
     issues.push({ path: ['name'], message });
   }
   if (optionsOf(service)['network'] === 'host' || !isRaw(health)) return issues;
-  const declared = itemsOf(service['ports']).map((port) => isRaw(port) && (port['target'] ?? port['port']));
+  const declared = new Set(
+    itemsOf(service['ports']).map((port) => isRaw(port) && (port['target'] ?? port['port'])),
+  );
   for (const [kind, check] of Object.entries(health)) {
     const port = isRaw(check) ? check['port'] : undefined;
-    if (typeof port !== 'number' || declared.includes(port)) continue;
+    if (typeof port !== 'number' || declared.has(port)) continue;
     const message = `agents reach only declared ports: add { name: check, target: ${port} } to ports`;
     issues.push({ path: ['health', kind, 'port'], message });
   }

@@ -78,7 +78,7 @@ const ulimitSchema = z.union(
 
 const devicePath = /^(?!.*\/\.\.?(\/|$))(\/[^/,\p{C}]+)+$/u;
 
-export const deviceSchema = z.strictObject({
+const deviceSchema = z.strictObject({
   source: matching(devicePath, 'the path of a device, such as /dev/ttyUSB0')
     .startsWith('/dev/', 'devices are below /dev')
     .describe('A device on the node, a link to one, or a directory of devices.'),

@@ -97,7 +97,7 @@ export class TestEngine {
   }
 
   async serve(): Promise<void> {
-    const [program = '', ...args] = [
+    const [program, ...args] = [
       ...this.#command,
       'system',
       'service',
