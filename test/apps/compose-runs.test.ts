@@ -27,7 +27,7 @@ describe.skipIf(!canRunApps)('a Compose file', () => {
 
   async function run(directory: string, ...args: readonly string[]): Promise<string> {
     const { exitCode, stdout, stderr } = await lab.orionIn(directory, ...args);
-    expect(exitCode, stderr).toBe(0);
+    if (exitCode !== 0) throw new Error(`orion ${args.join(' ')}: ${stderr}`);
     return stdout;
   }
 

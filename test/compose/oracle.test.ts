@@ -12,7 +12,10 @@ test.skipIf(!existsSync(process.env['ORION_TEST_COMPOSE'] ?? ''))(
       cwd: projectRoot,
       encoding: 'utf8',
     });
-    expect(status, stdout + stderr).toBe(0);
+    expect({ status, output: stdout + stderr }).toEqual({
+      status: 0,
+      output: expect.stringMatching(/^[1-9]\d* passed, 0 failed$/m),
+    });
   },
   600_000,
 );

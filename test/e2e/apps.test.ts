@@ -32,7 +32,8 @@ function manifest(stepStatus: number): string {
   return JSON.stringify({ ...head, spec: { together: true, services } });
 }
 
-const seen = (): readonly string[] => readFileSync(join(cluster.directory, 'seen'), 'utf8').trim().split('\n');
+const seen = (): readonly string[] =>
+  readFileSync(join(cluster.directory, 'seen'), 'utf8').trim().split('\n');
 
 const untilWebRunsOn = (node: string): Promise<boolean> =>
   cluster.until(`web runs on ${node}`, () => seen().includes(`web@${node}`));
@@ -61,5 +62,8 @@ test('an app waits for its step, and moves as one at a drain and after the loss 
   await untilWebRunsOn('node-3');
   expect(seen().slice(4)).toEqual(['db@node-2', 'web@node-2', 'db@node-3', 'web@node-3']);
   agent.start();
-  await cluster.until('the lost node has stopped its replicas', () => cluster.servicePids(agent).length === 0);
+  await cluster.until(
+    'the lost node has stopped its replicas',
+    () => cluster.servicePids(agent).length === 0,
+  );
 });

@@ -127,12 +127,11 @@ export function obstacleToMove({ members, replicas }: App, node: string): string
   const once = leaving.find(runsOnce);
   if (once !== undefined)
     return `${once.spec.service} runs only once, and has not ended on ${once.spec.node}`;
-  const haltedReasons = ['Paused', 'Canary', ...(members.some(isBroken) ? [dependencyFailed] : [])];
+  const haltedReasons = new Set(['Paused', 'Canary', ...(members.some(isBroken) ? [dependencyFailed] : [])]);
   for (const member of members) {
     const { metadata, status } = member;
     const progressing = progressingOf(member);
-    if (progressing === undefined || !(isBroken(member) || haltedReasons.includes(progressing.reason)))
-      continue;
+    if (progressing === undefined || !(isBroken(member) || haltedReasons.has(progressing.reason))) continue;
     if (leaving.some(({ spec }) => spec.service === metadata.name && spec.revision !== status.revision))
       return `the rollout of ${metadata.name} has halted: ${progressing.message}`;
   }
