@@ -1,7 +1,6 @@
 // What a feature declares in its schema.ts. features.ts lists the declarations.
 
 import type { z } from 'zod';
-import type { ObjectKind } from './kinds.ts';
 
 type Schemas = Readonly<Record<string, z.ZodType>>;
 
@@ -18,8 +17,8 @@ export interface FeatureModel {
 }
 
 export interface ManifestSection {
-  /** The kind of the objects that it creates. */
-  readonly kind: ObjectKind;
+  /** The kind of the objects that it creates. Write it `as const`. */
+  readonly kind: string;
   /** The feature level from which a manifest may have it. */
   readonly level: number;
   /** The CLI parses a manifest and the peer parses the result, so the schema must accept its own output. */

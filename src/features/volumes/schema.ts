@@ -58,5 +58,5 @@ export type VolumeCommand =
 export const volumeModel = {
   commands: commandSet<VolumeCommand>({ 'volume.delete': 3, 'volume.report': 3 }),
   objects: { Volume: volumeSchema },
-  sections: { volumes: { kind: 'Volume', level: 3, schema: volumesSchema } },
+  sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },
 } satisfies FeatureModel;
