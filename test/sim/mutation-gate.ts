@@ -6,8 +6,8 @@ import { rebuild } from './rebuilt.ts';
 import type { SimResult } from './run.ts';
 import type { WholeResult } from './whole/run.ts';
 
-/** Within how many seeds a bug must be found. */
-export const seedsMax = 500;
+/** Within how many seeds a bug must be found. The rarest show in about one of 500, and any change of the core reshuffles them. */
+export const seedsMax = 3_000;
 
 export type Verdict =
   | { readonly kind: 'found'; readonly seeds: number; readonly failure: string }
