@@ -97,7 +97,7 @@ test('a watch begins with what there is, and goes on behind it', async () => {
 });
 
 test('objects of a kind that a later version has are passed over', async () => {
-  const later = { kind: 'Volume', metadata: { name: 'v', resourceVersion: '8' } };
+  const later = { kind: 'FromTheFuture', metadata: { name: 'v', resourceVersion: '8' } };
   const changed = (version: number, ...objects: object[]): object => ({
     resourceVersion: String(version),
     changes: objects.map((object) => ({ type: 'ADDED', object })),

@@ -9,6 +9,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { projectRoot } from '../e2e/program.ts';
 import { folderWith } from './folder.ts';
 
 export class ComposeApp {
@@ -59,7 +60,7 @@ export class ComposeApp {
 
 /** `path`: below test/importing. */
 export const storedApp = (path: string, options?: Partial<LoadOptions>, cluster?: Cluster): ComposeApp =>
-  new ComposeApp(join(import.meta.dirname, path), options, cluster);
+  new ComposeApp(join(projectRoot, 'test/importing', path), options, cluster);
 
 /** Each service gets an image. */
 export function appOf(

@@ -16,8 +16,8 @@ export function securityPart(
   const CapDrop = capDrop.map(capabilityOf);
   const isDecided =
     privileged === true || [...CapAdd, ...CapDrop].some((one) => ['ALL', 'MKNOD'].includes(one));
-  // A device file in a mount or volume would give process services the disks of the node. Only an administrator adds capabilities,
-  // such as for a VPN that creates /dev/net/tun.
+  // A device file in a mount or volume would give process services the disks of the node. Without `mountRules`, a container
+  // to which an administrator has added capabilities keeps MKNOD, such as a VPN that creates /dev/net/tun.
   const isRestricted = isSecure && workload.level !== undefined && CapAdd.length === 0;
   if ((mountRules !== undefined || isRestricted) && !isDecided) CapDrop.push('MKNOD');
   const options = engine.podman === undefined ? forDocker(securityOptions) : { SecurityOpt: securityOptions };
