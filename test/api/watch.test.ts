@@ -80,8 +80,8 @@ test('server-sent events: each message is its event, its id and one line of data
 test('a watch without a kind tells of the five that every client knows, and kind=* of all', () => {
   const selects = (query: object, kind: string): boolean =>
     watchRequestOf(query, undefined, peer.view).selection.selects({ kind } as OrionObject);
-  expect([selects({}, 'Event'), selects({}, 'Volume')]).toEqual([true, false]);
-  expect([selects({ kind: '*' }, 'Event'), selects({ kind: '*' }, 'Volume')]).toEqual([true, true]);
+  expect([selects({}, 'Event'), selects({}, 'FromTheFuture')]).toEqual([true, false]);
+  expect([selects({ kind: '*' }, 'Event'), selects({ kind: '*' }, 'FromTheFuture')]).toEqual([true, true]);
 });
 
 test('a WebSocket on the same route hears the same, each message as one JSON text', async () => {

@@ -6,6 +6,7 @@ import { afterEach, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
+import type { Program } from './program.ts';
 
 let cluster: Cluster;
 afterEach(() => cluster.stop());
@@ -35,32 +36,45 @@ function manifest(stepStatus: number): string {
 const seen = (): readonly string[] =>
   readFileSync(join(cluster.directory, 'seen'), 'utf8').trim().split('\n');
 
-const untilWebRunsOn = (node: string): Promise<boolean> =>
-  cluster.until(`web runs on ${node}`, () => seen().includes(`web@${node}`));
+/** Resolves with the node on which web starts for the `count`th time. */
+const nodeOfStart = (count: number): Promise<string> =>
+  cluster.until(`web has started ${count} times`, () =>
+    seen()
+      .filter((line) => line.startsWith('web@'))
+      [count - 1]?.slice('web@'.length),
+  );
+
+const agentOf = (node: string): Program =>
+  present(
+    cluster.agents.find(({ id }) => id === node),
+    'the node has an agent',
+  );
 
 test('an app waits for its step, and moves as one at a drain and after the loss of its node', async () => {
   cluster = await Cluster.start({ peers: 1, agents: 3 });
   await cluster.atHighestLevel();
   expect((await call('apply -f - --wait', manifest(3))).exitCode).toBe(1);
-  expect((await call('why web')).stdout).toMatch(/step migrate.*status 3[^]*app shop, on node-1/);
+  expect((await call('why web')).stdout).toMatch(/step migrate.*status 3[^]*app shop, on node-/);
   expect(await call('apply -f - --wait', manifest(0))).toMatchObject({ exitCode: 0 });
-  await untilWebRunsOn('node-1');
-  expect(seen()).toEqual(['db@node-1', 'migrate@node-1', 'migrate@node-1', 'web@node-1']);
+  const first = await nodeOfStart(1);
+  expect(seen()).toEqual(['db', 'migrate', 'migrate', 'web'].map((name) => `${name}@${first}`));
 
   const exported = (await call('export web migrate db')).stdout;
   expect(exported).toContain('together: true');
   expect((await call('apply -f -', exported)).stdout.match(/unchanged/g)).toHaveLength(3);
 
-  expect((await call('node drain node-1 --wait')).exitCode).toBe(0);
-  await untilWebRunsOn('node-2');
-  expect(cluster.servicePids(cluster.agents[0])).toEqual([]);
-  expect((await call('describe service web')).stdout).toMatch(/shop, on node-2/);
-  expect((await call('plan --lose node-2')).stdout.match(/on node-3, with the app shop/g)).toHaveLength(2);
+  expect((await call(`node drain ${first} --wait`)).exitCode).toBe(0);
+  const second = await nodeOfStart(2);
+  const third = cluster.agents.find(({ id }) => id !== first && id !== second)?.id;
+  expect(cluster.servicePids(agentOf(first))).toEqual([]);
+  expect((await call('describe service web')).stdout).toContain(`shop, on ${second}`);
+  const plan = (await call(`plan --lose ${second}`)).stdout;
+  expect(plan.match(new RegExp(`on ${third}, with the app shop`, 'g'))).toHaveLength(2);
 
-  const agent = present(cluster.agents[1], 'there is a second agent');
+  const agent = agentOf(second);
   await agent.kill();
-  await untilWebRunsOn('node-3');
-  expect(seen().slice(4)).toEqual(['db@node-2', 'web@node-2', 'db@node-3', 'web@node-3']);
+  await nodeOfStart(3);
+  expect(seen().slice(4)).toEqual([`db@${second}`, `web@${second}`, `db@${third}`, `web@${third}`]);
   agent.start();
   await cluster.until(
     'the lost node has stopped its replicas',
