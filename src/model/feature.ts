@@ -37,5 +37,5 @@ export function commandSet<Body extends { readonly kind: string }>(
 }
 
 export type CommandsOf<Model> = Model extends { readonly commands: { readonly commandType?: infer Body } }
-  ? Body
+  ? Extract<Body, { readonly kind: string }>
   : never;

@@ -17,8 +17,12 @@ export const mountSchema = z.strictObject({
 /** Entries in one list or map of options. */
 const entriesMax = 128;
 
+/** Not `regex`: it would put lookaheads and Unicode classes into the OpenAPI document, which many tools cannot read. */
 const matching = (pattern: RegExp, message: string): z.ZodString =>
-  z.string().max(1_024).regex(pattern, message);
+  z
+    .string()
+    .max(1_024)
+    .refine((text) => pattern.test(text), message);
 
 const listOf = <T extends z.ZodType>(item: T): z.ZodOptional<z.ZodArray<T>> =>
   z.array(item).max(entriesMax).optional();
@@ -35,7 +39,7 @@ const capabilitySchema = matching(/^[A-Za-z][A-Za-z_]*$/, 'a Linux capability, s
 const lineSchema = z
   .string()
   .max(4_096)
-  .regex(/^[^\0\p{Surrogate}]*$/u, 'it holds NUL or half of a surrogate pair');
+  .refine((text) => !/[\0\p{Surrogate}]/u.test(text), 'it holds NUL or half of a surrogate pair');
 
 const extraHostSchema = z.string().refine((entry) => {
   const [, host, address] = /^([^:]*):(.*)$/.exec(entry) ?? [];
