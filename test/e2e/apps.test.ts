@@ -41,7 +41,8 @@ const nodeOfStart = (count: number): Promise<string> =>
   cluster.until(`web has started ${count} times`, () =>
     seen()
       .filter((line) => line.startsWith('web@'))
-      [count - 1]?.slice('web@'.length),
+      .at(count - 1)
+      ?.slice('web@'.length),
   );
 
 const agentOf = (node: string): Program =>
