@@ -54,7 +54,7 @@ export function Overview(): VNode {
       </div>
       <div class="columns">
         <Panel
-          title="Boxes"
+          title="Nodes"
           aside={<a href="/nodes">{nodes.length > boxesMax ? `All ${nodes.length} nodes` : 'All nodes'}</a>}
         >
           {nodes.length === 0 && <Empty text="No nodes yet: orion agent start" />}
