@@ -4,7 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { devicesMax, isUnlistedDevice } from '../../src/model/scheduling/devices.ts';
 
-/** What a node reports. `root`: where /dev is. */
+/** The devices that a node reports. `root`: where /dev is. */
 export const listDevices = (root = '/'): string[] => {
   const nameOf = (path: string): string => path.slice(join(root, 'dev').length - '/dev'.length);
   const found = findDevices(join(root, 'dev'), (path) => isUnlistedDevice(nameOf(path)));

@@ -1,4 +1,4 @@
-// What the machine offers to workloads: runtime versions, GPUs, disks and devices.
+// Detects the machine's runtime versions, GPUs, disks and devices.
 
 import { delimiter, dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';

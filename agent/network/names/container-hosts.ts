@@ -13,7 +13,7 @@ import { type Hosts, writeHosts } from './hosts-file.ts';
 export class ContainerHosts {
   readonly #engine: Engine;
   readonly #agentId: string;
-  /** What each container has, by its id. */
+  /** The hosts last written to each container, by its id. */
   #written = new Map<string, Hosts>();
 
   constructor(engine: Engine, agentId: string) {

@@ -1,4 +1,4 @@
-// What an agent adds to its machine for the names of services: a route, an nftables table (rules.ts) and lines in /etc/hosts.
+// Sets up the machine for the names of services: a route, an nftables table (rules.ts) and lines in /etc/hosts.
 //
 // M1. Each is marked with a number that follows from the agent's directory, so the agents of one machine leave each other's alone.
 // M2. The route is `local`: the proxy can listen on every address in it, and containers reach these through their gateway.

@@ -1,4 +1,4 @@
-// What an agent detects about its machine besides cores and memory: GPUs, disks, devices and runtimes.
+// Facts that an agent detects about its machine besides cores and memory: GPUs, disks, devices and runtimes.
 
 import { z } from 'zod';
 import { devicesMax } from './devices.ts';

@@ -1,4 +1,4 @@
-// What the options of a container mean, for peers, agents and clients. Loads without zod.
+// Interprets the options of a container, for peers, agents and clients. Loads without zod.
 
 import type { Workload } from '../objects.ts';
 

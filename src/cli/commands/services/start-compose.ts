@@ -1,4 +1,4 @@
-// What `orion start` does for a Compose file besides applying a manifest: it looks at the cluster before the import,
+// Prepares `orion start` for a Compose file: reads the cluster before the import,
 // and stores the secrets and settings that the manifest refers to.
 //
 // S1. Setting a secret replaces the replicas that use it, and its value cannot be read back. So the user's

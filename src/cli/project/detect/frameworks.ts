@@ -1,4 +1,4 @@
-// What the `build` script of a web framework makes: a server, or a static site.
+// Detects the output of a web framework's `build` script: a server, or a static site.
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// What an app of PM2 runs, and where. Follows `verifyConfs` and `prepareAppConf` in PM2's lib/Common.js:
+// The command and directory of a PM2 app. Follows `verifyConfs` and `prepareAppConf` in PM2's lib/Common.js:
 //
 // - A `script` with a space is a line for the shell, and `args` is then ignored.
 // - Any other is a file in `cwd`, or else a program in PATH.

@@ -1,4 +1,4 @@
-// What an imported command needs in order to start, and comments on what a node will lack.
+// Finds the prerequisites of an imported command, and comments on those that a node will lack.
 
 import { existsSync, statSync } from 'node:fs';
 import { basename, join, relative, resolve } from 'node:path';

@@ -1,4 +1,4 @@
-// What new replicas wait for.
+// Decides whether new replicas must wait for other services.
 // W1. The first replicas of a service wait until the services of `dependsOn` are available. Later ones do not: a
 //     restarting database must not keep its clients down. Each run of a job waits.
 // W2. Within an app, the first replica of each revision, and on each node, waits until the current revisions of its

@@ -1,4 +1,4 @@
-// What the steps of the translation share: the app under construction, and its members.
+// The state that the steps of the translation share: the app under construction, and its members.
 
 import type { RandomRecipe } from '../../../../../lib/random-secret.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';

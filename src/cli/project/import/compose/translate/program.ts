@@ -1,4 +1,4 @@
-// What a container runs, and how it is stopped.
+// Translates a container's image, command and stop options.
 
 import { serviceSpecSchema } from '../../../../../model/objects.ts';
 import { shown } from '../../draft.ts';
