@@ -15,7 +15,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { delimiter, join } from 'node:path';
+import { basename, delimiter, join } from 'node:path';
 import { until } from '../../e2e/until.ts';
 
 /** Its root file system is busybox, with a user `app` beside root. */
@@ -128,22 +128,42 @@ export class TestEngine {
     for (const id of (joined.match(/\w+/g) ?? []).toReversed())
       this.podman('rm', '--force', '--time', '0', id);
     this.podman('rm', '--all', '--force', '--time', '0');
-    this.#endMonitors();
+    await this.#endMonitors();
     unmountBelow(this.directory);
     rmSync(this.directory, { recursive: true, force: true });
   }
 
-  /** Podman keeps one for each command that ran in a container, for five minutes, and then looks into its folders. */
-  #endMonitors(): void {
-    for (const pid of readdirSync('/proc').filter((name) => /^\d+$/.test(name))) {
-      try {
-        const [program = '', ...args] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-        const isOurs = program.endsWith('conmon') && args.some((arg) => arg.startsWith(`${this.directory}/`));
-        if (isOurs) process.kill(Number(pid), 'SIGKILL');
-      } catch {
-        // It has ended.
+  /**
+   * Podman keeps a monitor for five minutes after each command in a container. A monitor that exits starts `podman container
+   * cleanup`, which mounts the storage again.
+   */
+  async #endMonitors(): Promise<void> {
+    await until('no process uses the storage of the engine', () => {
+      const monitors = this.#pidsOf('conmon');
+      for (const pid of monitors) {
+        try {
+          process.kill(pid, 'SIGKILL');
+        } catch {
+          // It has exited.
+        }
       }
-    }
+      return monitors.length === 0 && this.#pidsOf('podman').length === 0;
+    });
+  }
+
+  /** The processes of `name` that have a path of this engine as an argument. */
+  #pidsOf(name: string): number[] {
+    return readdirSync('/proc')
+      .filter((entry) => /^\d+$/.test(entry))
+      .filter((pid) => {
+        try {
+          const [program = '', ...args] = readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
+          return basename(program) === name && args.some((arg) => arg.startsWith(`${this.directory}/`));
+        } catch {
+          return false; // It has exited.
+        }
+      })
+      .map(Number);
   }
 
   get #command(): readonly string[] {
