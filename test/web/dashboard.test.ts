@@ -122,10 +122,13 @@ describe.skipIf(!hasChromium)('the dashboard (needs chromium)', () => {
       expect(await overflowOf(zoomed), `at ${path}`).toBeLessThanOrEqual(0);
     }
     await visit(zoomed, '/services/web');
-    const canvas = zoomed.locator('canvas').first();
-    expect(Number(await canvas.getAttribute('height'))).toBe(
-      2 * present((await canvas.boundingBox()) ?? undefined, 'it is shown').height,
+    // Each sample replaces the canvas, so both sizes are read in one turn of the page.
+    const density = await until('a graph is shown', () =>
+      zoomed.evaluate<number | undefined>(
+        `[...document.querySelectorAll('canvas')].map((one) => one.height / one.clientHeight).find(Number.isFinite)`,
+      ),
     );
+    expect(density).toBe(2);
     await button(zoomed, 'Delete').click();
     expect(await violations(zoomed)).toEqual([]);
     await button(zoomed, 'Back').click();
