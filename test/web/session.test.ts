@@ -154,6 +154,7 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     const { token } = await client.createToken({ name: 'dev', role: 'developer' });
     const page = await open('/services', token);
     await see(page, 'talk');
+    await see(page, /^from peer-\d$/); // The page learns the names of peers after the objects.
     await page.keyboard.press('Control+k');
     const field = page.getByRole('dialog').getByRole('combobox');
     for (const line of ['drain node-1', 'delete node/node-1', 'delete peer-2', 'promote peer-2']) {
