@@ -1,6 +1,5 @@
 // Secrets in a locked cluster of real processes: replicas get them, and nothing else ever has them.
 
-import { spawnSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import {
   closeSync,
@@ -82,7 +81,16 @@ function filesWith(directory: string, bytes: string): string[] {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .map((name) => join(directory, name))
     .filter((file) => statSync(file, { throwIfNoEntry: false })?.isFile() === true)
-    .filter((file) => readFileSync(file).includes(bytes));
+    .filter((file) => hasInFile(file, bytes));
+}
+
+function hasInFile(file: string, bytes: string): boolean {
+  try {
+    return readFileSync(file).includes(bytes);
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false; // A temporary file was renamed.
+    throw error;
+  }
 }
 
 /** Processes that the programs of this cluster have started, and those themselves. */
@@ -309,7 +317,7 @@ test('a manifest generates its secret once, even in a race, and export keeps it 
   expect(await run(['diff', '-f', '-'], exported)).toMatchObject({ exitCode: 0, stdout: '' });
   await run(['restart', 'keeper']);
   expect(await seen(2)).toEqual([key, key]);
-  for (const { dataDir } of cluster.peers) expect(spawnSync('grep', ['-rqF', key, dataDir]).status).toBe(1);
+  expect(cluster.peers.flatMap(({ dataDir }) => filesWith(dataDir, key))).toEqual([]);
   expect(cluster.logs()).not.toContain(key);
 
   expect((await run(['secret', 'set', 'key', '--random'])).exitCode).toBe(0);
