@@ -10,6 +10,7 @@ import { present } from '../../../src/lib/assert.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { newBoxKeys } from '../../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../../src/platform/pki/secrets.ts';
+import { freePorts } from '../../e2e/ports.ts';
 import { until } from '../../e2e/until.ts';
 import { agentFor, assigned as assignment, gateway, isPidAlive, script, temporaryDirectory } from '../rig.ts';
 import { handleOf, RuntimeRig, runtimeSuite } from '../runtime-suite.ts';
@@ -112,10 +113,11 @@ describe.skipIf(obstacle !== undefined)(
         { name: 'same', target: 8080 },
       ];
       const rig = new RuntimeRig(make, shell(source, { ports }));
-      const { started } = await rig.start(rig.runtime(), { http: 20_003, same: 20_004 });
+      const [http = 0, same = 0] = await freePorts(2);
+      const { started } = await rig.start(rig.runtime(), { http, same });
       handleOf(started);
       await rig.hasWritten('8080\n');
-      for (const port of [20_003, 20_004]) {
+      for (const port of [http, same]) {
         const answer = await until('it answers', async () =>
           (await fetch(`http://127.0.0.1:${port}/`)).text(),
         );
