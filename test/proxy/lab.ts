@@ -10,6 +10,7 @@ import { readLines } from '../../src/platform/net/lines.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import type { FromProxy, ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { Proxy } from '../../src/proxy/proxy.ts';
+import { freePorts } from '../e2e/ports.ts';
 import { until } from '../e2e/until.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
@@ -77,14 +78,7 @@ export async function startMachine(node: string, attachment: Partial<Attachment>
 }
 
 /** One that nothing uses now. */
-export async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  server.close();
-  await once(server, 'close');
-  return port;
-}
+export const freePort = async (): Promise<number> => present((await freePorts(1))[0], 'a port is free');
 
 /** A program that serves connections at a port of its own. */
 export async function startProgram(
