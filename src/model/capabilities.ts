@@ -37,7 +37,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `mountRules`: it verifies where the mounts of containers resolve.
  * `apps`: it gives the containers of an app a private network, takes `devices` and the container options of level 3, and asks which
  * images are unused.
- * `volumes`: it creates, mounts and deletes volumes.
+ * `volumes`: it creates, mounts and deletes volumes. `copies`: it copies, moves and backs them up.
  */
 const capabilities = [
   'tolerant',
@@ -62,6 +62,7 @@ const capabilities = [
   'mountRules',
   'apps',
   'volumes',
+  'copies',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];

@@ -14,12 +14,14 @@ import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
+import { volumeSpecSchema } from '../../model/volumes/spec-schema.ts';
+import { liveStatusShape, storedStatusShape } from '../../model/volumes/status-schema.ts';
 import { volumeLimits } from './limits.ts';
 
 const volumeSchema = z.strictObject({
   kind: z.literal('Volume').describe('The kind of the object.'),
   metadata: metadataSchema.describe('`owner` is the manifest that created it.'),
-  spec: z.strictObject({}).describe('Always empty.'),
+  spec: volumeSpecSchema.describe('How it is copied, failed over and backed up.'),
   status: z
     .strictObject({
       phase: z
@@ -30,6 +32,8 @@ const volumeSchema = z.strictObject({
       node: z.string().optional().describe('The node that has it. Absent while it is pending.'),
       epoch: z.int().min(0).describe('Increases whenever it gets a node.'),
       usedBy: z.array(z.string()).describe('The services that mount it, and the jobs as `job/NAME`.'),
+      ...storedStatusShape,
+      ...liveStatusShape,
     })
     .describe('The observed state.'),
 });

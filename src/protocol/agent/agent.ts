@@ -22,6 +22,7 @@ import { logSelectionSchema } from './log-selection.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 import { tunnelRequestSchema } from './tunnel.ts';
 import { diskSchema, measuredReplicaSchema, nodeHistorySchema, replicaHistorySchema } from './usage.ts';
+import { volumeOrdersShape, volumeStateShape } from './volume-orders.ts';
 
 /** Rises when a message changes its meaning; both ends name theirs and the gateway refuses one it does not speak. */
 export const agentProtocolVersion = 1;
@@ -132,6 +133,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     created: z.array(volumeEpochSchema),
     removed: z.array(volumeIdSchema),
   }),
+  /** Only to peers with `copies`. Sent on each connection, and after a change. */
+  z.strictObject({ type: z.literal('volumes.state'), ...volumeStateShape }),
   /** Only to peers with `apps`: its devices differ from those of its hello. If a service is affected, the leader asks for a new hello. */
   z.strictObject({ type: z.literal('devices'), devices: machineFactsSchema.shape.devices.unwrap() }),
   /** Only to peers with `apps`: images that the agent has pulled, and would remove. */
@@ -280,6 +283,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
   /** To agents with `volumes`: all deleted volumes whose data the node may still have. */
   z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
+  /** To agents with `copies`, after the assignments of the same change. */
+  z.strictObject({ type: z.literal('volumes.orders'), version: setVersionSchema, ...volumeOrdersShape }),
   /** Response to `images.ask`, unless the cluster needs them all. */
   z.strictObject({ type: z.literal('images.unused'), ids: z.array(z.string()) }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),

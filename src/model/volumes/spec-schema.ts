@@ -1,0 +1,70 @@
+// How a volume is copied, failed over and backed up. Absent fields have the defaults of policy.ts.
+
+import { z } from 'zod';
+import { nameSchema } from '../name-schema.ts';
+
+const kept = (what: string): z.ZodOptional<z.ZodInt> =>
+  z.int().min(0).max(1_000).optional().describe(`Keeps the last backup of this many ${what}.`);
+
+export const backupSpecSchema = z.strictObject({
+  to: nameSchema.describe('Name of a backup target.'),
+  schedule: z.string().max(200).optional().describe('A cron expression. Default: "0 3 * * *".'),
+  keep: z
+    .strictObject({ daily: kept('days'), weekly: kept('weeks'), monthly: kept('months') })
+    .optional()
+    .describe('Retention. Default: 7 daily, 4 weekly and 6 monthly backups.'),
+  test: z
+    .strictObject({
+      schedule: z.string().max(200).optional().describe('A cron expression. Absent: only on request.'),
+      command: z
+        .array(z.string().max(4_096))
+        .min(1)
+        .max(64)
+        .optional()
+        .describe('Runs in the restored service, and must succeed. Absent: its health check.'),
+    })
+    .optional()
+    .describe('Starts the service on the restored data, in isolation, and checks it.'),
+});
+
+export const volumeSpecSchema = z.strictObject({
+  copies: z.int().min(0).max(4).optional().describe('Number of copies on other nodes. Default: 1.'),
+  everySeconds: z
+    .int()
+    .min(2)
+    .max(86_400)
+    .optional()
+    .describe('Time between copies, stretched so that pauses take at most 2 % of the time. Default: 60.'),
+  pauseSeconds: z
+    .number()
+    .min(0.1)
+    .max(60)
+    .optional()
+    .describe('The longest pause of its services. A copy that needs more is given up. Default: 5.'),
+  megabytesPerSecond: z.number().min(0.1).optional().describe('Rate limit of each transfer. Default: 50.'),
+  failover: z
+    .union([
+      z.literal('manual'),
+      z.strictObject({
+        afterSeconds: z.int().min(10).max(86_400).describe('How long its node must be silent.'),
+        maxAgeSeconds: z.int().min(1).describe('The most seconds of writes that may be lost.'),
+      }),
+    ])
+    .optional()
+    .describe('What happens when its node is down. Default: manual.'),
+  exclude: z
+    .array(z.string().min(1).max(4_096))
+    .max(64)
+    .optional()
+    .describe('Paths in the volume that copies and backups leave out. A move takes them along.'),
+  keepBeforeRollout: z
+    .int()
+    .min(0)
+    .max(10)
+    .optional()
+    .describe('Number of rollouts whose previous data is kept on the node. Default: 1.'),
+  backup: backupSpecSchema.optional().describe('Off-site backups by restic. Absent: none.'),
+});
+
+export type VolumeSpec = z.infer<typeof volumeSpecSchema>;
+export type BackupSpec = z.infer<typeof backupSpecSchema>;

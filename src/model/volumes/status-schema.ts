@@ -1,0 +1,161 @@
+// The status of a volume. The log has what decides where it may run. What changes with every copy is only in the leader's memory.
+//
+// A *group* is the ready volumes of one node that a service or an app ties together. They share one pause, their holders, and
+// every move and failover. The *owner* is their node. A *holder* is another node that keeps a copy.
+
+import { z } from 'zod';
+
+const time = z.iso.datetime();
+
+export const generationSchema = z.strictObject({
+  epoch: z.int().min(1).describe('The epoch of the volume in which it was made.'),
+  number: z.int().min(1).describe('Increases with each changed copy in an epoch.'),
+  time: time.describe('The last moment at which the volume is known to have had exactly this data.'),
+});
+
+/** What the owner makes the volume's directory from, once for each epoch. It first sets any other directory of that name aside. */
+export const originSchema = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('copy').describe('Its copy, which must be this generation or a later one.'),
+    generation: generationSchema.omit({ time: true }).describe('The generation.'),
+  }),
+  z.strictObject({
+    kind: z.literal('staged').describe('The directory that a restore or an import has prepared.'),
+    operation: z.string().describe('The id of that operation.'),
+  }),
+  z.strictObject({
+    kind: z.literal('directory').describe('The directory that it has, after a restore of the cluster.'),
+    epoch: z.int().min(1).describe('The epoch in its marker.'),
+  }),
+]);
+
+/** The data that a restore or an import puts into a volume. */
+export const dataSourceSchema = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('path').describe('A directory of the node.'),
+    path: z.string().max(4_096).describe('Its absolute path.'),
+  }),
+  z.strictObject({
+    kind: z.literal('docker').describe('A volume of the container engine.'),
+    volume: z.string().max(255).describe('Its name.'),
+  }),
+  z.strictObject({
+    kind: z.literal('kept').describe('Data that the node has kept or set aside.'),
+    volume: z.string().max(253).describe('The volume that had it.'),
+    id: z.string().max(128).describe('Its id in the history.'),
+  }),
+  z.strictObject({
+    kind: z.literal('backup').describe('A backup.'),
+    volume: z.string().max(253).describe('The volume that was backed up.'),
+    target: z.string().max(253).describe('The backup target.'),
+    snapshot: z.string().max(64).describe("restic's id of the snapshot."),
+  }),
+]);
+
+/** All volumes of a group have the same id, kind, node and step. It ends with the commit of a new epoch, or changes nothing. */
+export const operationSchema = z.strictObject({
+  id: z.string().describe('Its id.'),
+  kind: z.enum(['move', 'restore', 'import']).describe('What it does.'),
+  to: z.string().describe('The node that gets the volume.'),
+  step: z
+    .enum(['preparing', 'stopping', 'finishing'])
+    .describe(
+      'preparing: its services run while the data is brought; stopping: they stop; finishing: the rest is copied.',
+    ),
+  since: time.describe('When the step began.'),
+  source: dataSourceSchema.optional().describe('Of a restore or an import.'),
+});
+
+const taskKindSchema = z.enum(['copy', 'backup', 'test']);
+
+export const taskSchema = z.strictObject({
+  id: z.string().describe('Its id.'),
+  kind: taskKindSchema.describe('What it does.'),
+  node: z.string().describe('The node that does it.'),
+  since: time.describe('When it was requested.'),
+});
+
+export const resultSchema = z.strictObject({
+  id: z.string().describe('The id of the task or operation.'),
+  kind: z.enum([...taskKindSchema.options, ...operationSchema.shape.kind.options]).describe('What it did.'),
+  time: time.describe('When it ended.'),
+  error: z.string().max(4_096).optional().describe('Why it failed. Absent: it succeeded.'),
+});
+
+export const progressSchema = z.strictObject({
+  id: z.string().optional().describe('The id of the task or operation. Absent: a regular copy.'),
+  activity: z.string().max(200).describe('What happens now, such as "sending to node-2".'),
+  doneBytes: z.number().min(0).optional().describe('Bytes so far.'),
+  totalBytes: z.number().min(0).optional().describe('Bytes in all, if that is known.'),
+});
+
+export const copyMethodSchema = z.enum(['snapshot', 'reflink', 'quiet', 'pause']);
+
+export const pauseSchema = z.strictObject({
+  time: time.describe('When the last changed copy was made.'),
+  milliseconds: z.number().min(0).describe('How long its services were paused for it.'),
+  method: copyMethodSchema.describe('How it was made. quiet: no file changed while it was read.'),
+});
+
+/** Data on a node that is neither the volume nor a current copy. */
+export const keptSchema = z.strictObject({
+  id: z.string().max(128).describe('Its id on its node.'),
+  reason: z
+    .enum(['rollout', 'failover', 'replaced'])
+    .describe(
+      'It is from before a rollout, was set aside after a failover, or was replaced by a restore or import.',
+    ),
+  time: time.describe('The moment that its data shows.'),
+  path: z.string().max(4_096).describe('Its directory.'),
+});
+
+/** In the log. */
+export const storedStatusShape = {
+  holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
+  origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
+  fence: z
+    .strictObject({
+      id: z.string().describe('Changes whenever the node must acknowledge again.'),
+      acknowledged: z.boolean().describe('The node stops its services when it is cut off.'),
+    })
+    .optional()
+    .describe('Only with automatic failover, which needs the acknowledgement.'),
+  operation: operationSchema.optional().describe('The move, restore or import in progress.'),
+  tasks: z.array(taskSchema).optional().describe('Requested copies, backups and tests, one of each at most.'),
+  results: z.array(resultSchema).optional().describe('How the last task or operation of each kind ended.'),
+  backup: z
+    .strictObject({
+      time: time.describe('The moment that its data shows.'),
+      snapshot: z.string().describe("restic's id of the snapshot."),
+      sizeBytes: z.number().min(0).describe('The size of its files.'),
+    })
+    .optional()
+    .describe('The last successful backup.'),
+  test: z
+    .strictObject({ time: time.describe('When it ended.') })
+    .optional()
+    .describe('The last successful restore test.'),
+};
+
+/** Added to reads by the leader, from the reports of agents. Not in watches. */
+export const liveStatusShape = {
+  copies: z
+    .array(generationSchema.extend({ node: z.string().describe('The node that has it.') }))
+    .optional()
+    .describe('The whole copies on other nodes, newest first.'),
+  sizeBytes: z.number().min(0).optional().describe('The size of its files.'),
+  bytesPerDay: z.number().min(0).optional().describe('What its copies write to each holder.'),
+  pause: pauseSchema.optional().describe('The last changed copy.'),
+  progress: progressSchema.optional().describe('The work in progress.'),
+  warnings: z.array(z.string()).optional().describe('What puts its data at risk now.'),
+};
+
+export type Generation = z.infer<typeof generationSchema>;
+export type Origin = z.infer<typeof originSchema>;
+export type DataSource = z.infer<typeof dataSourceSchema>;
+export type VolumeOperation = z.infer<typeof operationSchema>;
+export type VolumeTask = z.infer<typeof taskSchema>;
+export type VolumeResult = z.infer<typeof resultSchema>;
+export type Progress = z.infer<typeof progressSchema>;
+export type CopyMethod = z.infer<typeof copyMethodSchema>;
+export type Kept = z.infer<typeof keptSchema>;

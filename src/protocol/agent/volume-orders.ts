@@ -1,0 +1,91 @@
+// What the leader tells an agent about volumes, and what the agent reports (capability `copies`).
+//
+// O1. Both messages are complete, so the newest one is enough. Each side repeats its own on every connection.
+// O2. An agent never removes data because orders no longer mention it, only for `discard` or `volumes.remove`.
+// O3. A holder takes generations only from the owner and in the epoch that its orders name.
+// O4. An agent reports the result of a task or step until its orders no longer have it. Doing one twice is harmless.
+
+import { z } from 'zod';
+import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
+import {
+  generationSchema,
+  keptSchema,
+  operationSchema,
+  originSchema,
+  pauseSchema,
+  progressSchema,
+} from '../../model/volumes/status-schema.ts';
+
+const listMax = 4_096;
+
+/** Sent to the owner, to each holder, and to the target of an operation. */
+const groupOrderSchema = z.strictObject({
+  owner: z.string(),
+  volumes: z.array(
+    volumeEpochSchema.extend({
+      /** False with `copies: 0`: only a move transfers it. */
+      isCopied: z.boolean(),
+      exclude: z.array(z.string()),
+      keepBeforeRollout: z.int(),
+      origin: originSchema.optional(),
+      operation: operationSchema.optional(),
+    }),
+  ),
+  /** With the target of a move. `port` is absent until that node has reported it. */
+  holders: z.array(z.strictObject({ node: z.string(), address: z.string(), port: z.int().optional() })),
+  /** The strictest values of its volumes. */
+  everySeconds: z.number(),
+  pauseSeconds: z.number(),
+  megabytesPerSecond: z.number(),
+  /** The owner acknowledges it once all that mounts these volumes durably has `onIsolation: stop`. */
+  fence: z.string().optional(),
+  /** Ids of requested copies. Each ends when all holders have a generation that began after the request. */
+  copyTasks: z.array(z.string()),
+});
+
+export const volumeOrdersShape = {
+  groups: z.array(groupOrderSchema),
+  /** Copies that are no longer needed, unless they are newer than `epoch`. */
+  discard: z.array(volumeEpochSchema),
+};
+
+export const volumeStateShape = {
+  /** Where this node receives copies. Absent: it does not listen. */
+  port: z.int().min(1).max(65_535).optional(),
+  /** Every volume directory with a marker, whether the cluster knows it or not. */
+  directories: z
+    .array(
+      volumeEpochSchema.extend({
+        sizeBytes: z.number().min(0).optional(),
+        bytesPerDay: z.number().min(0).optional(),
+        pause: pauseSchema.optional(),
+      }),
+    )
+    .max(listMax),
+  /** Volumes that it should own, but has no directory for and cannot make one from their origin. */
+  missing: z.array(volumeEpochSchema).max(listMax),
+  /** Every whole copy. */
+  copies: z.array(volumeIdSchema.extend({ generation: generationSchema })).max(listMax),
+  kept: z.array(keptSchema.extend(volumeIdSchema.shape)).max(listMax),
+  /** The acknowledged ones. */
+  fences: z.array(z.string().max(128)).max(listMax),
+  progress: z.array(progressSchema.extend({ uid: z.string() })).max(listMax),
+  warnings: z.array(z.strictObject({ uid: z.string(), message: z.string().max(4_096) })).max(listMax),
+  /** O4, for each volume of the task or operation. */
+  results: z
+    .array(
+      z.strictObject({
+        uid: z.string(),
+        id: z.string().max(128),
+        step: operationSchema.shape.step.optional(),
+        error: z.string().max(4_096).optional(),
+        /** Of a copy or a move: what the holders now have. After `finishing`, the final data. */
+        generation: generationSchema.optional(),
+      }),
+    )
+    .max(listMax),
+};
+
+export type GroupOrder = z.infer<typeof groupOrderSchema>;
+export type VolumeOrders = z.infer<z.ZodObject<typeof volumeOrdersShape>>;
+export type VolumeState = z.infer<z.ZodObject<typeof volumeStateShape>>;
