@@ -1,0 +1,83 @@
+// The history of a volume, and the requests that put data into one.
+
+import { z } from 'zod';
+import { nameSchema } from '../name-schema.ts';
+import { keptSchema } from './status-schema.ts';
+
+const entryShape = {
+  id: z.string().describe('Identifies it among the entries of this volume.'),
+  time: z.iso.datetime().describe('The moment that its data shows.'),
+};
+
+const node = z.string().describe('The node that has it.');
+
+const historyEntrySchema = z.discriminatedUnion('kind', [
+  z.strictObject({
+    kind: z.literal('copy').describe('A copy. The next one replaces it.'),
+    ...entryShape,
+    node,
+  }),
+  z.strictObject({
+    kind: z.literal('backup').describe('A backup.'),
+    ...entryShape,
+    target: z.string().describe('The backup target that has it.'),
+  }),
+  z.strictObject({
+    kind: z.literal('kept').describe('Data that a node has kept or set aside.'),
+    ...keptSchema.shape,
+    ...entryShape,
+    node,
+  }),
+]);
+
+export const volumeHistorySchema = z.strictObject({
+  entries: z.array(historyEntrySchema).describe('Newest first.'),
+  warnings: z.array(z.string()).describe('Why entries may be missing.'),
+});
+
+export const restoreBodySchema = z.strictObject({
+  at: z
+    .string()
+    .min(1)
+    .max(400)
+    .optional()
+    .describe(
+      'The id of an entry of the history, or an RFC 3339 time for the newest entry at or before it. Absent: the newest backup.',
+    ),
+  as: nameSchema.optional().describe('Restores into a new volume of this name. Absent: replaces the data.'),
+});
+
+export const restoreStartedSchema = z.strictObject({
+  id: z.string().describe('The id of the operation, which `status.results` of the volume has when it ends.'),
+  volume: z.string().describe('The volume that gets the data.'),
+  entry: historyEntrySchema.describe('What is restored.'),
+});
+
+export const importBodySchema = z.strictObject({
+  node: nameSchema.describe('The node that has the data.'),
+  source: z
+    .discriminatedUnion('kind', [
+      z.strictObject({
+        kind: z.literal('path').describe('A directory of the node.'),
+        path: z
+          .string()
+          .max(4_096)
+          .regex(/^\/[^\0]*$/, 'must be an absolute path')
+          .describe('Its absolute path.'),
+      }),
+      z.strictObject({
+        kind: z.literal('docker').describe('A volume of Docker or Podman.'),
+        volume: z
+          .string()
+          .regex(/^[A-Za-z0-9][\w.-]{0,254}$/, 'must be the name of a volume of Docker or Podman')
+          .describe('Its name.'),
+      }),
+    ])
+    .describe('The data. It is only read.'),
+});
+
+export type HistoryEntry = z.infer<typeof historyEntrySchema>;
+export type VolumeHistory = z.infer<typeof volumeHistorySchema>;
+export type RestoreBody = z.infer<typeof restoreBodySchema>;
+export type RestoreStarted = z.infer<typeof restoreStartedSchema>;
+export type ImportBody = z.infer<typeof importBodySchema>;
