@@ -290,6 +290,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.keep': (message) => logs.pruneRuns(message),
       'logs.remove': (message) => logs.pruneRuns(message),
       'volumes.remove': (message) => volumes.onDeleted(message.volumes),
+      'volumes.orders': () => undefined,
       shutdown: () => departure.onAcknowledged(),
     },
     onAcknowledged: (sentSeconds) => lease.renew(sentSeconds),

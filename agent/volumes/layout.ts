@@ -1,0 +1,120 @@
+// The data in `volumes/` that is not a live volume (directories.ts has those). It is on the same file system, so that a rename turns
+// one into the other, and only the agent can enter it.
+//
+//   .copies/UID/           the copy of another node's volume
+//   .sending/UID.EPOCH/    the copier's index and spool for a volume of this node
+//   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
+//   .kept/ID/              kept.json and data/: from before a rollout, or set aside
+//   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
+//
+// Y1. Staged and kept data appears and disappears with one rename, so what is there is whole.
+
+import { randomUUID } from 'node:crypto';
+import * as fs from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { z } from 'zod';
+import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
+import { type Kept, keptSchema } from '../../src/model/volumes/status-schema.ts';
+import { isErrno, readWhole, writeWhole } from '../files.ts';
+import { removeAll, syncDirectory } from './directories.ts';
+import { dataName, isDiskMissing, volumesDirectoryOf } from './paths.ts';
+
+export type Area = 'copies' | 'sending' | 'staged' | 'kept' | 'scratch';
+
+const keptName = 'kept.json';
+
+const keptRecordSchema = z.object({
+  ...volumeIdSchema.shape,
+  ...keptSchema.pick({ reason: true, time: true }).shape,
+});
+
+export type KeptRecord = z.infer<typeof keptRecordSchema>;
+
+export class VolumeLayout {
+  readonly #root: string;
+
+  constructor(agentDirectory: string) {
+    this.#root = volumesDirectoryOf(agentDirectory);
+  }
+
+  /** Without links. Creates nothing. */
+  pathOf(area: Area, entry = ''): string {
+    return join(fs.existsSync(this.#root) ? fs.realpathSync(this.#root) : this.#root, `.${area}`, entry);
+  }
+
+  /** Like {@link pathOf}, but creates the area. Throws if the disk of the volumes is missing. */
+  prepare(area: Area, entry = ''): string {
+    if (isDiskMissing(this.#root))
+      throw new Error(`the target of the link ${this.#root} is missing: mount its disk`);
+    if (fs.mkdirSync(this.pathOf(area), { recursive: true, mode: 0o700 }) !== undefined) {
+      syncDirectory(this.#root);
+      syncDirectory(dirname(this.#root));
+    }
+    return this.pathOf(area, entry);
+  }
+
+  entriesOf(area: Area): string[] {
+    try {
+      return fs.readdirSync(this.pathOf(area));
+    } catch (error) {
+      if (isErrno(error, 'ENOENT', 'ENOTDIR')) return [];
+      throw error;
+    }
+  }
+
+  /** The entry in `staged` for the origin `id` of a volume. */
+  stagedOf({ uid }: VolumeId, id: string): string {
+    return this.pathOf('staged', `${uid}.${encodeURIComponent(id)}`);
+  }
+
+  /** Runs `work` with a new, empty directory, and removes what is left of it. */
+  async withScratch<Result>(work: (directory: string) => Promise<Result>): Promise<Result> {
+    const directory = fs.mkdtempSync(this.prepare('scratch', 'work-'));
+    try {
+      return await work(directory);
+    } finally {
+      await removeAll(directory);
+    }
+  }
+
+  /** Y1. Durable when it returns. */
+  move(from: string, area: Area, entry: string): void {
+    const to = this.prepare(area, entry);
+    fs.renameSync(from, to);
+    syncDirectory(dirname(to));
+    syncDirectory(dirname(from));
+  }
+
+  /** Y1. `path` is gone when this returns; the promise is for its files. */
+  discard(path: string): Promise<void> {
+    if (!fs.existsSync(path)) return Promise.resolve();
+    const entry = `discarded-${randomUUID()}`;
+    this.move(path, 'scratch', entry);
+    return removeAll(this.pathOf('scratch', entry));
+  }
+
+  /** Y1. Turns `directory`, which has a durable `data`, into kept data. */
+  keep(directory: string, record: KeptRecord): void {
+    writeWhole(join(directory, keptName), record);
+    fs.chmodSync(directory, 0o700);
+    this.move(directory, 'kept', `${record.name.slice(0, 63)}-${record.reason}-${randomUUID().slice(0, 8)}`);
+  }
+
+  /** Newest first. `path` has the files; its parent is the entry to discard. An entry without a valid record is left out. */
+  kept(): (Kept & VolumeId)[] {
+    return this.entriesOf('kept')
+      .flatMap((entry) => keptIn(this.pathOf('kept', entry)))
+      .toSorted((a, b) => b.time.localeCompare(a.time));
+  }
+}
+
+function keptIn(directory: string): (Kept & VolumeId)[] {
+  try {
+    const record = readWhole(join(directory, keptName), keptRecordSchema);
+    return record === undefined
+      ? []
+      : [{ ...record, id: basename(directory), path: join(directory, dataName) }];
+  } catch {
+    return [];
+  }
+}

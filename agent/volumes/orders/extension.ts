@@ -1,0 +1,60 @@
+// How restores, imports, backups and the like use the volumes of a node. agent/components.ts lists the extensions.
+
+import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { DataSource, Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type { VolumeLayout } from '../layout.ts';
+import type { JobInput, JobName, JobOutput } from '../replication/jobs.ts';
+
+export interface Work {
+  /** Aborted when the work is not wanted any more, or the agent stops. */
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: Omit<Progress, 'id'>) => void;
+}
+
+/** One volume at one point in time. */
+export interface HeldGeneration extends VolumeId {
+  /** Its files, without the excluded ones. Read only. */
+  readonly data: string;
+  readonly generation: Generation;
+}
+
+export interface VolumeHost {
+  readonly layout: VolumeLayout;
+  /** The last accepted ones, also those of an earlier agent. */
+  orders(): VolumeOrders;
+  /** Runs a job in the copier process, which starts if needed. Rejects if that process dies. */
+  run<Name extends JobName>(name: Name, input: JobInput<Name>, work: Work): Promise<JobOutput<Name>>;
+  /**
+   * Runs `read` with volumes of one group at one point in time: this node's copies if it is a holder, or a new local generation if
+   * it is the owner. The directories do not change meanwhile. Rejects, and aborts the signal of `read`, if they had to be released
+   * early, as for a failover.
+   */
+  withGenerations<Result>(
+    volumes: readonly VolumeId[],
+    work: Work,
+    read: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result>;
+  /** The state of an extension, or the kept data, has changed. */
+  onChange(): void;
+}
+
+/** The data of a restore or an import. */
+export interface Staging extends Work {
+  readonly volume: VolumeEpoch;
+  readonly source: DataSource;
+  /** Does not exist yet. The extension creates it with the volume's files; the caller syncs it, and reports the step. */
+  readonly data: string;
+}
+
+export type ExtensionState = Partial<Pick<VolumeState, 'progress' | 'warnings' | 'results'>>;
+
+export interface VolumeExtension {
+  /** Returns undefined for a source that is not its own. Rejects with a message for the user. */
+  stage?(staging: Staging): Promise<void> | undefined;
+  /** Called with each order of a leader. */
+  onOrders?(orders: VolumeOrders): void;
+  /** Added to the node's report. */
+  state?(): ExtensionState;
+  close?(): void;
+}

@@ -1,0 +1,28 @@
+// The work that the agent hands to the copier process, because it needs much CPU time or blocks. Inputs and outputs are JSON.
+
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import type { VolumeLayout } from '../layout.ts';
+import type { Work } from '../orders/extension.ts';
+
+export interface JobContext extends Work {
+  readonly layout: VolumeLayout;
+  readonly log: Log;
+  /**
+   * Copies volumes of one group that this node owns, at one point in time and without their excluded paths, to `directory/UID/data`.
+   * Pauses their services if it must. The files are durable afterwards.
+   */
+  copyLocally(volumes: readonly VolumeId[], directory: string): Promise<Pick<Generation, 'time'>>;
+}
+
+export const jobs = {
+  copyLocally: (
+    { volumes, directory }: { readonly volumes: readonly VolumeId[]; readonly directory: string },
+    context: JobContext,
+  ) => context.copyLocally(volumes, directory),
+} satisfies Record<string, (input: never, context: JobContext) => Promise<unknown>>;
+
+export type JobName = keyof typeof jobs;
+export type JobInput<Name extends JobName> = Parameters<(typeof jobs)[Name]>[0];
+export type JobOutput<Name extends JobName> = Awaited<ReturnType<(typeof jobs)[Name]>>;
