@@ -45,8 +45,8 @@ const groupOrderSchema = z.strictObject({
 
 export const volumeOrdersShape = {
   groups: z.array(groupOrderSchema),
-  /** Copies that are no longer needed, unless they are newer than `epoch`. */
-  discard: z.array(volumeEpochSchema),
+  /** Copies that are no longer needed, unless they are newer than `epoch`. A directory of an earlier epoch is set aside. */
+  discard: z.array(volumeEpochSchema.extend({ origin: originSchema.optional() })),
 };
 
 export const volumeStateShape = {
