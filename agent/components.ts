@@ -55,6 +55,7 @@ import { UsageMeter } from './usage/meter.ts';
 import { openMemoryDirectory } from './users/memory-directory.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
+import { Pausing } from './volumes/pausing/pausing.ts';
 import { Volumes } from './volumes/volumes.ts';
 
 export type Components = Awaited<ReturnType<typeof createComponents>>;
@@ -134,6 +135,13 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   };
   const lookups = new LookupProcess();
   const resolver = new Resolver({ ask: (name) => lookups.ask(name), clock: systemClock });
+  const pausing: Pausing = new Pausing({
+    directory: directory.path,
+    agentId,
+    cgroups,
+    assigned: () => supervisor.assigned,
+    running: () => supervisor.running,
+  });
   const hooks = new Hooks({
     directory: directory.path,
     agentId,
@@ -147,6 +155,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     masking,
     runtimes,
     machine,
+    pausing,
     log,
   });
   const sources = new Sources({
@@ -171,7 +180,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   });
   const ports = new PortBook();
   const healthFiles = new HealthFiles(directory.path, log);
-  const shared = { runtimes, lease, ports, logs, records, healthFiles };
+  const shared = { runtimes, lease, ports, logs, records, healthFiles, pausing };
   const supervisor = new Supervisor({
     ...shared,
     steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources, volumes, names }),
@@ -225,6 +234,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     security: () => credentials.current,
     lookup: resolver.lookup,
     liveOf: (assignmentId) => supervisor.liveOf(assignmentId),
+    pausing,
     log,
   });
   const imageCleanup = new ImageCleanup({
@@ -334,6 +344,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     inventory,
     imageCleanup,
     cgroups,
+    pausing,
     eventLoops,
     secrets,
     masking,

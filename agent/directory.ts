@@ -5,6 +5,7 @@
 //   peers.json     the last known addresses of peers
 //   desired.json   the last accepted set of assignments
 //   hooks.json     the hook runs that this agent has started, and their results
+//   pauses/        what a pause has frozen, while it lasts (volumes/pausing/guard.ts)
 //   replicas/      each assignment's record, and the run file that its shim writes
 //   sources/       service files that the cluster distributes (sources/versions.ts)
 //   volumes/       the data of volumes (volumes/directories.ts)

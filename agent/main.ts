@@ -110,6 +110,7 @@ async function shutDown(agent: Components): Promise<void> {
 }
 
 function close(agent: Components): void {
+  agent.pausing.close();
   agent.inventory.close();
   agent.imageCleanup.close();
   agent.renewal.stop();

@@ -8,6 +8,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import type { HealthFiles } from './health-files.ts';
 import { portProbeOf, probeOf, type Running } from './probes.ts';
+import type { PausedTime } from './repeated-check.ts';
 import { ReplicaHealth, type HealthReport } from './replica-health.ts';
 
 export interface HealthChecksOptions {
@@ -17,6 +18,7 @@ export interface HealthChecksOptions {
   readonly fraction: () => number;
   /** Whether requests wait for the first replica of a service. */
   readonly isWaking: (service: string) => boolean;
+  readonly pausedTimeOf: (assignmentId: string) => PausedTime;
   /** The report on an assignment has changed. */
   readonly onReport: (assignmentId: string) => void;
   /** The process must be restarted. `message` says what failed. */
@@ -41,7 +43,7 @@ export class HealthChecks {
   }
 
   begin(checked: CheckedProcess): void {
-    const { files, clock, fraction, isWaking, onReport, onUnhealthy } = this.#options;
+    const { files, clock, fraction, isWaking, pausedTimeOf, onReport, onUnhealthy } = this.#options;
     const { assigned, process, startedAt, isAdopted } = checked;
     const { assignmentId, health } = assigned;
     this.end(assignmentId);
@@ -51,6 +53,7 @@ export class HealthChecks {
       clock,
       fraction,
       isAwaited: () => isWaking(assigned.service),
+      pausedTime: () => pausedTimeOf(assignmentId),
       probeOf: (check) => probeOf(check, checked),
       portProbe: portProbeOf(checked),
       imageCheck: checked.runtime.healthcheckOf?.(assigned),

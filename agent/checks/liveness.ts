@@ -25,12 +25,13 @@ export class Liveness {
   #hasPassed: boolean;
 
   constructor(options: LivenessOptions) {
-    const { check, probe, clock, fraction, countsFromMs } = options;
+    const { check, probe, clock, fraction, pausedTime, countsFromMs } = options;
     const { everyMs, timeoutMs, failures, successes } = paceOf(check);
     this.#hasPassed = options.hasPassed;
     this.#repeated = new RepeatedCheck({
       probe,
       clock,
+      pausedTime,
       firstMs: fraction() * everyMs,
       everyMs,
       timeoutMs,

@@ -60,7 +60,7 @@ export class Readiness {
 
   // R1
   #repeat({ of: check, probe }: NonNullable<ReadinessOptions['check']>): void {
-    const { clock, fraction, isAwaited, eagerMsMax } = this.#options;
+    const { clock, fraction, isAwaited, pausedTime, eagerMsMax } = this.#options;
     const { timeoutMs, failures, successes, ...pace } = paceOf(check);
     const isMessage = check.message !== undefined;
     const everyMs = isMessage ? messageEveryMs : pace.everyMs;
@@ -73,6 +73,7 @@ export class Readiness {
       everyMs,
       timeoutMs,
       isAwaited,
+      pausedTime,
       eagerMsMax,
       isEager: () => this.#ready === false && results.passes === 0,
       onResult: (response) => {

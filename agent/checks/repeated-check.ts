@@ -5,6 +5,8 @@
 //     After that they run every `everyMs`.
 // K3. A check whose period is a multiple of `gridMs` is aligned to that grid. Many checks then share one wake-up of the agent,
 //     which costs more than a probe.
+// K4. No probe starts while the replica is paused for a copy of its volumes, and a failure that overlapped a pause does not count.
+//     A second one in a row counts if pauses took little of its time, or frequent pauses would hide a replica that hangs.
 
 import type { Clock } from '../../src/lib/clock.ts';
 import { type Check, checkDefaults } from '../../src/model/services/health.ts';
@@ -18,12 +20,23 @@ const awaited = { pauseMs: 10, forMs: 60_000 };
 /** K3, in milliseconds. */
 const gridMs = 100;
 
+/** K4: the share of a probe's time from which pauses excuse every failure. */
+const pausedShareMin = 0.1;
+
+export interface PausedTime {
+  readonly isPaused: boolean;
+  /** The sum of the replica's pauses, up to now. */
+  readonly totalMs: number;
+}
+
 export interface CheckTime {
   readonly clock: Clock;
   /** A random number in `[0, 1)`, which spreads the checks of many replicas. */
   readonly fraction: () => number;
   /** Whether requests wait for the replica. Default: none do. */
   readonly isAwaited?: (() => boolean) | undefined;
+  /** K4. Default: it is never paused. */
+  readonly pausedTime?: (() => PausedTime) | undefined;
 }
 
 /** The timing of a check, with defaults. */
@@ -41,7 +54,7 @@ export const paceOf = (
   successes: check.successes ?? checkDefaults.successes,
 });
 
-export interface RepeatedCheckOptions extends Pick<CheckTime, 'isAwaited'> {
+export interface RepeatedCheckOptions extends Pick<CheckTime, 'isAwaited' | 'pausedTime'> {
   readonly probe: Probe;
   readonly clock: Clock;
   readonly firstMs: number;
@@ -58,6 +71,8 @@ export class RepeatedCheck {
   readonly #beganMs: number;
   #cancel: () => void;
   #isStopped = false;
+  /** K4: the last failure did not count. */
+  #wasExcused = false;
 
   constructor(options: RepeatedCheckOptions) {
     this.#options = options;
@@ -72,14 +87,22 @@ export class RepeatedCheck {
   }
 
   #ask(): void {
-    const { probe, clock, timeoutMs } = this.#options;
+    const { probe, clock, timeoutMs, pausedTime } = this.#options;
+    const before = pausedTime?.();
+    if (before?.isPaused === true) {
+      this.#cancel = clock.after(gridMs, () => this.#ask());
+      return;
+    }
     const askedMs = clock.monotonicMs();
     let isOpen = true;
     const settle = (response: Answer): void => {
       if (!isOpen) return;
       isOpen = false;
       cancelTimeout();
-      this.#onResult(response, askedMs);
+      const pausedMs = (pausedTime?.().totalMs ?? 0) - (before?.totalMs ?? 0);
+      const allowedMs = this.#wasExcused ? pausedShareMin * (clock.monotonicMs() - askedMs) : 0;
+      this.#wasExcused = !response.passed && pausedMs > allowedMs;
+      this.#onResult(this.#wasExcused ? { ...response, isInconclusive: true } : response, askedMs);
     };
     const cancelQuestion = probe.ask(settle);
     const cancelTimeout = clock.after(timeoutMs, () => {

@@ -133,7 +133,7 @@ export class ReplicaHealth {
   }
 
   #checkReady(isReady: boolean | undefined): Readiness {
-    const { clock, fraction, isAwaited, probeOf, portProbe } = this.#options;
+    const { clock, fraction, isAwaited, pausedTime, probeOf, portProbe } = this.#options;
     const ofImage = this.#imageCheck?.check;
     const of = this.#health.ready ?? ofImage;
     const found = of && probeOf(of);
@@ -143,6 +143,7 @@ export class ReplicaHealth {
       clock,
       fraction,
       isAwaited,
+      pausedTime,
       check: of && probe && { of, probe },
       portProbe,
       ageMs: clock.monotonicMs() - this.#startedMs,
@@ -166,13 +167,14 @@ export class ReplicaHealth {
 
   /** `sinceMs` is the beginning of the start period. */
   #checkLive(sinceMs: number): Liveness | undefined {
-    const { clock, fraction, probeOf, onUnhealthy } = this.#options;
+    const { clock, fraction, pausedTime, probeOf, onUnhealthy } = this.#options;
     const check = this.#health.live;
     const probe = check && probeOf(check);
     if (check === undefined || probe === undefined) return undefined;
     return new Liveness({
       clock,
       fraction,
+      pausedTime,
       check,
       probe,
       hasPassed: this.#hasLived,

@@ -17,6 +17,7 @@ import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { Masking } from '../secrets/masking.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
 import { invocationAs } from '../users/unprivileged.ts';
+import type { Pausing } from '../volumes/pausing/pausing.ts';
 import { type Ended, runActions } from './actions.ts';
 import { runCommand } from './command.ts';
 import { HookMemory } from './hook-memory.ts';
@@ -48,6 +49,7 @@ export interface HooksOptions {
   readonly masking: Masking;
   readonly runtimes: Runtimes;
   readonly machine: Machine;
+  readonly pausing: Pick<Pausing, 'admit'>;
   readonly log: Log;
 }
 
@@ -139,7 +141,7 @@ export class Hooks {
     actions: readonly HookAction[],
     unwanted?: AbortSignal,
   ): Promise<Ended> {
-    const { lookup, logs, fraction, secrets } = this.#options;
+    const { lookup, logs, fraction, secrets, pausing } = this.#options;
     const { assignmentId, workload } = assigned;
     const variables = this.#variablesOf({ assigned, ports }, occasion);
     // A removed replica has no log.
@@ -157,9 +159,10 @@ export class Hooks {
         }
         const logFile = hasLog() ? logs.pathOf(assignmentId) : '/dev/null';
         const runtime = this.#options.runtimes[workload.runtime];
-        if (runtime.runHook !== undefined) {
+        const runHook = runtime.runHook?.bind(runtime);
+        if (runHook !== undefined) {
           const hook = { assigned, ports, argv: command ?? [], variables: variablesFor(occasion), logFile };
-          return runtime.runHook(hook, limit);
+          return pausing.admit(assigned, (onStarted) => runHook({ ...hook, onStarted }, limit));
         }
         const opening = secrets.prefix(assigned, occasion.hook === 'beforeStart' ? 'start' : 'again');
         const { prefix, ...surroundings } = invocationAs(this.#options.machine.user, {
@@ -167,7 +170,12 @@ export class Hooks {
           environment: variables,
           secretNames: secretNamesOf(workload),
         });
-        return runCommand([...opening, ...prefix, ...(command ?? [])], { ...surroundings, logFile }, limit);
+        const argv = [...opening, ...prefix, ...(command ?? [])];
+        return pausing.admit(assigned, (onStarted) => {
+          const answer = runCommand(argv, { ...surroundings, logFile }, limit);
+          onStarted();
+          return answer;
+        });
       },
       signal: unwanted === undefined ? signal : AbortSignal.any([signal, unwanted]),
       fraction,

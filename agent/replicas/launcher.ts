@@ -40,6 +40,7 @@ export class Launcher {
       const startedAt = new Date().toISOString();
       const started = await start();
       if (started.kind === 'failed') return fail(failure('SPAWN_FAILED', started.message));
+      for (const step of ran) step.onStarted?.(launch.replica.assigned);
       return { kind: 'launched', process: started.handle, startedAt };
     } catch (error) {
       return fail(failure('SPAWN_FAILED', `the agent could not prepare it: ${messageOf(error)}`));

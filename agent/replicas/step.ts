@@ -42,6 +42,8 @@ export interface ReplicaStep {
   readonly name: string;
   /** Runs before every start, restarts included. An exception fails the start with SPAWN_FAILED. */
   run?(launch: Launch): Promise<Failure | void> | Failure | void;
+  /** The start has succeeded. Must not throw. */
+  onStarted?(assigned: Assigned): void;
   /**
    * Must be idempotent, must not rely on `run` having been called in this process (the replica may be adopted), and must never
    * delete users' data.

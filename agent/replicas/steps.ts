@@ -14,6 +14,7 @@ import { filesStep, imageStep, namespaceStep, runtimeStep } from '../runtimes/ru
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import { sourceStep } from '../sources/source-step.ts';
 import type { Sources } from '../sources/sources.ts';
+import type { Pausing } from '../volumes/pausing/pausing.ts';
 import type { Volumes } from '../volumes/volumes.ts';
 import { deadlineStep } from './deadline-step.ts';
 import { holdStep } from './hold-step.ts';
@@ -31,6 +32,7 @@ export interface StepDependencies {
   readonly runtimes: Runtimes;
   readonly sources: Sources;
   readonly volumes: Volumes;
+  readonly pausing: Pausing;
   readonly ports: PortBook;
   readonly hooks: Hooks;
   readonly logs: Logs;
@@ -58,6 +60,7 @@ export function replicaSteps(dependencies: StepDependencies): readonly ReplicaSt
     filesStep(runtimes),
     mounts,
     hookStep(hooks, records),
+    dependencies.pausing.step,
     // Synchronous from here on: a replica that has its run file counts as started.
     deadlineStep,
     runtimeStep(runtimes),

@@ -29,6 +29,7 @@ import { dataOf } from '../mounts/replica-data.ts';
 import { isSameHandle, type Handle, type Runtime } from '../runtimes/runtime.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { AgentTiming } from '../timing.ts';
+import type { Pausing } from '../volumes/pausing/pausing.ts';
 import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
 import { LaunchGate } from './launch-gate.ts';
 import { Launcher } from './launcher.ts';
@@ -98,6 +99,7 @@ export interface SupervisorOptions {
   readonly logs: Logs;
   readonly records: Records;
   readonly lease: Pick<Lease, 'isOver' | 'publish'>;
+  readonly pausing: Pick<Pausing, 'interrupt' | 'pausedTimeOf'>;
   readonly timing: AgentTiming;
   readonly healthFiles: HealthFiles;
   /** For the jitter of back-offs. */
@@ -147,6 +149,7 @@ export class Supervisor {
       clock: systemClock,
       fraction: () => options.prng.fraction(),
       isWaking: options.isWaking,
+      pausedTimeOf: (assignmentId) => options.pausing.pausedTimeOf(assignmentId),
       onReport: (assignmentId) => this.#onHealth(assignmentId),
       onUnhealthy: (assignmentId, process, message) => this.#onUnhealthy(assignmentId, process, message),
     });
@@ -622,7 +625,9 @@ export class Supervisor {
 
   /** True if any process received the signal. */
   #signal(unit: Unit, process: Handle, signal: NodeJS.Signals): boolean {
-    return this.#runtimeOf(unit).signal(unit.replica.assigned, process, signal);
+    const isSent = this.#runtimeOf(unit).signal(unit.replica.assigned, process, signal);
+    if (isSent) this.#options.pausing.interrupt(unit.replica.assigned);
+    return isSent;
   }
 
   /** V6. `isServing`: S7 of replica.ts. */

@@ -166,6 +166,8 @@ export interface HookCommand extends BesideOptions {
   readonly variables: Readonly<Record<string, string>>;
   /** Gets its output. */
   readonly logFile: string;
+  /** Called once it runs, with the mark of its processes (process-table.ts). */
+  readonly onStarted?: (mark: number) => void;
 }
 
 export interface Runtime {

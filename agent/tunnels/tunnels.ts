@@ -27,6 +27,7 @@ import { agentLimits } from '../limits.ts';
 import type { LiveReplica } from '../replicas/supervisor.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
+import type { Pausing } from '../volumes/pausing/pausing.ts';
 import { openOnLoopback } from './loopback.ts';
 
 type Message = Extract<AgentDown, { type: 'tunnel' }>;
@@ -39,6 +40,7 @@ export interface TunnelsOptions {
   readonly security: () => Security | undefined;
   readonly lookup: LookupFunction;
   readonly liveOf: (assignmentId: string) => LiveReplica | undefined;
+  readonly pausing: Pick<Pausing, 'admit'>;
   readonly log: Log;
 }
 
@@ -52,6 +54,7 @@ interface End {
 interface Tunnel {
   readonly socket: WebSocket;
   readonly replica: LiveReplica;
+  readonly pausing: TunnelsOptions['pausing'];
   /** Kills the program, if there is one (N3). */
   onReplicaGone: () => void;
 }
@@ -82,7 +85,7 @@ export class Tunnels {
     socket.once('open', () => {
       if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
       if (this.#open.size >= limits.tunnelsMax) return refuse(socket, 'Too many connections to this node.');
-      const tunnel = { socket, replica, onReplicaGone: () => {} };
+      const tunnel = { socket, replica, pausing: this.#options.pausing, onReplicaGone: () => {} };
       this.#open.add(tunnel);
       socket.once('close', () => this.#open.delete(tunnel));
       serve(tunnel, request);
@@ -136,7 +139,7 @@ function openEnd(tunnel: Tunnel, frames: FrameSocket, request: TunnelRequest): P
     case 'read':
       return readFiles(tunnel.replica, frames, request);
     case 'write':
-      return writeFiles(tunnel.replica, frames, request);
+      return writeFiles(tunnel, frames, request);
     default:
       return unreachable(request);
   }
@@ -148,12 +151,9 @@ async function run(
   { command, terminal }: RequestOf<'exec'>,
 ): Promise<End> {
   const { assigned, ports, runtime } = tunnel.replica;
-  const program = await runtime.attach({
-    assigned,
-    ports,
-    argv: command,
-    ...(terminal !== undefined && { terminal }),
-  });
+  const program = await tunnel.pausing.admit(assigned, () =>
+    runtime.attach({ assigned, ports, argv: command, ...(terminal !== undefined && { terminal }) }),
+  );
   const { input, output, errorOutput } = program;
   let isGone = false;
   tunnel.onReplicaGone = () => {
@@ -242,14 +242,15 @@ async function readFiles(
 
 /** T4 of src/protocol/agent/tunnel.ts. */
 async function writeFiles(
-  { assigned, runtime }: LiveReplica,
+  { replica: { assigned, runtime }, pausing }: Tunnel,
   frames: FrameSocket,
   { path }: RequestOf<'write'>,
 ): Promise<End> {
   const isDirectory = await runtime.isFolder(assigned, path);
   await frames.send('output', isDirectory ? 'folder' : '');
   const tar = new PassThrough();
-  void runtime.writePath(assigned, isDirectory ? path : dirname(path), tar).then(
+  const write = (): Promise<void> => runtime.writePath(assigned, isDirectory ? path : dirname(path), tar);
+  void pausing.admit(assigned, write).then(
     () => frames.end('exit', '0'),
     (error: unknown) => frames.end('error', messageOf(error)),
   );

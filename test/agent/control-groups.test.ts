@@ -85,6 +85,13 @@ test('version 2: the limit of the unit of the agent stays that of its replicas',
   expect(groups.make('a', { memory: most.memory })).toEqual([]);
 });
 
+test('version 2: a replica with a volume has a group without limits, unless that would lift those of the agent', () => {
+  const freezable = { isFreezable: true };
+  expect(second().groups.make('a', {})).toEqual([]);
+  expect(second().groups.make('a', {}, freezable)).toMatchObject([{ limited: [] }]);
+  expect(second({ [`${own}/memory.max`]: '1073741824\n' }).groups.make('a', {}, freezable)).toEqual([]);
+});
+
 test('version 2: kills for memory are those that the kernel counted', () => {
   const directory = temporaryDirectory();
   const count = (oom: number, kills: number): void =>

@@ -18,11 +18,16 @@ const slowPollMs = 1_000;
 /** For the last output once a container has ended, in milliseconds. */
 const lateMs = 1_000;
 
+interface Command {
+  readonly container: string;
+  readonly logFile: string;
+  readonly onStarted: () => void;
+}
+
 /** Runs a created container, with its output in `logFile`. One that `signal` aborts has failed. */
 export async function runCommandContainer(
   engine: Engine,
-  container: string,
-  logFile: string,
+  { container, logFile, onStarted }: Command,
   signal: AbortSignal,
 ): Promise<Answer> {
   const end = (): void => {
@@ -33,6 +38,7 @@ export async function runCommandContainer(
   try {
     if (signal.aborted) return failed('was ended');
     await engine.ask({ method: 'POST', path: `/containers/${container}/start` });
+    onStarted();
     if (signal.aborted) end(); // An engine does not stop a container that it still starts.
     const ended = exitCodeOf(engine, container, slowPollMs);
     const output = await copyOutput(engine, { container, logFile, ended });

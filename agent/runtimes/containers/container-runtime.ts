@@ -294,9 +294,10 @@ export class ContainerRuntime implements Runtime {
   async runHook(hook: HookCommand, signal: AbortSignal): Promise<Answer> {
     try {
       this.#choice.keep(this.#engine.socket);
-      const { container, remove } = await this.#containers.makeCommand(hook, hook.variables);
+      const { container, mark, remove } = await this.#containers.makeCommand(hook, hook.variables);
       try {
-        return await runCommandContainer(this.#engine, container, hook.logFile, signal);
+        const command = { container, logFile: hook.logFile, onStarted: () => hook.onStarted?.(mark) };
+        return await runCommandContainer(this.#engine, command, signal);
       } finally {
         await remove().catch(() => {}); // C5
       }

@@ -322,12 +322,12 @@ export class Containers {
 
   /**
    * Creates a container for a hook's command, with `extra` variables added to the service's. It has no ports, so outside an app it is on
-   * the node's network. Returns its id and a cleanup function.
+   * the node's network. Returns its id, its mark and a cleanup function.
    */
   async makeCommand(
     { assigned, ports, argv }: BesideOptions,
     extra: Readonly<Record<string, string>>,
-  ): Promise<{ readonly container: string; readonly remove: () => Promise<void> }> {
+  ): Promise<{ readonly container: string; readonly mark: number; readonly remove: () => Promise<void> }> {
     const { agentId, nodeId, secrets, machine } = this.#options;
     const base = await this.#baseOf(assigned);
     const known = assigned.workload.ports.filter(({ name }) => ports[name] !== undefined); // It may have none yet.
@@ -353,7 +353,7 @@ export class Containers {
         }),
       );
       const remove = (): Promise<void> => this.remove(container).finally(removeFiles);
-      return { container, remove };
+      return { container, mark: markOf(agentId, place), remove };
     } catch (error) {
       removeFiles();
       throw error;

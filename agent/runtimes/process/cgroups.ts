@@ -6,13 +6,15 @@
 //     sibling. A limit on the agent's own cgroup is meant for its replicas too, so in that case they stay in it.
 // C3. If the agent may not create cgroups, a start has none, and its memory is polled instead (process-runtime.ts).
 // C4. A cgroup is removed once it is empty. The next agent on the machine removes those that were left behind.
+// C5. A replica with a volume gets a cgroup in the freezer's hierarchy even without limits (volumes/pausing/). That is the v1
+//     freezer if it is mounted, since container engines then use it too.
 //
 // Under systemd, v2 cgroups belong in a separate delegated unit, which ORION_CGROUP names. The agent's unit would not work:
 // systemd starts a service in the unit's own cgroup, and the kernel refuses that (EBUSY) while controllers are enabled there for
 // replicas that still run.
 
 import * as fs from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
 import { makeDirectories } from '../../../src/platform/fs/directories.ts';
 import { isWritable } from '../../files.ts';
@@ -35,8 +37,18 @@ interface Hierarchy {
   readonly base: string;
   /** Controllers are enabled from here down to `base`. */
   readonly root: string;
-  readonly mountPoint: string;
+  readonly mount: Mount;
+  /** The agent's own cgroup. */
+  readonly own: string;
   readonly controllers: readonly Controller[];
+  /** C5. */
+  readonly isFreezer: boolean;
+}
+
+/** A cgroup that can be frozen. */
+export interface Freezer {
+  readonly version: 1 | 2;
+  readonly path: string;
 }
 
 /** A group of one start. */
@@ -54,6 +66,9 @@ export interface MemoryKills {
 /** The prefix of an agent's cgroup. Those of systemd units also begin with `orion-`. */
 const prefix = 'orion-replicas-';
 
+/** Engines name a container's cgroup after its id. */
+const containerId = /[\da-f]{64}/;
+
 export class Cgroups {
   readonly #hierarchies: readonly Hierarchy[];
   readonly #directory: string;
@@ -64,15 +79,15 @@ export class Cgroups {
   }
 
   get isUsable(): boolean {
-    return this.#hierarchies.some(({ base }) => isWritable(base));
+    return this.#hierarchies.some((one) => one.controllers.length > 0 && isWritable(one.base));
   }
 
   /** Where the memory cgroup that a run file names is now, which `moveReplicaGroups` may have changed. Never a path outside the hierarchies. */
   locate(recorded: string | undefined): string | undefined {
     if (recorded === undefined) return undefined;
     return this.#hierarchies
-      .flatMap(({ base, mountPoint }) => [
-        ...(resolve(recorded).startsWith(`${mountPoint}/`) ? [resolve(recorded)] : []),
+      .flatMap(({ base, mount }) => [
+        ...(resolve(recorded).startsWith(`${mount.point}/`) ? [resolve(recorded)] : []),
         join(base, this.#directory, basename(recorded)),
       ])
       .find((path) =>
@@ -80,13 +95,36 @@ export class Cgroups {
       );
   }
 
-  /** C1. Never throws: limits that cannot be set are omitted from the result (C3). */
-  make(assignmentId: string, most: ResourceLimits): readonly Cgroup[] {
+  /** C5: the cgroup of the replica or container that `pid` is in. Never one that contains the agent. */
+  freezerOf(pid: number): Freezer | undefined {
+    const hierarchy = this.#hierarchies.find(({ isFreezer }) => isFreezer);
+    const its = hierarchy && groupIn(hierarchy.mount, read(`/proc/${pid}/cgroup`) ?? '');
+    if (hierarchy === undefined || its === undefined) return undefined;
+    let path = hierarchy.mount.point;
+    for (const name of relative(path, its).split('/')) {
+      const isWhole = basename(path) === this.#directory || containerId.test(name);
+      path = join(path, name);
+      if (isWhole && !`${hierarchy.own}/`.startsWith(`${path}/`)) return this.freezerAt(path);
+    }
+    return undefined;
+  }
+
+  /** Undefined if `path` is not in the freezer's hierarchy. */
+  freezerAt(path: string): Freezer | undefined {
+    const hierarchy = this.#hierarchies.find(({ isFreezer }) => isFreezer);
+    const isInside = hierarchy !== undefined && resolve(path).startsWith(`${hierarchy.mount.point}/`);
+    return isInside ? { version: hierarchy.version, path } : undefined;
+  }
+
+  /** C1, C5. Never throws: limits that cannot be set are omitted from the result (C3). */
+  make(assignmentId: string, most: ResourceLimits, { isFreezable = false } = {}): readonly Cgroup[] {
     this.remove(assignmentId);
     const name = `${nameOf(assignmentId)}.${Date.now().toString(36)}`;
     return this.#hierarchies.flatMap((hierarchy) => {
       const wanted = hierarchy.controllers.filter((controller) => most[controller] !== undefined);
-      if (wanted.length === 0 || !fs.existsSync(hierarchy.base)) return [];
+      const isForFreezer =
+        isFreezable && hierarchy.isFreezer && !controllers.some((one) => isBounded(hierarchy.own, one));
+      if ((wanted.length === 0 && !isForFreezer) || !fs.existsSync(hierarchy.base)) return [];
       const directory = join(hierarchy.base, this.#directory);
       const path = join(directory, name);
       try {
@@ -100,7 +138,7 @@ export class Cgroups {
       const limited = wanted.filter((controller) =>
         set(path, settingsOf(hierarchy.version, controller, most)),
       );
-      if (limited.length > 0) return [{ path, limited }];
+      if (limited.length > 0 || isForFreezer) return [{ path, limited }];
       removeGroup(path);
       return [];
     });
@@ -247,32 +285,38 @@ function enableBelow(root: string, base: string, wanted: readonly Controller[]):
 }
 
 function hierarchiesOf({ groups, mounts, delegated }: KernelView): readonly Hierarchy[] {
-  const own = groups.split('\n').flatMap((line) => {
-    const [, names, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
-    return names === undefined || path === undefined ? [] : [{ names: names.split(','), path }];
-  });
+  const all = mounts.split('\n').flatMap(parseMount);
+  const freezer =
+    all.find(({ options }) => options.includes('freezer')) ?? all.find(({ type }) => type === 'cgroup2');
   const found: Hierarchy[] = [];
-  for (const mount of mounts.split('\n').flatMap(parseMount)) {
-    const isSecond = mount.type === 'cgroup2';
-    const group = own.find(({ names }) =>
-      isSecond
-        ? names.join() === ''
-        : controllers.some((one) => names.includes(one) && mount.options.includes(one)),
-    );
-    if (group === undefined) continue;
-    const path = pathIn(mount, group.path);
-    if (!isSecond) {
+  for (const mount of all) {
+    const own = groupIn(mount, groups);
+    if (own === undefined) continue;
+    const shared = { mount, own, isFreezer: mount === freezer };
+    if (mount.type === 'cgroup') {
       const its = controllers.filter((one) => mount.options.includes(one));
-      found.push({ version: 1, base: path, root: mount.point, mountPoint: mount.point, controllers: its });
+      found.push({ ...shared, version: 1, base: own, root: mount.point, controllers: its });
       continue;
     }
     const offered = (read(join(mount.point, 'cgroup.controllers')) ?? '').trim().split(' ');
-    const its = controllers.filter((one) => offered.includes(one) && !isBounded(path, one));
+    const its = controllers.filter((one) => offered.includes(one) && !isBounded(own, one));
     const root = delegated === undefined ? mount.point : pathIn(mount, resolve('/', delegated));
-    const base = delegated !== undefined || path === root ? root : dirname(path);
-    found.push({ version: 2, base, root, mountPoint: mount.point, controllers: its });
+    const base = delegated !== undefined || own === root ? root : dirname(own);
+    found.push({ ...shared, version: 2, base, root, controllers: its });
   }
-  return found.filter((one) => one.controllers.length > 0);
+  return found.filter((one) => one.controllers.length > 0 || one.isFreezer);
+}
+
+/** The directory of a process's cgroup under `mount`. `groups` is the content of its `/proc/PID/cgroup`. */
+function groupIn(mount: Mount, groups: string): string | undefined {
+  for (const line of groups.split('\n')) {
+    const [, names, path] = /^\d+:([^:]*):(\/.*)$/.exec(line) ?? [];
+    if (names === undefined || path === undefined) continue;
+    const isIts =
+      mount.type === 'cgroup2' ? names === '' : names.split(',').some((one) => mount.options.includes(one));
+    if (isIts) return pathIn(mount, path);
+  }
+  return undefined;
 }
 
 /** C2. */

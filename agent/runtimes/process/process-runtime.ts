@@ -91,7 +91,7 @@ export class ProcessRuntime implements Runtime {
 
   async start(options: StartOptions): Promise<Started> {
     const { assignmentId, workload } = options.assigned;
-    const { agentId, nodeId, machine, logFileOf, runFileOf } = this.#options;
+    const { agentId, nodeId, machine, cgroups, logFileOf, runFileOf } = this.#options;
     const obstacle = this.#entries.obstacle(workload);
     if (obstacle !== undefined) return { kind: 'failed', message: obstacle };
     const runFile = runFileOf(assignmentId);
@@ -99,6 +99,7 @@ export class ProcessRuntime implements Runtime {
     const recorded = isRecorded(options.assigned) ? recording(sentFile) : undefined;
     const measured = this.#options.eventLoops.begin(options.assigned);
     const limits = this.#limitsOf(workload);
+    const isFreezable = workload.volumes !== undefined;
     const started = await launch({
       ...options,
       argv: this.#argvOf(workload, [...(measured?.options ?? []), ...(recorded?.options ?? [])]),
@@ -108,7 +109,8 @@ export class ProcessRuntime implements Runtime {
       machine,
       logFile: logFileOf(assignmentId),
       runFile,
-      groups: limits === undefined ? [] : this.#options.cgroups.make(assignmentId, limits),
+      groups:
+        limits === undefined && !isFreezable ? [] : cgroups.make(assignmentId, limits ?? {}, { isFreezable }),
       opening: this.#options.secrets.command(options.assigned),
     });
     if (started.kind === 'started') this.#seen.add(assignmentId);

@@ -198,9 +198,9 @@ function signalGroup(leader: ProcessIdentity, signal: NodeJS.Signals): boolean {
   return true;
 }
 
-const environmentOf = (pid: number): string[] => readOr(`/proc/${pid}/environ`).split('\0');
+export const environmentOf = (pid: number): string[] => readOr(`/proc/${pid}/environ`).split('\0');
 
-interface Stat {
+export interface Stat {
   readonly isZombie: boolean;
   readonly parent: number;
   readonly session: number;
@@ -247,7 +247,7 @@ function readProcesses(): Listed[] {
 export const readMark = (pid: number): string | undefined =>
   /^Max file locks +(\d+)/m.exec(readOr(`/proc/${pid}/limits`))?.[1];
 
-const readStat = (pid: number): Stat | undefined => parseStat(readOr(`/proc/${pid}/stat`));
+export const readStat = (pid: number): Stat | undefined => parseStat(readOr(`/proc/${pid}/stat`));
 
 /** proc(5), `/proc/PID/stat`: fields 3 (state), 4 (parent), 6 (session) and 22 (start time), after the name in brackets. */
 function parseStat(text: string): Stat | undefined {
@@ -272,7 +272,7 @@ function startTimeFromPs(pid: number): string | undefined {
   }
 }
 
-function namesIn(directory: string): string[] {
+export function namesIn(directory: string): string[] {
   try {
     return fs.readdirSync(directory);
   } catch {
@@ -281,7 +281,7 @@ function namesIn(directory: string): string[] {
 }
 
 /** A file that may be gone, or not ours to read, at any moment. */
-function readOr(path: string): string {
+export function readOr(path: string): string {
   let file: number;
   try {
     file = fs.openSync(path, 'r');

@@ -127,7 +127,8 @@ test('a hook that is ended while its container starts is stopped once it runs', 
     '/containers/c/logs': (response) => void stopped.then(() => response.end()),
     '/containers/c/json': saying({ State: { Running: false, ExitCode: 137 } }),
   });
-  const answer = await runCommandContainer(new Engine(() => socket), 'c', '/dev/null', ended.signal);
+  const command = { container: 'c', logFile: '/dev/null', onStarted: () => {} };
+  const answer = await runCommandContainer(new Engine(() => socket), command, ended.signal);
   expect(answer).toEqual({ hasPassed: false, words: 'was ended', output: '' });
 });
 

@@ -1,0 +1,227 @@
+// Pauses the programs that can write to volumes, so that a copy shows one moment. It runs in the agent; the copier calls it.
+//
+// P1. A node has one pause at a time, which keeps each one short.
+// P2. Nothing starts during a pause of its volumes, and no pause begins while something starts: a search could miss it.
+// P3. A signal to a replica ends its pause, since a frozen process handles none. With cgroup v1 it even outlives SIGKILL.
+// P4. A pause ends at its deadline, whatever happens to the copier or the agent (guard.ts).
+
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { PausedTime } from '../../checks/repeated-check.ts';
+import type { ReplicaStep } from '../../replicas/step.ts';
+import type { Cgroups } from '../../runtimes/process/cgroups.ts';
+import { isAlive, markOf } from '../../runtimes/process/process-table.ts';
+import type { Handle } from '../../runtimes/runtime.ts';
+import type { Pause, Writers } from '../copier/writers.ts';
+import { Freeze } from './freeze.ts';
+import { thawLeftovers } from './guard.ts';
+import { mappedInodesOf, ProcessSearch } from './processes.ts';
+
+/** How long a pause waits for programs that are starting (P2). */
+const startWaitMs = 30_000;
+const pollMs = 10;
+
+export interface PausingOptions {
+  /** The agent's directory. */
+  readonly directory: string;
+  readonly agentId: string;
+  readonly cgroups: Cgroups;
+  /** All replicas on this node, running or not. */
+  readonly assigned: () => readonly Assigned[];
+  readonly running: () => readonly { readonly assigned: Assigned; readonly process: Handle }[];
+}
+
+/** A start of a replica, or work next to one. */
+interface Activity {
+  readonly assigned: Assigned;
+  /** A search would not find it yet. */
+  isStarting: boolean;
+  mark?: number | undefined;
+}
+
+interface Current {
+  readonly volumes: readonly string[];
+  readonly assignmentIds: readonly string[];
+  readonly freeze: Freeze;
+  /** Called at its end. */
+  readonly waiters: (() => void)[];
+}
+
+export class Pausing {
+  readonly #options: PausingOptions;
+  readonly #records: string;
+  /** The start of a replica has its assignment as key. */
+  readonly #activities = new Map<string | symbol, Activity>();
+  /** By assignment: the sum of its past pauses. */
+  readonly #pausedMs = new Map<string, number>();
+  #current: Current | undefined;
+  #isClosed = false;
+
+  /** P2. */
+  readonly step: ReplicaStep = {
+    name: 'pause',
+    run: ({ replica: { assigned } }) =>
+      assigned.workload.volumes === undefined
+        ? undefined
+        : this.#enter(assigned.assignmentId, { assigned, isStarting: true }),
+    onStarted: ({ assignmentId }) => void this.#activities.delete(assignmentId),
+    teardown: ({ assignmentId }, cause) => {
+      this.#activities.delete(assignmentId);
+      if (cause === 'removed') this.#pausedMs.delete(assignmentId);
+    },
+  };
+
+  /** Thaws what an earlier agent left frozen. */
+  constructor(options: PausingOptions) {
+    this.#options = options;
+    this.#records = join(options.directory, 'pauses');
+    thawLeftovers(this.#records, options.cgroups);
+  }
+
+  /** `volumes` are names. */
+  writersOf(volumes: readonly string[]): Writers {
+    return {
+      mappedInodes: async () => mappedInodesOf(this.#pidsOf(volumes)),
+      pause: (maxMs) => this.#pause(volumes, maxMs),
+    };
+  }
+
+  /**
+   * P2, for other work that may write to a replica's volumes. No pause begins until `work` has settled, or has called `onStarted`
+   * because a search now finds its processes.
+   */
+  async admit<Result>(
+    assigned: Assigned,
+    work: (onStarted: (mark?: number) => void) => Promise<Result>,
+  ): Promise<Result> {
+    const key = Symbol();
+    const activity: Activity = { assigned, isStarting: true };
+    await this.#enter(key, activity);
+    try {
+      return await work((mark) => {
+        activity.isStarting = false;
+        activity.mark = mark;
+      });
+    } finally {
+      this.#activities.delete(key);
+    }
+  }
+
+  /** P3. */
+  interrupt({ assignmentId }: Assigned): void {
+    this.#freezeOf(assignmentId)?.interrupt();
+  }
+
+  pausedTimeOf(assignmentId: string): PausedTime {
+    const freeze = this.#freezeOf(assignmentId);
+    const totalMs = (this.#pausedMs.get(assignmentId) ?? 0) + (freeze?.milliseconds ?? 0);
+    return { isPaused: freeze !== undefined, totalMs };
+  }
+
+  /** Ends and spoils the current pause. */
+  resumeAll(): void {
+    this.#current?.freeze.interrupt();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.resumeAll();
+  }
+
+  async #enter(key: string | symbol, activity: Activity): Promise<void> {
+    const current = this.#current;
+    if (current === undefined || !writesTo(activity.assigned, current.volumes)) {
+      this.#activities.set(key, activity);
+      return;
+    }
+    await new Promise<void>((resolve) =>
+      current.waiters.push(() => {
+        this.#activities.set(key, activity); // Before the next pause can begin.
+        resolve();
+      }),
+    );
+  }
+
+  async #pause(volumes: readonly string[], maxMs: number): Promise<Pause> {
+    for (let waitedMs = 0; ; await sleep(pollMs)) {
+      if (this.#isClosed) throw new Error('the agent is stopping');
+      if (this.#current !== undefined) continue; // P1
+      const starting = this.#activitiesOn(volumes).find(({ isStarting }) => isStarting);
+      if (starting === undefined) break;
+      waitedMs += pollMs;
+      if (waitedMs > startWaitMs)
+        throw new Error(
+          `${starting.assigned.service} is still starting or receiving files, so it cannot be paused`,
+        );
+    }
+    const assignmentIds = [...new Set(this.#usersOf(volumes).map(({ assignmentId }) => assignmentId))];
+    const waiters: Current['waiters'] = [];
+    const freeze = new Freeze({
+      search: this.#searchFor(volumes),
+      cgroups: this.#options.cgroups,
+      directory: this.#records,
+      maxMs,
+      onEnd: ({ milliseconds }) => {
+        this.#current = undefined;
+        for (const { assignmentId: id } of this.#options.assigned()) {
+          if (assignmentIds.includes(id))
+            this.#pausedMs.set(id, (this.#pausedMs.get(id) ?? 0) + milliseconds);
+        }
+        for (const waiter of waiters) waiter();
+      },
+    });
+    this.#current = { volumes, assignmentIds, freeze, waiters };
+    await freeze.begin();
+    return { resume: async () => freeze.resume() };
+  }
+
+  #pidsOf(volumes: readonly string[]): readonly number[] {
+    const current = this.#current;
+    const isPaused = current !== undefined && volumes.every((one) => current.volumes.includes(one));
+    const frozen = isPaused ? current.freeze.pids : undefined;
+    if (frozen !== undefined) return frozen;
+    return this.#searchFor(volumes)
+      .next()
+      .map(({ pid }) => pid);
+  }
+
+  #searchFor(volumes: readonly string[]): ProcessSearch {
+    const { agentId, running } = this.#options;
+    const users = this.#usersOf(volumes);
+    return new ProcessSearch({
+      agentId,
+      assignmentIds: users.map(({ assignmentId }) => assignmentId),
+      services: users.map(({ service }) => service),
+      marks: [
+        ...users.map(({ assignmentId }) => markOf(agentId, assignmentId)),
+        ...this.#activitiesOn(volumes).flatMap(({ mark }) => mark ?? []),
+      ],
+      pids: running()
+        .filter(({ assigned, process }) => writesTo(assigned, volumes) && isAlive(process))
+        .map(({ process }) => process.pid),
+    });
+  }
+
+  /** A hook may outlive its replica. */
+  #usersOf(volumes: readonly string[]): readonly Assigned[] {
+    const replicas = this.#options.assigned().filter((assigned) => writesTo(assigned, volumes));
+    return [...replicas, ...this.#activitiesOn(volumes).map(({ assigned }) => assigned)];
+  }
+
+  #activitiesOn(volumes: readonly string[]): readonly Activity[] {
+    return [...this.#activities.values()].filter(({ assigned }) => writesTo(assigned, volumes));
+  }
+
+  #freezeOf(assignmentId: string): Freeze | undefined {
+    return this.#current?.assignmentIds.includes(assignmentId) === true ? this.#current.freeze : undefined;
+  }
+}
+
+/** Only a container's mount enforces `readOnly`. */
+function writesTo({ workload }: Assigned, volumes: readonly string[]): boolean {
+  return (workload.volumes ?? []).some(
+    ({ volume, readOnly }) =>
+      volumes.includes(volume) && (readOnly !== true || workload.runtime !== 'container'),
+  );
+}

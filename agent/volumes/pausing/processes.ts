@@ -1,0 +1,98 @@
+// Finds the processes that can write to a group of volumes: those of its replicas (process-table.ts), with their checks and
+// `orion exec` programs, those of their hooks, and all descendants.
+
+import * as fs from 'node:fs';
+import { isErrno } from '../../files.ts';
+import { hookVariable } from '../../hooks/left-programs.ts';
+import {
+  agentVariable,
+  assignmentVariable,
+  environmentOf,
+  hasProc,
+  readMark,
+  readStat,
+} from '../../runtimes/process/process-table.ts';
+
+/** The ways in which a process can belong to a replica. */
+export interface Traits {
+  readonly agentId: string;
+  readonly assignmentIds: readonly string[];
+  /** For hooks, which name no assignment. */
+  readonly services: readonly string[];
+  readonly marks: readonly number[];
+  /** Main processes, which may have changed their mark and environment. */
+  readonly pids: readonly number[];
+}
+
+export interface WriterProcess {
+  readonly pid: number;
+  readonly parent: number;
+  readonly startTime: string;
+}
+
+export class ProcessSearch {
+  readonly #traits: Traits;
+  readonly #seen = new Set([process.pid]);
+  readonly #found = new Set<number>();
+
+  constructor(traits: Traits) {
+    this.#traits = traits;
+  }
+
+  /** The writers among the processes that no earlier call has seen, parents first. Only the first call is expensive. */
+  next(): readonly WriterProcess[] {
+    if (this.#traits.assignmentIds.length === 0) return [];
+    if (!hasProc) throw new Error('this node has no /proc, so it cannot find the programs that use a volume');
+    const fresh: WriterProcess[] = [];
+    for (const pid of fs.readdirSync('/proc').map(Number)) {
+      if (!Number.isInteger(pid) || this.#seen.has(pid)) continue;
+      this.#seen.add(pid);
+      const stat = readStat(pid);
+      if (stat !== undefined) fresh.push({ pid, parent: stat.parent, startTime: stat.startTime });
+    }
+    return fresh
+      .toSorted((a, b) => Number(a.startTime) - Number(b.startTime) || a.pid - b.pid)
+      .filter(({ pid, parent }) => {
+        if (this.#found.has(parent) || this.#matches(pid)) this.#found.add(pid);
+        return this.#found.has(pid);
+      });
+  }
+
+  #matches(pid: number): boolean {
+    const { agentId, assignmentIds, services, marks, pids } = this.#traits;
+    if (pids.includes(pid) || marks.includes(Number(readMark(pid)))) return true;
+    const variables = environmentOf(pid);
+    if (!variables.includes(`${agentVariable}=${agentId}`)) return false;
+    return variables.some((variable) => variable.startsWith(`${hookVariable}=`))
+      ? services.some((service) => variables.includes(`ORION_SERVICE_NAME=${service}`))
+      : assignmentIds.some((id) => variables.includes(`${assignmentVariable}=${id}`));
+  }
+}
+
+/** proc(5), `/proc/PID/maps`: the inode and path of a shared, writable mapping. */
+const sharedMapping = /^\S+ .w.s \S+ \S+ (\d+) *(.*)$/gm;
+/** Shared memory has inode numbers too, which a file of a volume may have by chance. */
+const sharedMemory = /^(\/dev\/zero|\/SYSV|\/memfd:|\/\[aio\]|anon_inode:)/;
+
+/** Throws if the agent may not inspect one of the processes. */
+export function mappedInodesOf(pids: Iterable<number>): ReadonlySet<bigint> {
+  const inodes = new Set<bigint>();
+  for (const pid of pids) {
+    for (const [, inode = '0', path = ''] of readMaps(pid).matchAll(sharedMapping)) {
+      if (!sharedMemory.test(path)) inodes.add(BigInt(inode));
+    }
+  }
+  return inodes;
+}
+
+function readMaps(pid: number): string {
+  try {
+    return fs.readFileSync(`/proc/${pid}/maps`, 'latin1');
+  } catch (error) {
+    if (isErrno(error, 'ENOENT', 'ESRCH')) return '';
+    throw isErrno(error, 'EACCES', 'EPERM') ? foreignProcess(pid) : error;
+  }
+}
+
+export const foreignProcess = (pid: number): Error =>
+  new Error(`process ${pid} uses the volume as another user, so it cannot be paused: run the agent as root`);
