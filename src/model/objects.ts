@@ -375,6 +375,12 @@ const nodeSchema = z.strictObject({
         .describe('Its machine shuts down: its replicas move, and it takes none until its agent returns.'),
       leftData: leftDataSchema,
       deletedVolumes: deletedVolumesSchema,
+      resumable: z
+        .array(z.string())
+        .optional()
+        .describe(
+          'Services that may start despite its cordon, because a failed move or a restore stopped them.',
+        ),
       proxy: nodeProxySchema
         .optional()
         .describe('The proxy of its machine. Absent: none runs, since no service has ports.'),

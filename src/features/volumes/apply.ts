@@ -9,12 +9,13 @@ import { type CommandOf, notFound, refused, unmetPrecondition } from '../../serv
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { createVolumes } from './apply-manifest.ts';
+import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
 import { volumeLimits } from './limits.ts';
 import type { VolumeCommand } from './schema.ts';
 
 export const volumeState = {
-  appliers: { 'volume.delete': deleteVolume, 'volume.report': reportVolumes },
+  appliers: { ...operationAppliers, 'volume.delete': deleteVolume, 'volume.report': reportVolumes },
   sections: { volumes: createVolumes },
   afterCommand: placeVolumes,
 } satisfies FeatureState<VolumeCommand>;
@@ -26,6 +27,9 @@ function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete'>): Co
   if (volume === undefined) return notFound('Volume', name);
   const unmet = unmetPrecondition(command, volume);
   if (unmet !== undefined) return unmet;
+  const { operation } = volume.status;
+  if (operation !== undefined && volume.status.phase === 'ready')
+    return refused('CONFLICT', `The ${operation.kind} of the volume "${name}" has not ended: wait for it.`);
   const { node: nodeName = '', usedBy } = volume.status;
   const running = overlay
     .assignmentsOfNode(nodeName)

@@ -3,16 +3,21 @@
 import { deleteRoute } from '../../server/api/resources/deleting.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import type { Feature } from '../../server/feature.ts';
+import { moveRoute, moveSpec } from './operation-routes.ts';
 
 export const volumeFeature = {
   routes: {
     spec: [
+      moveSpec,
       deletion('Volume', {
         summary: 'Delete a volume and its data',
         description:
           'Refused while a service or job mounts it. Its agent removes the data as soon as it is connected.',
       }),
     ],
-    serve: (app, context) => deleteRoute(app, context, 'Volume', 'volume.delete'),
+    serve: (app, context) => {
+      deleteRoute(app, context, 'Volume', 'volume.delete');
+      moveRoute(app, context);
+    },
   },
 } satisfies Feature;

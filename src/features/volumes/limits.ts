@@ -4,4 +4,8 @@ export const volumeLimits = {
   volumesMax: 1_000,
   /** Deletions that wait for the agent of one node. The data of older ones stays on its disk. */
   deletionsMax: 1_000,
+  /** Services of one move that get a held replica on the target. */
+  preparedMax: 64,
+  /** The error of a failed operation. */
+  errorCharsMax: 2_000,
 } as const;

@@ -14,6 +14,11 @@ import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
+import {
+  moveBodySchema,
+  type OperationCommand,
+  operationCommandLevels,
+} from '../../model/volumes/operation-commands.ts';
 import { volumeSpecSchema } from '../../model/volumes/spec-schema.ts';
 import { liveStatusShape, storedStatusShape } from '../../model/volumes/status-schema.ts';
 import { volumeLimits } from './limits.ts';
@@ -50,6 +55,7 @@ const volumesSchema = namedList(
 ).describe('Volumes. Optional: a mount is enough to create one. --prune never deletes them.');
 
 export type VolumeCommand =
+  | OperationCommand
   | ({ readonly kind: 'volume.delete'; readonly name: string } & Preconditions)
   /** The directories that the agent of `node` has created and removed. Outdated items are ignored. */
   | (Fenced & {
@@ -60,7 +66,8 @@ export type VolumeCommand =
     });
 
 export const volumeModel = {
-  commands: commandSet<VolumeCommand>({ 'volume.delete': 3, 'volume.report': 3 }),
+  commands: commandSet<VolumeCommand>({ ...operationCommandLevels, 'volume.delete': 3, 'volume.report': 3 }),
+  bodies: { MoveVolumeBody: moveBodySchema },
   objects: { Volume: volumeSchema },
   sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },
 } satisfies FeatureModel;

@@ -282,6 +282,7 @@ export const fitKey = ({ metadata, spec }: Asking): string =>
     spec.everyNode,
     spec.devices,
     isJob({ metadata, spec }),
+    (spec.volumes ?? spec.app) && metadata.name,
     demandingFields(spec),
   ]);
 

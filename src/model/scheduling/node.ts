@@ -21,8 +21,13 @@ export const proxyType = 'Proxy';
  * Whether the user and the agent allow new replicas of `service` on the node. A service with `everyNode` also
  * runs on nodes that take no others.
  */
-export const isSchedulable = ({ spec, status }: Node, service: Pick<Service, 'spec'>): boolean =>
-  status.leaving !== true && (spec.schedulable !== false || service.spec.everyNode === true);
+export const isSchedulable = (node: Node, service: Pick<Service, 'metadata' | 'spec'>): boolean =>
+  node.status.leaving !== true &&
+  (node.spec.schedulable !== false || service.spec.everyNode === true || mayResume(node, service));
+
+/** M5 of src/server/state/apply/maintenance.ts. */
+const mayResume = ({ status }: Node, { metadata, spec }: Pick<Service, 'metadata' | 'spec'>): boolean =>
+  (spec.volumes ?? spec.app) !== undefined && status.resumable?.includes(metadata.name) === true;
 
 export type ShownNodeState = NodeState | 'leaving' | 'cordoned' | 'draining' | 'drained';
 

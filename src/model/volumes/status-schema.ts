@@ -64,6 +64,10 @@ export const operationSchema = z.strictObject({
     ),
   since: time.describe('When the step began.'),
   source: dataSourceSchema.optional().describe('Of a restore or an import.'),
+  isForDrain: z
+    .literal(true)
+    .optional()
+    .describe('A drain began this move, which ends if the drain is cancelled.'),
 });
 
 const taskKindSchema = z.enum(['copy', 'backup', 'test']);

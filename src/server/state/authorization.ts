@@ -130,6 +130,13 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
     return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
   }
   if (!('name' in command)) return undefined;
+  if (command.kind === 'volume.begin') {
+    const names = [command.name, ...(command.operation === 'move' ? [] : Object.keys(command.sources))];
+    return names
+      .flatMap((name) => view.table('volume').get(name)?.status.usedBy ?? [])
+      .map((user) => protectionOf(view, ownerNamed(view, user)))
+      .find((one) => one !== undefined);
+  }
   if (command.kind.startsWith('service.')) {
     const { app } = ownerNamed(view, command.name)?.spec ?? {};
     const actsOnApp =

@@ -16,6 +16,7 @@
 //     its data has exited. A held replica may be placed before that: A8 and A9 then apply to its release.
 // A10. A replica of an app is placed only on the node of the app, and is moved and preempted only with all others
 //      (app.ts).
+// A11. No replica starts while an operation of its volume suspends it (src/model/volumes/operations.ts).
 
 import { assert } from '../../../lib/assert.ts';
 import type { AssignmentReport, CommandResult, NewReplica } from '../../../model/command.ts';
@@ -41,6 +42,7 @@ import {
   isReserving,
   priorityOf,
 } from '../../../model/services/replica.ts';
+import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import type { Overlay } from '../overlay.ts';
 import { evictApp, moveApp } from './app.ts';
 import { bindReported, knownDataFor } from './binding.ts';
@@ -90,7 +92,7 @@ function markObserved(overlay: Overlay, service: Service): void {
   overlay.put('service', { ...service, status: { ...status, observedGeneration: metadata.generation } });
 }
 
-function placeReplica(
+export function placeReplica(
   overlay: Overlay,
   service: Service,
   { index, node, replaces, held }: NewReplica,
@@ -140,6 +142,7 @@ export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignme
     return stale(`it does not fit node "${spec.node}"`);
   }
   if (isBoundElsewhere(service, spec)) return stale('it is bound to another node');
+  if (suspendingVolume(service, overlay) !== undefined) return stale('its volume has an operation'); // A11
   overlay.put('assignment', {
     ...assignment,
     spec: { ...spec, ...gpusFor(overlay, spec.node, service.spec.placement) },
@@ -221,10 +224,13 @@ function obstacleOnNode(
   return obstacleFromOthers(overlay, service, name);
 }
 
-/** A9, A10: the replicas of other services and jobs that keep one of `service` from starting on `node`. */
+/** A9 to A11: the operations, and replicas of other services and jobs, that keep one of `service` from starting on `node`. */
 export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): string | undefined {
   const { app, mounts, volumes } = service.spec;
   if (overlay.level < 3 || (app ?? mounts ?? volumes) === undefined) return undefined;
+  const busy = suspendingVolume(service, overlay); // A11
+  if (busy !== undefined)
+    return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has to end first`;
   const writer = formerWriter(service, overlay.assignmentsOfNode(node), (name) =>
     overlay.get('service', name),
   );

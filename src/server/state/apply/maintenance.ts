@@ -5,14 +5,16 @@
 // M3. An evicted replica that runs at most once keeps its slot, so that it does not run a second time.
 // M4. An agent may report a replica as stopped before the leader learns of the shutdown. Its program did not
 //     exit by itself, so it moves.
+// M5. Services that an operation of their volume has stopped start again on a cordoned node, until the deadline of its drain.
 
 import type { CommandResult } from '../../../model/command.ts';
-import type { Node } from '../../../model/objects.ts';
+import type { Node, Service } from '../../../model/objects.ts';
 import { drainedType } from '../../../model/scheduling/node.ts';
 import { isEnded, isLive } from '../../../model/services/replica.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
+import { withField } from '../with-field.ts';
 import { askToStop } from './assignment.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
@@ -37,7 +39,8 @@ export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule
       drain === undefined
         ? node.status.conditions
         : node.status.conditions.filter(({ type }) => type !== drainedType);
-    return { ...node, spec: { ...spec, schedulable }, status: { ...node.status, conditions } };
+    const status = withField({ ...node.status, conditions }, 'resumable', undefined);
+    return { ...node, spec: { ...spec, schedulable }, status };
   });
 }
 
@@ -103,6 +106,8 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
     if (deadline === undefined || Date.parse(deadline) > overlay.timeMs) {
       return stale(`the drain of node "${command.node}" has time left`);
     }
+    if (node.status.resumable !== undefined)
+      overlay.put('node', { ...node, status: withField(node.status, 'resumable', undefined) }); // M5
   }
   for (const assignment of overlay.assignmentsOfNode(command.node)) {
     const { spec, status } = assignment;
@@ -114,6 +119,17 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
     else overlay.put('assignment', { ...assignment, spec: { ...spec, evicted: true } }); // M3
   }
   return { kind: 'done' };
+}
+
+/** M5. */
+export function letResume(overlay: Overlay, name: string, users: readonly Service[]): void {
+  const node = overlay.get('node', name);
+  if (node?.spec.schedulable !== false) return;
+  const { deadline } = node.spec.drain ?? {};
+  if (deadline !== undefined && Date.parse(deadline) <= overlay.timeMs) return;
+  const names = new Set([...(node.status.resumable ?? []), ...users.map(({ metadata }) => metadata.name)]);
+  const resumable = [...names].filter((one) => overlay.get('service', one) !== undefined);
+  overlay.put('node', { ...node, status: withField(node.status, 'resumable', resumable) });
 }
 
 export function setDrained(overlay: Overlay, command: CommandOf<'node.drained'>): CommandResult {

@@ -64,6 +64,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
+      ...(existing?.status.resumable !== undefined && { resumable: existing.status.resumable }),
       ...(existing?.status.deletedVolumes !== undefined && {
         deletedVolumes: existing.status.deletedVolumes,
       }),

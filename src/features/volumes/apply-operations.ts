@@ -1,0 +1,247 @@
+// The commands of moves, restores and imports (X1 to X6 of src/model/volumes/operations.ts).
+
+import type { CommandResult } from '../../model/command.ts';
+import { isAttempt } from '../../model/jobs/jobs.ts';
+import type { Service, Volume } from '../../model/objects.ts';
+import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
+import type { OperationStep } from '../../model/volumes/operation-commands.ts';
+import {
+  type Intent,
+  movedWith,
+  obstacleToBegin,
+  obstacleToOperation,
+  preparesTarget,
+  replicasToEnd,
+  usersAsApp,
+  usersOf,
+} from '../../model/volumes/operations.ts';
+import type { DataSource, Origin, VolumeOperation } from '../../model/volumes/status-schema.ts';
+import { askToStop, placeReplica } from '../../server/state/apply/assignment.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import { stopping } from '../../server/state/apply/job-run.ts';
+import { letResume } from '../../server/state/apply/maintenance.ts';
+import { withdrawn } from '../../server/state/apply/succession.ts';
+import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { volumeLimits } from './limits.ts';
+
+/** An operation in the state, with all its volumes. */
+type Running = Intent & VolumeOperation;
+
+export const operationAppliers = {
+  'volume.begin': beginOperation,
+  'volume.evacuate': evacuate,
+  'volume.stop': inStep(['preparing'], stopUsers),
+  'volume.finish': inStep(['stopping'], finish),
+  'volume.commit': inStep<CommandOf<'volume.commit'>>(['stopping', 'finishing'], commit),
+  'volume.abort': inStep<CommandOf<'volume.abort'>>(
+    ['preparing', 'stopping', 'finishing'],
+    (overlay, running, { error }) => abort(overlay, running, error),
+  ),
+};
+
+const participles = { move: 'moved', restore: 'restored', import: 'imported' } as const;
+
+function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): CommandResult {
+  const { id, name, to, operation: kind } = command;
+  const sources = command.operation === 'move' ? {} : command.sources;
+  const filled = Object.keys(sources).map((one) => overlay.get('volume', one) ?? create(overlay, one));
+  const volume = overlay.get('volume', name);
+  if (volume === undefined) return notFound('Volume', name);
+  if (overlay.volumes().length > volumeLimits.volumesMax)
+    return refused('CONFLICT', `A cluster has at most ${volumeLimits.volumesMax} volumes: delete some.`);
+  if (kind === 'move' && volume.status.node === to) {
+    overlay.put('volume', withResult(overlay, volume, { id, kind }));
+    return { kind: 'done' };
+  }
+  const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled };
+  const obstacle = obstacleToBegin(intent, overlay);
+  if (obstacle !== undefined)
+    return refused('CONFLICT', `The volume "${name}" cannot be ${participles[kind]}: ${obstacle}.`);
+  return begin(overlay, intent, { id }, sources);
+}
+
+function create(overlay: Overlay, name: string): Volume {
+  const metadata = overlay.metadata({ name, labels: {} });
+  const volume: Volume = {
+    kind: 'Volume',
+    metadata,
+    spec: {},
+    status: { phase: 'pending', epoch: 0, usedBy: [] },
+  };
+  overlay.put('volume', volume);
+  return volume;
+}
+
+function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>): CommandResult {
+  const volume = overlay.get('volume', name);
+  if (volume === undefined || overlay.get('node', volume.status.node ?? '')?.spec.drain === undefined)
+    return stale(`volume "${name}" is not on a draining node`);
+  const intent: Intent = { kind: 'move', to, volumes: movedWith(volume, overlay) };
+  const obstacle = obstacleToBegin(intent, overlay);
+  if (obstacle !== undefined) return stale(obstacle);
+  return begin(overlay, intent, { id: `drain-${overlay.index.toString(36)}`, isForDrain: true });
+}
+
+function begin(
+  overlay: Overlay,
+  { kind, to, volumes }: Intent,
+  identity: Pick<VolumeOperation, 'id' | 'isForDrain'>,
+  sources: Readonly<Record<string, DataSource>> = {},
+): CommandResult {
+  for (const volume of volumes) {
+    const { name } = volume.metadata;
+    const source = Object.hasOwn(sources, name) ? sources[name] : undefined;
+    const operation = { ...identity, kind, to, step: 'preparing', since: overlay.time } as const;
+    putOperation(overlay, volume, { ...operation, ...(source !== undefined && { source }) });
+  }
+  if (kind === 'move') prepareTarget(overlay, usersOf(volumes, overlay), to);
+  return { kind: 'done' };
+}
+
+/** X4. One replica of each service is enough to fetch its image and run its build. */
+function prepareTarget(overlay: Overlay, users: readonly Service[], node: string): void {
+  // The name of an assignment has the start of its service's name, and must be unique in this entry.
+  const distinct = new Map(users.map((user) => [user.metadata.name.slice(0, 40), user]));
+  for (const user of [...distinct.values()].slice(0, volumeLimits.preparedMax)) {
+    const { metadata, spec, status } = user;
+    const old = overlay
+      .assignmentsOfService(metadata.name)
+      .filter((one) => one.spec.serviceUid === metadata.uid && one.spec.revision === status.revision)
+      .find((one) => holdsSlot(one) && !isEnded(one) && !isHeld(one));
+    if (old !== undefined && spec.restart !== 'never')
+      placeReplica(overlay, user, { index: old.spec.index, node, replaces: old.metadata.name, held: true });
+  }
+}
+
+function putOperation(overlay: Overlay, volume: Volume, operation: VolumeOperation): void {
+  overlay.put('volume', { ...volume, status: { ...volume.status, operation } });
+}
+
+/** An apply function that runs only while the operation of its command is in one of `steps`. */
+function inStep<Command extends OperationStep>(
+  steps: readonly VolumeOperation['step'][],
+  apply: (overlay: Overlay, running: Running, command: Command) => CommandResult,
+): (overlay: Overlay, command: Command) => CommandResult {
+  return (overlay, command) => {
+    const operation = overlay.get('volume', command.name)?.status.operation;
+    if (operation?.id !== command.id || !steps.includes(operation.step))
+      return stale(`the operation of volume "${command.name}" has changed`);
+    const volumes = overlay.volumes().filter(({ status }) => status.operation?.id === command.id);
+    return apply(overlay, { ...operation, volumes }, command);
+  };
+}
+
+function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['step']): CommandResult {
+  for (const volume of volumes) {
+    const { operation } = volume.status;
+    if (operation !== undefined) putOperation(overlay, volume, { ...operation, step, since: overlay.time });
+  }
+  return { kind: 'done' };
+}
+
+/** X3. */
+function stopUsers(overlay: Overlay, running: Running): CommandResult {
+  const obstacle = obstacleToOperation(running, overlay); // X5
+  if (obstacle !== undefined) return abort(overlay, running, obstacle);
+  for (const replica of replicasToEnd(running, overlay)) {
+    if (isAttempt(replica)) overlay.put('assignment', stopping(replica));
+    else if (replica.spec.evicted !== true) askToStop(overlay, replica);
+  }
+  return enter(overlay, running, 'stopping');
+}
+
+function finish(overlay: Overlay, running: Running): CommandResult {
+  const [replica] = replicasToEnd(running, overlay);
+  if (replica !== undefined) return stale(`"${replica.metadata.name}" has to end first`); // X3
+  return enter(overlay, running, 'finishing');
+}
+
+/** X1. */
+function commit(
+  overlay: Overlay,
+  running: Running,
+  { generations }: CommandOf<'volume.commit'>,
+): CommandResult {
+  const { id, kind, to, step, volumes } = running;
+  const [replica] = replicasToEnd(running, overlay);
+  if (replica !== undefined) return abort(overlay, running, `${replica.spec.service} has started again`); // X3
+  const obstacle = obstacleToOperation(running, overlay); // X5
+  if (obstacle !== undefined) return abort(overlay, running, obstacle);
+  for (const volume of volumes) {
+    const { name } = volume.metadata;
+    const generation = generations[name];
+    let origin: Origin = { kind: 'staged', operation: id };
+    if (kind === 'move') {
+      if (step !== 'finishing' || generation?.epoch !== volume.status.epoch)
+        return stale(`volume "${name}" has no final copy`);
+      origin = { kind: 'copy', generation };
+    }
+    const ended = withResult(overlay, withoutOperation(volume), { id, kind });
+    const { holders: before = [], ...status } = ended.status;
+    const holders = before.filter((holder) => holder !== to);
+    overlay.put('volume', {
+      ...ended,
+      status: {
+        ...status,
+        ...(holders.length > 0 && { holders }),
+        phase: 'ready',
+        node: to,
+        epoch: status.epoch + 1,
+        origin,
+      },
+    });
+    const where = kind === 'move' ? `from ${volume.status.node} to ${to}` : `on ${to}`;
+    report(overlay, volume, {
+      type: 'Normal',
+      reason: reasons[kind].done,
+      message: `it was ${participles[kind]} ${where}`,
+    });
+  }
+  letResume(overlay, to, usersOf(volumes, overlay));
+  return { kind: 'done' };
+}
+
+/** X1. The controllers then start the users where they were. */
+function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reason: string): CommandResult {
+  const error = reason.slice(0, volumeLimits.errorCharsMax);
+  const { members, replicas } = usersAsApp(volumes, overlay);
+  if (kind === 'move') {
+    // X4. They never ran, so nothing has to wait for a target that may be unreachable.
+    for (const one of replicas) if (preparesTarget(one, to)) overlay.delete(withdrawn(overlay, one));
+  }
+  for (const volume of volumes) {
+    overlay.put('volume', withResult(overlay, withoutOperation(volume), { id, kind, error }));
+    const message = `the ${kind} ${kind === 'move' ? 'to' : 'on'} ${to} failed, and changed nothing: ${error}`;
+    report(overlay, volume, { type: 'Warning', reason: reasons[kind].failed, message });
+    if (step !== 'preparing') letResume(overlay, volume.status.node ?? '', members);
+  }
+  return { kind: 'done' };
+}
+
+const reasons = {
+  move: { done: 'VolumeMoved', failed: 'VolumeMoveFailed' },
+  restore: { done: 'VolumeRestored', failed: 'VolumeRestoreFailed' },
+  import: { done: 'VolumeImported', failed: 'VolumeImportFailed' },
+} as const;
+
+function report(
+  overlay: Overlay,
+  { metadata: { name, uid } }: Volume,
+  event: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string },
+): void {
+  recordEvent(overlay, { regarding: { kind: 'Volume', name, uid }, ...event, source: 'scheduler' });
+}
+
+function withoutOperation({ status: { operation: _operation, ...status }, ...volume }: Volume): Volume {
+  return { ...volume, status };
+}
+
+function withResult(
+  overlay: Overlay,
+  volume: Volume,
+  result: Pick<VolumeOperation, 'id' | 'kind'> & { readonly error?: string },
+): Volume {
+  const others = (volume.status.results ?? []).filter(({ kind }) => kind !== result.kind);
+  return { ...volume, status: { ...volume.status, results: [...others, { ...result, time: overlay.time }] } };
+}

@@ -1,0 +1,49 @@
+// The commands of a move, a restore and an import (operations.ts).
+
+import { z } from 'zod';
+import type { Fenced } from '../command.ts';
+import { nameSchema } from '../name-schema.ts';
+import type { DataSource, Generation } from './status-schema.ts';
+
+export const moveBodySchema = z.strictObject({ to: nameSchema.describe('The node that gets the volume.') });
+
+export type OperationRequest = {
+  readonly name: string;
+  readonly to: string;
+} & (
+  | { readonly operation: 'move' }
+  /** `sources`: by name, for the volume and any others that change with it. One that does not exist is created. */
+  | { readonly operation: 'restore' | 'import'; readonly sources: Readonly<Record<string, DataSource>> }
+);
+
+/** Refused unless the volume `name` has the operation `id`, in the step that the command ends. */
+export type OperationStep = { readonly name: string; readonly id: string } & (
+  | { readonly kind: 'volume.stop' }
+  | { readonly kind: 'volume.finish' }
+  /** `generations`: of a move, the final data of each volume by name. */
+  | {
+      readonly kind: 'volume.commit';
+      readonly generations: Readonly<Record<string, Pick<Generation, 'epoch' | 'number'>>>;
+    }
+  | { readonly kind: 'volume.abort'; readonly error: string }
+);
+
+/** Begins a move for the drain of the volume's node. */
+export interface Evacuation {
+  readonly kind: 'volume.evacuate';
+  readonly name: string;
+  readonly to: string;
+}
+
+export type OperationCommand =
+  | ({ readonly kind: 'volume.begin'; readonly id: string } & OperationRequest)
+  | (Fenced & (OperationStep | Evacuation));
+
+export const operationCommandLevels = {
+  'volume.begin': 3,
+  'volume.evacuate': 3,
+  'volume.stop': 3,
+  'volume.finish': 3,
+  'volume.commit': 3,
+  'volume.abort': 3,
+} as const;

@@ -1,0 +1,214 @@
+// Operations: a move, a restore or an import gives volumes another node or other data. Apply and the controllers share these functions.
+//
+// X1. An operation ends with one entry that raises the epoch, or changes nothing.
+// X2. Its *users* are the services and jobs that mount one of its volumes, and the members of their apps.
+// X3. From the step `stopping` on, no user gets a replica. The final copy and the commit wait until all replicas have ended.
+// X4. Held replicas prepare the target. Only the end of the operation releases or stops them.
+// X5. The target must fit all users. That is checked at the beginning, before they stop, and at the commit.
+// X6. A volume that is not ready gets no replica during an operation, because that replica would create it empty.
+
+import { asService, isAttempt, jobNameOf } from '../jobs/jobs.ts';
+import type { Assignment, Job, Node, Service, Volume } from '../objects.ts';
+import {
+  type App,
+  type AppRows,
+  misfitOfApp,
+  needsOf,
+  obstacleToMove,
+  rivalsOf,
+  runsOnce,
+} from '../scheduling/app.ts';
+import { freeCapacityOf } from '../scheduling/fit.ts';
+import { shownNodeState } from '../scheduling/node.ts';
+import { activeBindings } from '../services/binding.ts';
+import { isHeld, isReserving } from '../services/replica.ts';
+import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
+import type { VolumeOperation } from './status-schema.ts';
+
+interface Tables {
+  readonly volume: Volume;
+  readonly service: Service;
+  readonly job: Job;
+  readonly node: Node;
+}
+
+export interface OperationRows extends AppRows {
+  get<Name extends keyof Tables>(table: Name, name: string): Tables[Name] | undefined;
+  assignmentsOfNode(name: string): readonly Assignment[];
+}
+
+/** What an operation does, whether or not it has begun. */
+export interface Intent extends Pick<VolumeOperation, 'kind' | 'to'> {
+  readonly volumes: readonly Volume[];
+}
+
+/** `name`: that of a service, or `job/NAME`. */
+export function userNamed(name: string, rows: OperationRows): Service | undefined {
+  const job = rows.get('job', jobNameOf(name) ?? '');
+  return job === undefined ? rows.get('service', name) : asService(job);
+}
+
+const withApp = (user: Service, rows: AppRows): readonly Service[] =>
+  user.spec.app === undefined ? [user] : rows.membersOf(user.spec.app);
+
+const volumesOf = (user: Service, rows: OperationRows): readonly Volume[] =>
+  volumeNamesOf(user.spec).flatMap((name) => rows.get('volume', name) ?? []);
+
+/** X2. */
+export function usersOf(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
+  const users = volumes
+    .flatMap(({ status }) => status.usedBy)
+    .flatMap((name) => userNamed(name, rows) ?? [])
+    .flatMap((user) => withApp(user, rows));
+  return [...new Map(users.map((user) => [user.metadata.name, user])).values()];
+}
+
+/** `first`, and the volumes that its users tie to it, directly or through others on its node. */
+export function tiedVolumes(first: Volume, rows: OperationRows): readonly Volume[] {
+  const tied = new Map([[first.metadata.name, first]]);
+  for (const volume of tied.values()) {
+    if (volume.status.node !== first.status.node) continue;
+    for (const other of usersOf([volume], rows).flatMap((user) => volumesOf(user, rows)))
+      tied.set(other.metadata.name, other);
+  }
+  return [...tied.values()];
+}
+
+/** The volumes that move with `first`. */
+export const movedWith = (first: Volume, rows: OperationRows): readonly Volume[] =>
+  tiedVolumes(first, rows).filter(({ status }) => status.node === first.status.node);
+
+/** X4. */
+export const preparesTarget = (replica: Assignment, to: string): boolean =>
+  isHeld(replica) && replica.spec.node === to;
+
+/** X3: the replicas that must end before the data is final. Those of earlier revisions and of deleted services count. */
+export function replicasToEnd({ volumes, to }: Intent, rows: OperationRows): readonly Assignment[] {
+  const ofUsers = usersOf(volumes, rows).flatMap(({ metadata }) => rows.assignmentsOfService(metadata.name));
+  const mounting = volumes.flatMap(({ metadata, status }) =>
+    rows
+      .assignmentsOfNode(status.node ?? '')
+      .filter(({ spec }) => mountsVolume(spec.workload, metadata.name)),
+  );
+  const isInPlace = volumes.some(({ status }) => status.node === to);
+  return [...new Set([...ofUsers, ...mounting])].filter(
+    (one) => isReserving(one) && (isInPlace || !preparesTarget(one, to)),
+  );
+}
+
+/** X3, X4, X6: the volume whose operation keeps the controllers from changing the replicas of `user`. */
+export function suspendingVolume(user: Service, rows: OperationRows): Volume | undefined {
+  if ((user.spec.volumes ?? user.spec.app) === undefined) return undefined;
+  const members = withApp(user, rows);
+  const isPreparing = (to: string): boolean =>
+    members.some(({ metadata }) =>
+      rows.assignmentsOfService(metadata.name).some((one) => preparesTarget(one, to)),
+    );
+  return members
+    .flatMap((member) => volumesOf(member, rows))
+    .find(({ status: { operation, phase, node } }) => {
+      if (operation === undefined) return false;
+      if (operation.step !== 'preparing' || phase !== 'ready') return true;
+      return operation.to !== node && isPreparing(operation.to);
+    });
+}
+
+/** Whether the data on the node `name` can be reached, or may be soon. */
+export const isAlive = (name: string | undefined, rows: OperationRows): boolean =>
+  (rows.get('node', name ?? '')?.status.state ?? 'down') !== 'down';
+
+/** Why the node `name` can neither send nor receive data now. */
+export function obstacleOnNode(name: string, rows: OperationRows): string | undefined {
+  const node = rows.get('node', name);
+  if (node === undefined) return `there is no node "${name}"`;
+  if (node.status.state !== 'ready') return `${name} is ${node.status.state}`;
+  return node.status.capabilities?.includes('copies') === true
+    ? undefined
+    : `the agent of ${name} cannot copy volumes: upgrade it`;
+}
+
+/** The users of `volumes` as one app, since they share a node. */
+export function usersAsApp(volumes: readonly Volume[], rows: OperationRows): App {
+  const members = usersOf(volumes, rows);
+  const replicas = members.flatMap(({ metadata }) => rows.assignmentsOfService(metadata.name));
+  return { name: '', members, replicas };
+}
+
+/** X5: why the operation cannot go on, with a hint. */
+export function obstacleToOperation(intent: Intent, rows: OperationRows): string | undefined {
+  const app = usersAsApp(intent.volumes, rows);
+  const isInPlace = intent.volumes.every(({ status }) => status.node === intent.to);
+  return (
+    obstacleInUsers(intent, app) ??
+    (isInPlace ? undefined : (obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows)))
+  );
+}
+
+/** An attempt of a job may be stopped, and is retried by the rules of its job. Nothing would start a one-shot service again. */
+function obstacleInUsers({ kind, to }: Intent, app: App): string | undefined {
+  const replicas = app.replicas.filter((one) => !isAttempt(one));
+  if (kind === 'move') return obstacleToMove({ ...app, replicas }, to);
+  const once = replicas.find(runsOnce)?.spec.service;
+  return once && `${once} runs only once, and has not ended: wait for it, or run \`orion stop ${once}\``;
+}
+
+/** Data that the users would leave behind. */
+function obstacleInTies(
+  { kind, to, volumes }: Intent,
+  { members }: App,
+  rows: OperationRows,
+): string | undefined {
+  for (const member of members) {
+    const { name } = member.metadata;
+    const binding = activeBindings(member).find(({ node }) => node !== to);
+    if (binding !== undefined)
+      return `${name} also has data in a directory of ${binding.node}: copy that and run \`orion unbind ${name}\`, or mark the mount as shared`;
+  }
+  const names = new Set(volumes.map(({ metadata }) => metadata.name));
+  const left = members
+    .flatMap((member) => volumesOf(member, rows))
+    .filter(({ metadata, status }) => !names.has(metadata.name) && status.node !== to)
+    // A move may be one of several that bring the volumes of a service together.
+    .find(({ status }) =>
+      kind === 'move' ? status.node === volumes[0]?.status.node : isAlive(status.node, rows),
+    );
+  if (left === undefined) return undefined;
+  const hint = kind === 'move' ? 'try again' : `run \`orion volume move ${left.metadata.name} ${to}\` first`;
+  return `its users also mount the volume ${left.metadata.name} on ${left.status.node}: ${hint}`;
+}
+
+function misfitOfTarget(to: string, app: App, rows: OperationRows): string | undefined {
+  const node = rows.get('node', to);
+  if (node === undefined) return `there is no node "${to}"`;
+  const state = shownNodeState(node);
+  if (state !== 'ready') return `${to} is ${state}`;
+  const free = freeCapacityOf(node, rivalsOf(app, rows.assignmentsOfNode(to)));
+  const misfit = misfitOfApp(app, needsOf(app, true), node, free);
+  if (misfit === undefined) return undefined;
+  const { filter, asking, member = app.members.map(({ metadata }) => metadata.name).join(', ') } = misfit;
+  return `${to} cannot take ${member} (${filter.name}: ${filter.detail(asking, node, free)})`;
+}
+
+/** Why the operation cannot begin. */
+export function obstacleToBegin(intent: Intent, rows: OperationRows): string | undefined {
+  const busy = intent.volumes
+    .flatMap((volume) => tiedVolumes(volume, rows))
+    .find(({ status }) => status.operation !== undefined);
+  if (busy !== undefined)
+    return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has not ended: wait for it`;
+  return (
+    (intent.kind === 'move' ? obstacleAtSource(intent.volumes, rows) : undefined) ??
+    obstacleOnNode(intent.to, rows) ??
+    obstacleToOperation(intent, rows)
+  );
+}
+
+/** Why `volumes` can move to no node. */
+export function obstacleAtSource(volumes: readonly Volume[], rows: OperationRows): string | undefined {
+  const unready = volumes.find(({ status }) => status.phase !== 'ready');
+  if (unready !== undefined) return `the volume ${unready.metadata.name} has not been created yet`;
+  const [{ metadata, status: { node = '' } = {} } = {}] = volumes;
+  return isAlive(node, rows)
+    ? obstacleOnNode(node, rows)
+    : `its node ${node} is down: bring it back, or run \`orion volume failover ${metadata?.name}\``;
+}
