@@ -130,8 +130,10 @@ function siteOf(overlay: Overlay, { names, services }: Group): Site {
 /** V4. */
 function moved(status: Volume['status'], node: string | undefined): Omit<Volume['status'], 'usedBy'> {
   if (node === status.node) return status;
-  const { epoch } = status;
-  return node === undefined ? { phase: 'pending', epoch } : { phase: 'creating', node, epoch: epoch + 1 };
+  const { node: _former, ...rest } = status;
+  return node === undefined
+    ? { ...rest, phase: 'pending' }
+    : { ...rest, phase: 'creating', node, epoch: status.epoch + 1 };
 }
 
 /** P2. */

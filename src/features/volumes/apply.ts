@@ -11,11 +11,18 @@ import type { Overlay } from '../../server/state/overlay.ts';
 import { createVolumes } from './apply-manifest.ts';
 import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
+import { endTask, startTask } from './apply-tasks.ts';
 import { volumeLimits } from './limits.ts';
 import type { VolumeCommand } from './schema.ts';
 
 export const volumeState = {
-  appliers: { ...operationAppliers, 'volume.delete': deleteVolume, 'volume.report': reportVolumes },
+  appliers: {
+    ...operationAppliers,
+    'volume.delete': deleteVolume,
+    'volume.report': reportVolumes,
+    'volume.startTask': startTask,
+    'volume.endTask': endTask,
+  },
   sections: { volumes: createVolumes },
   afterCommand: placeVolumes,
 } satisfies FeatureState<VolumeCommand>;

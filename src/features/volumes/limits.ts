@@ -6,6 +6,6 @@ export const volumeLimits = {
   deletionsMax: 1_000,
   /** Services of one move that get a held replica on the target. */
   preparedMax: 64,
-  /** The error of a failed operation. */
+  /** The error of a failed task or operation. */
   errorCharsMax: 2_000,
 } as const;

@@ -20,7 +20,7 @@ import {
   operationCommandLevels,
 } from '../../model/volumes/operation-commands.ts';
 import { volumeSpecSchema } from '../../model/volumes/spec-schema.ts';
-import { liveStatusShape, storedStatusShape } from '../../model/volumes/status-schema.ts';
+import { liveStatusShape, storedStatusShape, type VolumeTask } from '../../model/volumes/status-schema.ts';
 import { volumeLimits } from './limits.ts';
 
 const volumeSchema = z.strictObject({
@@ -63,10 +63,31 @@ export type VolumeCommand =
       readonly node: string;
       readonly created: readonly VolumeEpoch[];
       readonly removed: readonly VolumeId[];
+    })
+  /** `node` does it; default: the owner. A copy is a task of each volume of the group. */
+  | {
+      readonly kind: 'volume.startTask';
+      readonly name: string;
+      readonly id: string;
+      readonly task: VolumeTask['kind'];
+      readonly node?: string;
+    }
+  | (Fenced & {
+      readonly kind: 'volume.endTask';
+      readonly id: string;
+      readonly error?: string;
+      /** Of a backup that succeeded. */
+      readonly backup?: z.infer<typeof storedStatusShape.backup>;
     });
 
 export const volumeModel = {
-  commands: commandSet<VolumeCommand>({ ...operationCommandLevels, 'volume.delete': 3, 'volume.report': 3 }),
+  commands: commandSet<VolumeCommand>({
+    ...operationCommandLevels,
+    'volume.delete': 3,
+    'volume.report': 3,
+    'volume.startTask': 3,
+    'volume.endTask': 3,
+  }),
   bodies: { MoveVolumeBody: moveBodySchema },
   objects: { Volume: volumeSchema },
   sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },

@@ -56,6 +56,8 @@ export const volumeStateShape = {
   directories: z
     .array(
       volumeEpochSchema.extend({
+        /** No program has started on it. */
+        isNew: z.literal(true).optional(),
         sizeBytes: z.number().min(0).optional(),
         bytesPerDay: z.number().min(0).optional(),
         pause: pauseSchema.optional(),

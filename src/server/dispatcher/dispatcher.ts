@@ -51,6 +51,7 @@ import { nodeOf } from './speaking-for.ts';
 import { FleetTraffic } from './traffic.ts';
 import { Tunnels } from './tunnels.ts';
 import { FleetUsage } from './usage.ts';
+import { VolumeFeed } from './volume-feed.ts';
 import { nodesWithDeletions } from './volumes.ts';
 
 export interface DispatcherOptions {
@@ -95,6 +96,8 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly demand: FleetDemand;
   /** Tunnels to replicas. */
   readonly tunnels: Tunnels;
+  /** Reports and orders about volumes. */
+  readonly volumes: VolumeFeed;
   readonly #options: DispatcherOptions;
   readonly #server = new WebSocketServer({
     noServer: true,
@@ -166,6 +169,7 @@ export class Dispatcher implements LogSource, SessionHost {
       nowMs: () => options.clock.monotonicMs(),
     });
     this.demand = new FleetDemand(this.controlPlane.view);
+    this.volumes = new VolumeFeed(this.controlPlane.view, options.clock);
     this.tunnels = new Tunnels({
       view: options.controlPlane.view,
       sessionOf: (node) => this.#liveSession(node),
@@ -289,12 +293,16 @@ export class Dispatcher implements LogSource, SessionHost {
     if (session.capabilities.has('network') && this.controlPlane.view.level >= 2) {
       for (const part of this.#network) part.begin(session, node);
     }
+    this.volumes.states.onContact(node);
+    if (session.capabilities.has('copies') && this.controlPlane.view.level >= 3)
+      this.volumes.begin(session, node);
     this.log({ node }, 'agent connected');
     this.#logs.refresh();
   }
 
   onHeartbeat(node: string, used: Resources): void {
     this.#options.liveness.heartbeat(node);
+    this.volumes.states.onContact(node);
     const { build, proxyBuild } = this.#byNode.get(node)?.session ?? {};
     this.#used.set(node, {
       ...used,
@@ -325,6 +333,7 @@ export class Dispatcher implements LogSource, SessionHost {
     this.usage.forget(agent.nodeId);
     this.traffic.forget(agent.nodeId);
     this.demand.forget(agent.nodeId);
+    this.volumes.end(agent.nodeId);
     this.tunnels.endNode(agent.nodeId);
     this.#options.liveness.sessionClosed(agent.nodeId, session.isGoodbye);
     this.log({ node: agent.nodeId }, 'agent disconnected');
@@ -340,10 +349,12 @@ export class Dispatcher implements LogSource, SessionHost {
     this.tunnels.endAll('The leader of the cluster has changed.');
     for (const session of this.#sessions) session.redirect(); // G2
     for (const part of this.#network) part.reset();
+    this.volumes.states.reset();
   }
 
   #onChanges(index: number, changes: readonly RowChange[]): void {
     for (const part of this.#network) part.onChanges(changes);
+    this.volumes.onChanges(changes);
     if (this.#sessions.size === 0) return;
     for (const { after } of changes) {
       if (after?.kind !== 'Node' || after.status.state !== 'down') continue;

@@ -33,6 +33,7 @@ import {
   type Assigned,
 } from '../../protocol/agent/agent.ts';
 import { mayReceive, supportedPart } from '../../protocol/agent/supported-part.ts';
+import type { VolumeOrders } from '../../protocol/agent/volume-orders.ts';
 import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
@@ -48,6 +49,7 @@ import { keptAttempts } from './run-logs.ts';
 import type { WithSecrets } from './secrets.ts';
 import type { FleetTraffic } from './traffic.ts';
 import { unusedImages } from './unused-images.ts';
+import type { VolumeFeed } from './volume-feed.ts';
 import { VolumeReports } from './volumes.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
@@ -67,6 +69,7 @@ export interface SessionHost {
   readonly withSecrets: WithSecrets;
   readonly traffic: Pick<FleetTraffic, 'onReport'>;
   readonly demand: Pick<FleetDemand, 'onReport'>;
+  readonly volumes: Pick<VolumeFeed, 'states'>;
   onLive(session: Session, node: string): void;
   onHeartbeat(node: string, used: Resources): void;
   onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
@@ -230,6 +233,21 @@ export class Session {
     if (this.capabilities.has('volumes')) this.send({ type: 'volumes.remove', volumes: [...volumes] });
   }
 
+  /** False while assignments are held back (S1). */
+  sendVolumeOrders(orders: VolumeOrders): boolean {
+    const state = this.#state;
+    const { controlPlane } = this.#host;
+    if (
+      state.kind !== 'live' ||
+      state.cancelCatchUp !== undefined ||
+      controlPlane.controlTerm() !== this.term
+    )
+      return false;
+    const version = { epoch: controlPlane.epoch, term: this.term, version: state.sentVersion };
+    this.send({ type: 'volumes.orders', version, ...orders });
+    return true;
+  }
+
   #catchUpLater(state: Live): void {
     state.cancelCatchUp = this.#host.clock.after(limits.leaderRetryMs, () => {
       state.cancelCatchUp = undefined;
@@ -371,6 +389,9 @@ export class Session {
         return;
       case 'volumes':
         if (state.kind === 'live') this.#volumes.onReport(state.agent.nodeId, message);
+        return;
+      case 'volumes.state':
+        if (state.kind === 'live') this.#host.volumes.states.onReport(state.agent.nodeId, message);
         return;
       case 'devices':
         if (state.kind === 'live') this.#onDevices(state.agent, message.devices);

@@ -1,0 +1,85 @@
+// Tasks: requested copies, backups and restore tests. A volume has at most one of each kind, and each ends with a result.
+
+import type { CommandResult } from '../../model/command.ts';
+import type { Volume } from '../../model/objects.ts';
+import { groupOf, groupsOf, holdersOf } from '../../model/volumes/groups.ts';
+import { policyOf } from '../../model/volumes/policy.ts';
+import type { VolumeResult, VolumeTask } from '../../model/volumes/status-schema.ts';
+import { type CommandOf, notFound, refused } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { withField } from '../../server/state/with-field.ts';
+import { volumeLimits } from './limits.ts';
+
+type Status = Volume['status'];
+
+export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask'>): CommandResult {
+  const { name, id, task: kind } = command;
+  const volume = overlay.get('volume', name);
+  if (volume === undefined) return notFound('Volume', name);
+  const group = groupOf(groupsOf(overlay), name);
+  if (group === undefined)
+    return refused('CONFLICT', `The volume "${name}" has no data yet: start a service that mounts it.`);
+  const task: VolumeTask = { id, kind, node: command.node ?? group.node, since: overlay.time };
+  const volumes = kind === 'copy' ? group.volumes : [volume];
+  const obstacle =
+    obstacleOnNode(overlay, task.node) ??
+    obstacleInVolumes(volumes, kind) ??
+    (kind === 'copy' ? obstacleToCopy(volume, holdersOf(group)) : undefined);
+  if (obstacle !== undefined) return refused('CONFLICT', `No ${kind} of "${name}" can start: ${obstacle}.`);
+  for (const one of volumes)
+    overlay.put('volume', { ...one, status: { ...one.status, tasks: [...(one.status.tasks ?? []), task] } });
+  return { kind: 'done' };
+}
+
+function obstacleOnNode(overlay: Overlay, name: string): string | undefined {
+  const status = overlay.get('node', name)?.status;
+  if (status === undefined || status.state === 'down') return `the node ${name} is down`;
+  return status.capabilities?.includes('copies') === true
+    ? undefined
+    : `the agent of ${name} is too old; upgrade it`;
+}
+
+function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind']): string | undefined {
+  const busy = volumes.flatMap(
+    ({ status }) => status.operation ?? status.tasks?.find((one) => one.kind === kind) ?? [],
+  );
+  return busy[0] && `a ${busy[0].kind} is in progress; retry when it has ended`;
+}
+
+function obstacleToCopy({ spec }: Volume, holders: readonly string[]): string | undefined {
+  if (policyOf(spec).copies === 0) return 'it has `copies: 0`';
+  return holders.length === 0 ? 'no other node can keep a copy; add one' : undefined;
+}
+
+/** Ignores volumes that no longer have the task. */
+export function endTask(overlay: Overlay, { id, error, backup }: CommandOf<'volume.endTask'>): CommandResult {
+  for (const volume of overlay.volumes()) {
+    const task = volume.status.tasks?.find((one) => one.id === id);
+    if (task === undefined) continue;
+    const { time } = overlay;
+    const status = withResult(volume.status, {
+      id,
+      kind: task.kind,
+      time,
+      ...(error !== undefined && { error }),
+    });
+    const achieved = error === undefined && {
+      ...(task.kind === 'backup' && backup !== undefined && { backup }),
+      ...(task.kind === 'test' && { test: { time } }),
+    };
+    overlay.put('volume', { ...volume, status: { ...status, ...achieved } });
+  }
+  return { kind: 'done' };
+}
+
+/** `status` after the end of the task or operation `result.id`. */
+export function withResult(status: Status, result: VolumeResult): Status {
+  const tasks = status.tasks?.filter(({ id }) => id !== result.id);
+  const operation = status.operation?.id === result.id ? undefined : status.operation;
+  const error = result.error?.slice(0, volumeLimits.errorCharsMax);
+  const results = [
+    ...(status.results ?? []).filter(({ kind }) => kind !== result.kind),
+    withField(result, 'error', error),
+  ];
+  return { ...withField(withField(status, 'tasks', tasks), 'operation', operation), results };
+}

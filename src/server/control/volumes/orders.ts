@@ -1,0 +1,109 @@
+// Derives each node's orders from the state and the reports (src/protocol/agent/volume-orders.ts).
+// D1. A node gives up a copy only while the owner serves the volume and each holder has a current copy.
+// D2. A former owner gives up its directory only while the new owner serves the volume. Until then, it has no claim to start on.
+
+import type { Volume } from '../../../model/objects.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { policyOf } from '../../../model/volumes/policy.ts';
+import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
+import { hasCurrentCopy, isCopied, isServed, type VolumeFacts } from './copies.ts';
+import { groupsIn } from './groups.ts';
+import { copyIn, directoryIn } from './states.ts';
+
+type Facts = Pick<VolumeFacts, 'view' | 'states'>;
+
+export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard'>;
+
+/** By node. Nodes without orders are absent. */
+export function ordersByNode(facts: Facts): ReadonlyMap<string, CopyOrders> {
+  const orders = new Map<string, CopyOrders>();
+  const of = (node: string): CopyOrders => {
+    const own = orders.get(node) ?? { groups: [], discard: [] };
+    orders.set(node, own);
+    return own;
+  };
+  for (const group of [...groupsIn(facts.view), ...beingFilled(facts)]) {
+    const order = orderOf(group, facts);
+    const targets = group.volumes.flatMap(({ status }) => status.operation?.to ?? []);
+    const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
+    for (const node of concerned) of(node).groups.push(order);
+    for (const node of facts.states.current.keys()) {
+      if (node === group.node || targets.includes(node)) continue;
+      const unneeded = group.volumes.filter((volume) => isUnneeded(volume, node, group, facts));
+      if (unneeded.length > 0) of(node).discard.push(...unneeded.map(discardOf));
+    }
+  }
+  return orders;
+}
+
+/** Volumes that get their first data from a restore or an import. */
+const beingFilled = ({ view }: Facts): readonly VolumeGroup[] =>
+  [...view.table('volume').values()].flatMap((volume) => {
+    const { phase, operation } = volume.status;
+    return phase === 'ready' || operation === undefined
+      ? []
+      : [{ node: operation.to, volumes: [volume], users: [] }];
+  });
+
+function orderOf(group: VolumeGroup, { view, states }: Facts): GroupOrder {
+  const { node: owner, volumes } = group;
+  const copied = volumes.filter(isCopied);
+  const policies = (copied.length > 0 ? copied : volumes).map(({ spec }) => policyOf(spec));
+  const strictest = (field: 'everySeconds' | 'pauseSeconds' | 'megabytesPerSecond'): number =>
+    Math.min(...policies.map((policy) => policy[field]));
+  const targets = volumes.flatMap(({ status: { operation } }) =>
+    operation?.kind === 'move' ? operation.to : [],
+  );
+  const tasks = volumes.flatMap(({ status }) => status.tasks ?? []).filter(({ kind }) => kind === 'copy');
+  const fence = volumes[0]?.status.fence?.id;
+  return {
+    owner,
+    volumes: volumes.map(volumeOrderOf),
+    holders: [...new Set([...holdersOf(group), ...targets])].flatMap((node) => {
+      const address = view.nodes.get(node)?.status.address;
+      const port = states.current.get(node)?.port;
+      return address === undefined ? [] : [{ node, address, ...(port !== undefined && { port }) }];
+    }),
+    everySeconds: strictest('everySeconds'),
+    pauseSeconds: strictest('pauseSeconds'),
+    megabytesPerSecond: strictest('megabytesPerSecond'),
+    ...(fence !== undefined && { fence }),
+    copyTasks: [...new Set(tasks.map(({ id }) => id))],
+  };
+}
+
+function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
+  const { exclude, keepBeforeRollout } = policyOf(volume.spec);
+  const { operation } = volume.status;
+  return {
+    ...discardOf(volume),
+    isCopied: isCopied(volume),
+    exclude,
+    keepBeforeRollout,
+    ...(operation !== undefined && { operation }),
+  };
+}
+
+const discardOf = ({
+  metadata: { name, uid },
+  status: { epoch, origin },
+}: Volume): CopyOrders['discard'][number] => ({
+  name,
+  uid,
+  epoch: Math.max(epoch, 1), // A pending volume has none yet.
+  ...(origin !== undefined && { origin }),
+});
+
+function isUnneeded(volume: Volume, node: string, group: VolumeGroup, { states }: Facts): boolean {
+  const { metadata, status } = volume;
+  const holders = holdersOf(group);
+  if (status.phase !== 'ready' || (holders.includes(node) && isCopied(volume))) return false;
+  const state = states.current.get(node);
+  const copy = copyIn(state, metadata);
+  if (copy === undefined) {
+    const isOutdated = (directoryIn(state, metadata)?.epoch ?? Infinity) < status.epoch;
+    return isOutdated && isServed(group, states); // D2
+  }
+  const isReplaced = holders.length > 0 && holders.every((one) => hasCurrentCopy(group, one, states));
+  return copy.epoch <= status.epoch && isServed(group, states) && (isReplaced || !isCopied(volume)); // D1
+}

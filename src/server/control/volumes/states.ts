@@ -1,0 +1,89 @@
+// What the agents report about volumes, in the leader's memory. None of it is in the log.
+// R1. A report is current while the session that sent it lasts. Decisions use only current reports.
+// R2. The last report of a node that is gone is kept for display, until the term ends or the node is deleted.
+// R3. A new leader knows nothing. It counts the silence of each node from the start of its term.
+
+import type { Clock } from '../../../lib/clock.ts';
+import type { VolumeId } from '../../../model/services/volume-schema.ts';
+import type { Generation } from '../../../model/volumes/status-schema.ts';
+import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
+
+export class VolumeStates {
+  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #current = new Map<string, VolumeState>();
+  readonly #last = new Map<string, VolumeState>();
+  readonly #contactMs = new Map<string, number>();
+  readonly #listeners = new Set<() => void>();
+  #sinceMs: number;
+
+  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+    this.#clock = clock;
+    this.#sinceMs = clock.monotonicMs();
+  }
+
+  /** R1, by node. */
+  get current(): ReadonlyMap<string, VolumeState> {
+    return this.#current;
+  }
+
+  /** R2, by node. */
+  get last(): ReadonlyMap<string, VolumeState> {
+    return this.#last;
+  }
+
+  /** R3. The node has been silent for at least this long. */
+  silentMs(node: string): number {
+    return this.#clock.monotonicMs() - (this.#contactMs.get(node) ?? this.#sinceMs);
+  }
+
+  /** Whether `silentMs` counts from a message of the node. */
+  hadContact(node: string): boolean {
+    return this.#contactMs.has(node);
+  }
+
+  /** Calls `listener` after each change of `current`, until the returned function is called. */
+  onChange(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  onContact(node: string): void {
+    this.#contactMs.set(node, this.#clock.monotonicMs());
+  }
+
+  onReport(node: string, state: VolumeState): void {
+    this.#current.set(node, state);
+    this.#last.set(node, state);
+    this.#notify();
+  }
+
+  onDisconnected(node: string): void {
+    if (this.#current.delete(node)) this.#notify();
+  }
+
+  onNodeDeleted(node: string): void {
+    this.#last.delete(node);
+    this.#contactMs.delete(node);
+  }
+
+  /** R3. */
+  reset(): void {
+    for (const map of [this.#current, this.#last, this.#contactMs]) map.clear();
+    this.#sinceMs = this.#clock.monotonicMs();
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) listener();
+  }
+}
+
+/** The generation of the whole copy of a volume that `state` reports. */
+export const copyIn = (
+  state: VolumeState | undefined,
+  { uid }: Pick<VolumeId, 'uid'>,
+): Generation | undefined => state?.copies.find((one) => one.uid === uid)?.generation;
+
+export const directoryIn = (
+  state: VolumeState | undefined,
+  { uid }: Pick<VolumeId, 'uid'>,
+): VolumeState['directories'][number] | undefined => state?.directories.find((one) => one.uid === uid);
