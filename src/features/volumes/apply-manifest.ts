@@ -1,4 +1,4 @@
-// Creates the volumes that manifests list or mount.
+// Creates the volumes that manifests list or mount, and updates those that they list.
 //
 // A volume belongs to the manifest that created it. Another one may read it, but writes to it only if it lists it as `external`:
 // two apps that both call a volume `data` must not share it by accident.
@@ -6,12 +6,15 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Manifest, ObjectChange } from '../../model/command.ts';
+import { programsIn } from '../../model/jobs/jobs.ts';
 import type { ServiceSpec } from '../../model/objects.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import type { VolumeSpec } from '../../model/volumes/spec-schema.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
-import { refused } from '../../server/state/apply/validate.ts';
+import { type CommandOf, refused } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { same } from '../../server/state/same.ts';
 import { volumeLimits } from './limits.ts';
 
 /** A place at which a manifest names a volume. */
@@ -24,7 +27,8 @@ interface Mention {
   readonly isClaim: boolean;
 }
 
-export const createVolumes: SectionApplier = (overlay, { manifests }) => {
+export const createVolumes: SectionApplier = (overlay, command) => {
+  const { manifests } = command;
   const mentions = manifests.flatMap((one, number) => mentionsIn(overlay, one, rootOf(manifests, number)));
   const changes = new Map<string, ObjectChange>();
   let count = overlay.sizeBefore('volume');
@@ -59,13 +63,37 @@ export const createVolumes: SectionApplier = (overlay, { manifests }) => {
     const message = accessProblem(overlay, mention);
     return message === undefined ? [] : [{ path: mention.path, message }];
   });
-  if (issues.length === 0) return { kind: 'applied', changes: [...changes.values()] };
-  return refused(
-    'CONFLICT',
-    'A volume cannot be used: fix the listed errors.',
-    issues.slice(0, limits.issuesMax),
-  );
+  if (issues.length > 0)
+    return refused(
+      'CONFLICT',
+      'A volume cannot be used: fix the listed errors.',
+      issues.slice(0, limits.issuesMax),
+    );
+  for (const name of updateSpecs(overlay, command)) {
+    if (changes.get(name)?.action !== 'created')
+      changes.set(name, { kind: 'Volume', name, action: 'updated' });
+  }
+  return { kind: 'applied', changes: [...changes.values()] };
 };
+
+/** Returns the names of the volumes that it has changed. One that its manifest no longer lists keeps its spec, except with `prune`. */
+function updateSpecs(overlay: Overlay, { manifests, prune }: CommandOf<'manifest.apply'>): readonly string[] {
+  const specs = new Map<string, VolumeSpec>();
+  // The copies and backups of a volume that nothing mounts any more go on.
+  for (const manifest of prune ? manifests : []) {
+    for (const name of programsIn(manifest).flatMap(({ spec }) => volumeNamesOf(spec)))
+      if (overlay.get('volume', name)?.metadata.owner === manifest.owner) specs.set(name, {});
+  }
+  for (const { name, external, ...spec } of manifests.flatMap(({ sections }) => sections?.volumes ?? [])) {
+    if (external !== true) specs.set(name, spec);
+  }
+  return [...specs].flatMap(([name, spec]) => {
+    const volume = overlay.get('volume', name);
+    if (volume === undefined || same(volume.spec, spec)) return [];
+    overlay.put('volume', { ...volume, spec });
+    return [name];
+  });
+}
 
 function mentionsIn(overlay: Overlay, manifest: Manifest, root: string): readonly Mention[] {
   const { services, jobs = [], sections: { volumes: listed = [] } = {} } = manifest;

@@ -12,8 +12,8 @@ import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
-import { nameSchema } from '../../model/name-schema.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
+import { listedVolumeSchema } from '../../model/volumes/manifest-schema.ts';
 import {
   moveBodySchema,
   type OperationCommand,
@@ -43,16 +43,9 @@ const volumeSchema = z.strictObject({
     .describe('The observed state.'),
 });
 
-const volumesSchema = namedList(
-  z.strictObject({
-    name: nameSchema.describe('Name of the volume in the cluster.'),
-    external: z
-      .boolean()
-      .optional()
-      .describe('It must exist already, and this manifest may write to it although another one created it.'),
-  }),
-  volumeLimits.volumesMax,
-).describe('Volumes. Optional: a mount is enough to create one. --prune never deletes them.');
+const volumesSchema = namedList(listedVolumeSchema, volumeLimits.volumesMax).describe(
+  'Volumes. Optional: a mount is enough to create one. --prune never deletes them.',
+);
 
 export type VolumeCommand =
   | OperationCommand

@@ -27,6 +27,11 @@ export const backupSpecSchema = z.strictObject({
     .describe('Starts the service on the restored data, in isolation, and checks it.'),
 });
 
+export const automaticFailoverSchema = z.strictObject({
+  afterSeconds: z.int().min(10).max(86_400).describe('How long its node must be silent.'),
+  maxAgeSeconds: z.int().min(1).describe('The most seconds of writes that may be lost.'),
+});
+
 export const volumeSpecSchema = z.strictObject({
   copies: z.int().min(0).max(4).optional().describe('Number of copies on other nodes. Default: 1.'),
   everySeconds: z
@@ -43,13 +48,7 @@ export const volumeSpecSchema = z.strictObject({
     .describe('The longest pause of its services. A copy that needs more is given up. Default: 5.'),
   megabytesPerSecond: z.number().min(0.1).optional().describe('Rate limit of each transfer. Default: 50.'),
   failover: z
-    .union([
-      z.literal('manual'),
-      z.strictObject({
-        afterSeconds: z.int().min(10).max(86_400).describe('How long its node must be silent.'),
-        maxAgeSeconds: z.int().min(1).describe('The most seconds of writes that may be lost.'),
-      }),
-    ])
+    .union([z.literal('manual'), automaticFailoverSchema])
     .optional()
     .describe('What happens when its node is down. Default: manual.'),
   exclude: z

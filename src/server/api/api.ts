@@ -13,6 +13,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
+import { VolumeStates } from '../control/volumes/states.ts';
 import type { Feature } from '../feature.ts';
 import * as features from '../features.ts';
 import { type CallerFacts, Callers, everyone } from './callers.ts';
@@ -58,7 +59,12 @@ import { type GuardedUpgrade, routeUpgrades } from './upgrades.ts';
 import { WatchHub } from './watch/hub.ts';
 import { watchRoutes, watchUpgrade } from './watch/watch.ts';
 
-export interface ApiOptions extends Omit<ApiContext, 'clients' | 'turns' | 'largeWrites' | 'access'> {
+export interface ApiOptions extends Omit<
+  ApiContext,
+  'clients' | 'turns' | 'largeWrites' | 'access' | 'volumes'
+> {
+  /** Default: no agent reports. */
+  readonly volumes?: VolumeStates;
   /** Default: everyone may do everything. */
   readonly access?: CallerFacts;
   /** Host names, or URLs that hold them, by which this peer may be called beside the loopback ones. */
@@ -114,7 +120,14 @@ export function buildApi(options: ApiOptions): Api {
   const callers = new Callers(access, { controlPlane, credentials, clock });
   guardAccess(app, callers, plugins);
   boundServer(app.server, clients, bounds);
-  const context = { ...options, access, clients, turns: new Turns(), largeWrites: new LargeWrites() };
+  const context = {
+    volumes: new VolumeStates(clock),
+    ...options,
+    access,
+    clients,
+    turns: new Turns(),
+    largeWrites: new LargeWrites(),
+  };
   const hub = new WatchHub({ controlPlane, clock, bounds, log });
   addRoutes(app, context);
   watchRoutes(app, context, hub);

@@ -11,6 +11,7 @@ import type { UsageSource } from '../../protocol/agent/usage.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
 import type { DryRunPlan, PlannedReplica } from '../../protocol/api/dry-run.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
+import type { VolumeStates } from '../control/volumes/states.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
@@ -37,6 +38,8 @@ export interface ApiContext {
   readonly controlPlane: ControlPlane;
   readonly logs: LogSource;
   readonly usage: UsageSource;
+  /** What agents report about volumes. Only the leader has reports. */
+  readonly volumes: VolumeStates;
   readonly archives: Archives;
   readonly log: Log;
   /** Mutual authentication with other peers. Default: none. */

@@ -9,9 +9,19 @@ import { nodeHttp, type NodeStreamResponse } from '../../platform/net/node-http.
 import { callerHeaders } from './callers.ts';
 import type { ApiContext } from './context.ts';
 import { ReplyStream } from './reply-stream.ts';
+import type { BodyText } from './request.ts';
 
 /** Names the peer that forwarded a request. The receiver serves or rejects it, but never forwards it again. */
 export const forwardedHeader = 'x-orion-forwarded';
+
+const responseHeaders = [
+  'content-type',
+  'retry-after',
+  'etag',
+  'x-orion-index',
+  'x-orion-leader',
+  'x-orion-last-contact-ms',
+];
 
 /** Relays the leader's response. */
 export async function passOn(
@@ -26,7 +36,7 @@ export async function passOn(
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, clients);
   const response = await leaderResponse({ target: leader, security: securityToPeers?.() }, request, gone);
-  stream.start(response.status, passedHeaders(response), () => gone.abort());
+  stream.start(response.status, pick(response.headers, responseHeaders), () => gone.abort());
   copyBody(response, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left
     log({ error: messageOf(error) }, 'log stream from the leader failed');
@@ -40,14 +50,24 @@ async function leaderResponse(
   request: FastifyRequest,
   gone: AbortController,
 ): Promise<NodeStreamResponse> {
+  const { method, url: path } = request;
+  const body = (request.body as BodyText | undefined | null)?.text;
   const headers = {
     accept: request.headers.accept ?? '*/*',
+    ...(method !== 'GET' &&
+      pick(request.headers, ['content-type', 'idempotency-key', 'if-match', 'user-agent'])),
     [forwardedHeader]: '1',
     ...callerHeaders(request.raw),
   };
   const timer = setTimeout(() => gone.abort(), limits.requestMs);
   try {
-    return await nodeHttp.stream(leader, { path: request.url, headers, signal: gone.signal });
+    return await nodeHttp.stream(leader, {
+      method: method === 'HEAD' ? 'GET' : method,
+      path,
+      headers,
+      ...(body !== undefined && { body }),
+      signal: gone.signal,
+    });
   } catch (error) {
     throw new OrionError('NO_LEADER', 'The leader did not respond; retry.', { cause: error });
   } finally {
@@ -55,9 +75,9 @@ async function leaderResponse(
   }
 }
 
-function passedHeaders({ headers }: NodeStreamResponse): Record<string, string> {
+function pick(headers: NodeStreamResponse['headers'], names: readonly string[]): Record<string, string> {
   const passed: Record<string, string> = {};
-  for (const name of ['content-type', 'retry-after']) {
+  for (const name of names) {
     const value = headers[name];
     if (typeof value === 'string') passed[name] = value;
   }

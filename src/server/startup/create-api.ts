@@ -52,6 +52,7 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
     }),
     logs: dispatcher,
     usage: dispatcher.usage,
+    volumes: dispatcher.volumes.states,
     archives,
     planner: {
       dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),

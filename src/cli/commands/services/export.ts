@@ -77,8 +77,8 @@ interface Known {
 function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
   const volumes = known.volumes
     .filter(({ metadata }) => workloads.some(({ spec }) => mountsVolume(spec, metadata.name)))
-    .map(({ metadata }) =>
-      metadata.owner === owner ? { name: metadata.name } : { name: metadata.name, external: true },
+    .map(({ metadata, spec }) =>
+      metadata.owner === owner ? { name: metadata.name, ...spec } : { name: metadata.name, external: true },
     );
   const secrets = known.secrets.flatMap(({ metadata: { name }, spec: { generated } }) =>
     generated !== undefined && workloads.some(({ spec }) => secretsOf(spec).has(name))

@@ -4,14 +4,15 @@
 // T2. A list counts as one value, since positions mean little. Key order is ignored: it differs between rows and
 //     requests.
 
-import type { Job, Route, Service } from '../../../model/objects.ts';
+import type { Job, Route, Service, Volume } from '../../../model/objects.ts';
 import type { ObjectDiff } from '../../../protocol/api/dry-run.ts';
 import type { RowChange } from '../../state/view.ts';
 
 export function diffOf(changes: readonly RowChange[]): ObjectDiff[] {
   return changes.flatMap(({ before, after }) => {
     const row = after ?? before;
-    if (row?.kind !== 'Service' && row?.kind !== 'Route' && row?.kind !== 'Job') return [];
+    if (row?.kind !== 'Service' && row?.kind !== 'Route' && row?.kind !== 'Job' && row?.kind !== 'Volume')
+      return [];
     const was = valuesOf(before);
     const will = valuesOf(after);
     const paths = [...new Set([...was.keys(), ...will.keys()])].toSorted();
@@ -33,7 +34,7 @@ function textOf(value: unknown): string | undefined {
 type Values = ReadonlyMap<string, unknown>;
 
 function one(
-  { kind, metadata: { name } }: Service | Route | Job,
+  { kind, metadata: { name } }: Service | Route | Job | Volume,
   path: string,
   { was, will }: { was: Values; will: Values },
 ): ObjectDiff {

@@ -1,0 +1,56 @@
+// An entry of `spec.volumes` in a manifest: a name, and the spec of the volume.
+
+import { z } from 'zod';
+import { scheduleProblem } from '../jobs/schedule.ts';
+import { nameSchema } from '../name-schema.ts';
+import { automaticFailover } from './policy.ts';
+import { automaticFailoverSchema, volumeSpecSchema } from './spec-schema.ts';
+
+const { afterSeconds, maxAgeSeconds } = automaticFailoverSchema.shape;
+
+const failoverSchema = z
+  .union(
+    [
+      z.enum(['manual', 'auto']),
+      z.strictObject({
+        afterSeconds: afterSeconds.default(automaticFailover.afterSeconds),
+        maxAgeSeconds: maxAgeSeconds.default(automaticFailover.maxAgeSeconds),
+      }),
+    ],
+    { error: 'must be manual, auto, or { afterSeconds, maxAgeSeconds } with afterSeconds from 10' },
+  )
+  .transform((written) => (written === 'auto' ? { ...automaticFailover } : written))
+  .optional()
+  .describe(
+    'What happens when its node is down. `auto` is short for { afterSeconds: 60, maxAgeSeconds: 900 }. Default: manual.',
+  );
+
+export const listedVolumeSchema = z
+  .strictObject({
+    name: nameSchema.describe('Name of the volume in the cluster.'),
+    external: z
+      .boolean()
+      .optional()
+      .describe('It must exist already, and this manifest may write to it although another one created it.'),
+    ...volumeSpecSchema.shape,
+    failover: failoverSchema,
+  })
+  .superRefine(({ name: _name, external, ...spec }, context) => {
+    const add = (path: (string | number)[], message: string | undefined): void => {
+      if (message !== undefined) context.addIssue({ code: 'custom', path, message });
+    };
+    for (const field of external === true ? Object.keys(spec) : [])
+      add([field], 'an external volume keeps its settings: set this in the manifest that created it');
+    if (spec.copies === 0 && typeof spec.failover === 'object')
+      add(['failover'], 'a failover needs a copy: remove it, or set copies to 1 or more');
+    for (const [at, path] of (spec.exclude ?? []).entries()) add(['exclude', at], excludeProblem(path));
+    const { schedule, test } = spec.backup ?? {};
+    if (schedule !== undefined) add(['backup', 'schedule'], scheduleProblem(schedule));
+    if (test?.schedule !== undefined) add(['backup', 'test', 'schedule'], scheduleProblem(test.schedule));
+  });
+
+function excludeProblem(path: string): string | undefined {
+  const parts = path.split('/').filter((part) => part !== '' && part !== '.');
+  const isInside = parts.length > 0 && !parts.includes('..') && !path.includes('\0');
+  return isInside ? undefined : 'must be a path inside the volume, such as cache/';
+}
