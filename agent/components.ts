@@ -55,6 +55,7 @@ import { UsageMeter } from './usage/meter.ts';
 import { openMemoryDirectory } from './users/memory-directory.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
+import { listBackups } from './volumes/backups/listing.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
 import { Volumes } from './volumes/volumes.ts';
 
@@ -301,6 +302,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.remove': (message) => logs.pruneRuns(message),
       'volumes.remove': (message) => volumes.onDeleted(message.volumes),
       'volumes.orders': () => undefined,
+      'backups.list': (message) =>
+        void listBackups(directory.path, message).then((listed) => session.send(listed)),
       shutdown: () => departure.onAcknowledged(),
     },
     onAcknowledged: (sentSeconds) => lease.renew(sentSeconds),

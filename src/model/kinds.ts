@@ -27,6 +27,7 @@ export const kinds = {
   Run: { table: 'run', plural: 'runs', short: [] },
   Plugin: { table: 'plugin', plural: 'plugins', short: [] },
   Volume: { table: 'volume', plural: 'volumes', short: ['vol'] },
+  BackupTarget: { table: 'backupTarget', plural: 'backuptargets', short: ['targets', 'target'] },
 } as const satisfies Readonly<Record<keyof ObjectOf, KindFacts>>;
 
 export type ObjectKind = keyof ObjectOf;
@@ -48,7 +49,7 @@ export const objectKinds = Object.keys(kinds) as readonly ObjectKind[];
 export const firstKinds: readonly ObjectKind[] = ['Service', 'Node', 'Assignment', 'Setting', 'Event'];
 
 /** Peers of the second release know all kinds but these. */
-export const thirdLevelKinds: readonly ObjectKind[] = ['Volume'];
+export const thirdLevelKinds: readonly ObjectKind[] = ['Volume', 'BackupTarget'];
 
 export const tableNames: readonly TableName[] = objectKinds.map((kind) => kinds[kind].table);
 

@@ -16,6 +16,7 @@ export const helperPrograms = {
   notifier: 'src/features/plugins/notify/main.js',
   proxy: 'src/proxy/main.js',
   proxyCourier: 'src/proxy/courier-main.js',
+  restic: 'agent/volumes/backups/restic-main.js',
   secretMasker: 'agent/secrets/masker-main.js',
   secretOpener: 'agent/secrets/opener-main.js',
   sentRecorder: 'agent/runtimes/process/sent-recorder.cjs',

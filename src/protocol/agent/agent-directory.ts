@@ -6,7 +6,8 @@
 import { z } from 'zod';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
 import { hookEndSchema } from '../../model/services/hooks.ts';
-import { assignedSchema, deliveredSecretSchema, setVersionSchema } from './agent.ts';
+import { setVersionSchema } from './agent.ts';
+import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
 
 /** A process, distinguished from any later one with the same pid. */
 const processIdentitySchema = z.strictObject({

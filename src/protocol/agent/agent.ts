@@ -9,15 +9,13 @@ import { z } from 'zod';
 import { labelsSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { networkRowsSchema, nodeProxySchema } from '../../model/network/network-rows.ts';
-import { replicaReportShape, resourcesSchema, runtimeSchema, workloadSchema } from '../../model/objects.ts';
+import { replicaReportShape, resourcesSchema, runtimeSchema } from '../../model/objects.ts';
 import { gpuUsageSchema, machineFactsSchema } from '../../model/scheduling/machine-facts.ts';
-import { mountRulesSchema } from '../../model/services/container-schema.ts';
-import { replicaDataSchema } from '../../model/services/data-schema.ts';
-import { healthSchema } from '../../model/services/health.ts';
-import { hookEndSchema, hookRunSchema, hooksSchema } from '../../model/services/hooks.ts';
-import { replicaPinSchema } from '../../model/services/image-pin.ts';
-import { volumeClaimsSchema, volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
+import { hookEndSchema, hookRunSchema } from '../../model/services/hooks.ts';
+import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { newMachineSchema, nonceSchema } from '../api/machines.ts';
+import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
+import { backupsListedShape, backupsListShape } from './backup-orders.ts';
 import { logSelectionSchema } from './log-selection.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 import { tunnelRequestSchema } from './tunnel.ts';
@@ -135,6 +133,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
   }),
   /** Only to peers with `copies`. Sent on each connection, and after a change. */
   z.strictObject({ type: z.literal('volumes.state'), ...volumeStateShape }),
+  /** Response to `backups.list`. */
+  z.strictObject({ type: z.literal('backups.listed'), ...backupsListedShape }),
   /** Only to peers with `apps`: its devices differ from those of its hello. If a service is affected, the leader asks for a new hello. */
   z.strictObject({ type: z.literal('devices'), devices: machineFactsSchema.shape.devices.unwrap() }),
   /** Only to peers with `apps`: images that the agent has pulled, and would remove. */
@@ -146,46 +146,6 @@ export const agentUpSchema = z.discriminatedUnion('type', [
   /** Only to peers with `shutdown`: the machine shuts down, and the agent stops its replicas. */
   z.strictObject({ type: z.literal('shutdown') }),
 ]);
-
-/** A secret as an agent keeps it: only a process that has the agent's key can open it (src/platform/pki/secrets.ts). */
-export const deliveredSecretSchema = z.strictObject({
-  version: z.string(),
-  data: z.string(),
-  key: z.string(),
-});
-
-export const assignedSchema = z.strictObject({
-  assignmentId: z.string(),
-  service: z.string(),
-  index: z.int(),
-  revision: z.int(),
-  desired: z.enum(['running', 'stopped']),
-  workload: workloadSchema,
-  /** Only to agents with `health`. It may change while the replica runs. */
-  health: healthSchema.optional(),
-  /** Only to agents with `isolation`. */
-  onIsolation: z.literal('stop').optional(),
-  fence: z.int().optional(),
-  /** Only to agents with `hooks`. */
-  hooks: hooksSchema.optional(),
-  /** Only to agents with `secrets`: those that the workload uses, by name. */
-  secrets: z.record(z.string(), deliveredSecretSchema).optional(),
-  /** Only to agents with `hardware`: ids of the graphics processors that the replica has for itself. */
-  gpus: z.array(z.string()).optional(),
-  /** Only to agents with `network`: where the services of `dependsOn` are reached, by name. */
-  urls: z.record(z.string(), z.string()).optional(),
-  /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
-  knownData: replicaDataSchema.optional(),
-  /** Only to agents with `volumes`. It may change until the replica starts. */
-  volumes: volumeClaimsSchema,
-  /** Only to agents with `mountRules`. */
-  mountRules: mountRulesSchema.optional(),
-  /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */
-  pin: replicaPinSchema.optional(),
-  pullsImage: z.literal(true).optional(),
-  /** Only to agents with `holding`: fetch and build, but do not start it. `gpus` comes with the release. */
-  held: z.literal(true).optional(),
-});
 
 export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({
@@ -285,6 +245,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
   /** To agents with `copies`, after the assignments of the same change. */
   z.strictObject({ type: z.literal('volumes.orders'), version: setVersionSchema, ...volumeOrdersShape }),
+  /** To agents with `copies`: asks for the snapshots of a repository. */
+  z.strictObject({ type: z.literal('backups.list'), ...backupsListShape }),
   /** Response to `images.ask`, unless the cluster needs them all. */
   z.strictObject({ type: z.literal('images.unused'), ids: z.array(z.string()) }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),

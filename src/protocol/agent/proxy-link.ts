@@ -17,7 +17,8 @@
 import { z } from 'zod';
 import { nameSchema } from '../../model/name-schema.ts';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
-import { deliveredSecretSchema, setVersionSchema } from './agent.ts';
+import { setVersionSchema } from './agent.ts';
+import { deliveredSecretSchema } from './assigned-schema.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 
 const credentialsSchema = z.strictObject({

@@ -15,6 +15,7 @@ import {
   pauseSchema,
   progressSchema,
 } from '../../model/volumes/status-schema.ts';
+import { backupOrdersSchema, backupOutcomeSchema } from './backup-orders.ts';
 
 const listMax = 4_096;
 
@@ -47,6 +48,8 @@ export const volumeOrdersShape = {
   groups: z.array(groupOrderSchema),
   /** Copies that are no longer needed, unless they are newer than `epoch`. A directory of an earlier epoch is set aside. */
   discard: z.array(volumeEpochSchema.extend({ origin: originSchema.optional() })),
+  /** Absent: none. */
+  restic: backupOrdersSchema.optional(),
 };
 
 export const volumeStateShape = {
@@ -83,6 +86,8 @@ export const volumeStateShape = {
         error: z.string().max(4_096).optional(),
         /** Of a copy or a move: what the holders now have. After `finishing`, the final data. */
         generation: generationSchema.optional(),
+        /** Of a backup that succeeded. */
+        backup: backupOutcomeSchema.optional(),
       }),
     )
     .max(listMax),

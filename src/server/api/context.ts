@@ -12,6 +12,7 @@ import type { Archives } from '../../protocol/api/archives.ts';
 import type { DryRunPlan, PlannedReplica } from '../../protocol/api/dry-run.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { VolumeStates } from '../control/volumes/states.ts';
+import type { BackupLists } from '../dispatcher/backup-lists.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
@@ -41,6 +42,8 @@ export interface ApiContext {
   /** What agents report about volumes. Only the leader has reports. */
   readonly volumes: VolumeStates;
   readonly archives: Archives;
+  /** Only on the leader. Default: there are none. */
+  readonly backups?: Pick<BackupLists, 'list'>;
   readonly log: Log;
   /** Mutual authentication with other peers. Default: none. */
   readonly securityToPeers?: () => Security | undefined;

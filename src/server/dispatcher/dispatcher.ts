@@ -36,6 +36,7 @@ import type { NodeStats } from '../../protocol/api/watch.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 import { changesByNode } from './assigned.ts';
+import { BackupLists } from './backup-lists.ts';
 import { FleetDemand } from './demand.ts';
 import { type AgentLocking, AgentEnrolment } from './enrolment.ts';
 import { newHooks } from './hooks.ts';
@@ -98,6 +99,7 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly tunnels: Tunnels;
   /** Reports and orders about volumes. */
   readonly volumes: VolumeFeed;
+  readonly backups: BackupLists;
   readonly #options: DispatcherOptions;
   readonly #server = new WebSocketServer({
     noServer: true,
@@ -175,6 +177,12 @@ export class Dispatcher implements LogSource, SessionHost {
       sessionOf: (node) => this.#liveSession(node),
       onEvent: options.onEvent,
       log: options.log,
+      clock: options.clock,
+    });
+    this.backups = new BackupLists({
+      view: options.controlPlane.view,
+      sessionOf: (node) => this.#liveSession(node),
+      deliver,
       clock: options.clock,
     });
     this.#server.on('headers', (headers) => headers.push(`${capabilitiesHeader}: ${announcedCapabilities}`));

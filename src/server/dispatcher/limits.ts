@@ -40,6 +40,8 @@ export const dispatcherLimits = {
    * milliseconds.
    */
   logMergeWaitMs: 3_000,
+  /** For an agent to list the backups of a volume. It gives restic less. */
+  backupListMs: 30_000,
 } as const;
 
 assert(

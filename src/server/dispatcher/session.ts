@@ -37,6 +37,7 @@ import type { VolumeOrders } from '../../protocol/agent/volume-orders.ts';
 import type { NewMachine } from '../../protocol/api/machines.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import { assignedSet, type AssignedChange } from './assigned.ts';
+import type { BackupLists } from './backup-lists.ts';
 import type { FleetDemand } from './demand.ts';
 import { HistoryRequests } from './history-requests.ts';
 import { hooksOfNode, reportHook, type RunMessage, startEvent } from './hooks.ts';
@@ -70,6 +71,7 @@ export interface SessionHost {
   readonly traffic: Pick<FleetTraffic, 'onReport'>;
   readonly demand: Pick<FleetDemand, 'onReport'>;
   readonly volumes: Pick<VolumeFeed, 'states'>;
+  readonly backups: Pick<BackupLists, 'onListed'>;
   onLive(session: Session, node: string): void;
   onHeartbeat(node: string, used: Resources): void;
   onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
@@ -393,6 +395,8 @@ export class Session {
       case 'volumes.state':
         if (state.kind === 'live') this.#host.volumes.states.onReport(state.agent.nodeId, message);
         return;
+      case 'backups.listed':
+        return this.#host.backups.onListed(state.agent.nodeId, message);
       case 'devices':
         if (state.kind === 'live') this.#onDevices(state.agent, message.devices);
         return;

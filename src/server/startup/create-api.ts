@@ -53,6 +53,7 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
     logs: dispatcher,
     usage: dispatcher.usage,
     volumes: dispatcher.volumes.states,
+    backups: dispatcher.backups,
     archives,
     planner: {
       dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),

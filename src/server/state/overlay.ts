@@ -14,6 +14,7 @@ import { type RowOf, type TableName, tableNames, tableOf } from '../../model/kin
 import type { Metadata } from '../../model/metadata.ts';
 import type {
   Assignment,
+  BackupTarget,
   Event,
   Job,
   Node,
@@ -170,6 +171,10 @@ export class Overlay {
 
   volumes(): readonly Volume[] {
     return merged(this.#tables.volume.values(), this.#writes.volume, () => true);
+  }
+
+  backupTargets(): readonly BackupTarget[] {
+    return merged(this.#tables.backupTarget.values(), this.#writes.backupTarget, () => true);
   }
 
   /** The audit record of an earlier entry, while it is kept. */

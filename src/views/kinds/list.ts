@@ -1,5 +1,6 @@
 // The view descriptors of all kinds. A new kind adds its descriptor here; the compiler reports a missing one.
 
+import { backupTargetView } from '../../features/backups/view.ts';
 import { certificateView } from '../../features/certificates/view.ts';
 import { pluginView } from '../../features/plugins/view.ts';
 import { volumeView } from '../../features/volumes/view.ts';
@@ -32,6 +33,7 @@ const kindViews: { readonly [Kind in KindName]: KindView<ItemOf[Kind]> } = {
   Route: routeView,
   Certificate: certificateView,
   Volume: volumeView,
+  BackupTarget: backupTargetView,
   Setting: settingView,
   Secret: secretView,
   Token: tokenView,

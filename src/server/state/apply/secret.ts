@@ -8,6 +8,7 @@ import type { CommandResult } from '../../../model/command.ts';
 import type { Job, Secret } from '../../../model/objects.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { keepsNoSecrets, type SealedSecret } from '../../../model/security/security.ts';
+import { secretsOfTarget } from '../../../model/volumes/backups.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { neededByHook } from './hook-secrets.ts';
@@ -86,6 +87,11 @@ export function deleteSecret(overlay: Overlay, command: CommandOf<'secret.delete
   const routes = routesNeeding(overlay, ({ auth }) => auth === name);
   if (routes !== undefined) {
     return refused('CONFLICT', `The secret "${name}" is used by ${routes}: take it out of there first.`); // E1
+  }
+  const target = overlay.backupTargets().find((one) => secretsOfTarget(one).includes(name));
+  if (target !== undefined) {
+    const message = `The backup target "${target.metadata.name}" uses the secret "${name}": change or delete it first.`;
+    return refused('CONFLICT', message); // E1
   }
   const needed = neededByHook(overlay, existing);
   if (needed !== undefined) return needed;

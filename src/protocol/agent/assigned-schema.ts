@@ -1,0 +1,50 @@
+// A replica as the leader sends it to an agent.
+
+import { z } from 'zod';
+import { workloadSchema } from '../../model/objects.ts';
+import { mountRulesSchema } from '../../model/services/container-schema.ts';
+import { replicaDataSchema } from '../../model/services/data-schema.ts';
+import { healthSchema } from '../../model/services/health.ts';
+import { hooksSchema } from '../../model/services/hooks.ts';
+import { replicaPinSchema } from '../../model/services/image-pin.ts';
+import { volumeClaimsSchema } from '../../model/services/volume-schema.ts';
+
+/** A secret as an agent keeps it: only a process that has the agent's key can open it (src/platform/pki/secrets.ts). */
+export const deliveredSecretSchema = z.strictObject({
+  version: z.string(),
+  data: z.string(),
+  key: z.string(),
+});
+
+export const assignedSchema = z.strictObject({
+  assignmentId: z.string(),
+  service: z.string(),
+  index: z.int(),
+  revision: z.int(),
+  desired: z.enum(['running', 'stopped']),
+  workload: workloadSchema,
+  /** Only to agents with `health`. It may change while the replica runs. */
+  health: healthSchema.optional(),
+  /** Only to agents with `isolation`. */
+  onIsolation: z.literal('stop').optional(),
+  fence: z.int().optional(),
+  /** Only to agents with `hooks`. */
+  hooks: hooksSchema.optional(),
+  /** Only to agents with `secrets`: those that the workload uses, by name. */
+  secrets: z.record(z.string(), deliveredSecretSchema).optional(),
+  /** Only to agents with `hardware`: ids of the graphics processors that the replica has for itself. */
+  gpus: z.array(z.string()).optional(),
+  /** Only to agents with `network`: where the services of `dependsOn` are reached, by name. */
+  urls: z.record(z.string(), z.string()).optional(),
+  /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
+  knownData: replicaDataSchema.optional(),
+  /** Only to agents with `volumes`. It may change until the replica starts. */
+  volumes: volumeClaimsSchema,
+  /** Only to agents with `mountRules`. */
+  mountRules: mountRulesSchema.optional(),
+  /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */
+  pin: replicaPinSchema.optional(),
+  pullsImage: z.literal(true).optional(),
+  /** Only to agents with `holding`: fetch and build, but do not start it. `gpus` comes with the release. */
+  held: z.literal(true).optional(),
+});

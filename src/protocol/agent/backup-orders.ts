@@ -1,0 +1,79 @@
+// What the leader tells an agent about backups, and what the agent reports (capability `copies`). Secrets are sealed to the agent.
+
+import { z } from 'zod';
+import { volumeIdSchema } from '../../model/services/volume-schema.ts';
+import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
+
+const namedSecretSchema = deliveredSecretSchema.extend({ name: z.string() });
+
+/** The repository of one volume name. */
+const repositorySchema = z.strictObject({
+  location: z.string(),
+  password: namedSecretSchema,
+  credentials: namedSecretSchema.optional(),
+});
+
+const backupOrderSchema = z.strictObject({
+  /** Of the task. Volumes with the same id are backed up from one point in time. */
+  id: z.string(),
+  volume: volumeIdSchema,
+  repository: repositorySchema,
+  /** Absent: another restic may be at work there, so the agent removes neither locks nor backups. */
+  keep: z.strictObject({ daily: z.int(), weekly: z.int(), monthly: z.int() }).optional(),
+  /** From earlier backups. A much smaller one suspends retention. */
+  expectedBytes: z.number(),
+  /** It is young and was never restored, so it may be the empty successor of a lost volume. */
+  isYoung: z.boolean(),
+});
+
+const testOrderSchema = z.strictObject({
+  id: z.string(),
+  volume: volumeIdSchema,
+  /** A replica as the leader would assign it. The agent isolates it. */
+  service: assignedSchema,
+  command: z.array(z.string()).optional(),
+  /** The volumes of the service that have a backup. Its others are empty. */
+  sources: z.array(z.strictObject({ name: z.string(), repository: repositorySchema, snapshot: z.string() })),
+});
+
+export const backupOrdersSchema = z.strictObject({
+  backups: z.array(backupOrderSchema),
+  tests: z.array(testOrderSchema),
+  /** For restores that this node stages, by the uid of the volume that gets the data. */
+  repositories: z.record(z.string(), repositorySchema),
+});
+
+const snapshotSchema = z.strictObject({
+  snapshot: z.string().regex(/^[\da-f]{8,64}$/),
+  time: z.iso.datetime(),
+  /** Of the volume that was backed up. */
+  uid: z.string().max(64),
+  /** Of a young volume, while the repository had backups of an earlier volume of its name. */
+  isSuccessor: z.boolean(),
+});
+
+export const snapshotsMax = 4_096;
+
+export const backupOutcomeSchema = z.strictObject({
+  ...snapshotSchema.omit({ uid: true }).shape,
+  sizeBytes: z.number().min(0),
+  isNewRepository: z.boolean(),
+  /** Why old backups were not removed. */
+  retentionError: z.string().max(4_096).optional(),
+});
+
+export const backupsListShape = { requestId: z.int(), repository: repositorySchema };
+
+export const backupsListedShape = {
+  requestId: z.int(),
+  /** Newest first. */
+  snapshots: z.array(snapshotSchema).max(snapshotsMax),
+  error: z.string().max(4_096).optional(),
+};
+
+export type Repository = z.infer<typeof repositorySchema>;
+export type BackupOrder = z.infer<typeof backupOrderSchema>;
+export type TestOrder = z.infer<typeof testOrderSchema>;
+export type BackupOrders = z.infer<typeof backupOrdersSchema>;
+export type Snapshot = z.infer<typeof snapshotSchema>;
+export type BackupOutcome = z.infer<typeof backupOutcomeSchema>;
