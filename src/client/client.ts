@@ -37,6 +37,7 @@ import { ArchiveClient, type ArchiveUpload } from './archives.ts';
 import { Connection, type ConnectionOptions, type Request } from './connection.ts';
 import { type LogsOptions, readLogs } from './logs.ts';
 import type {
+  DeleteOptions,
   AddPeerOptions,
   ApplyOptions,
   DrainOptions,
@@ -169,8 +170,8 @@ export class OrionClient {
   }
 
   /** Deletes an object, such as a service, a setting or a node that is down. */
-  async delete(collection: Collection, name: string, options: WriteOptions = {}): Promise<void> {
-    const path = objectPath(collection, name);
+  async delete(collection: Collection, name: string, options: DeleteOptions = {}): Promise<void> {
+    const path = objectPath(collection, name) + (options.force === true ? '?force=true' : '');
     await this.#connection.text({ method: 'DELETE', path, headers: conditions(options), ...keyOf(options) });
   }
 

@@ -28,6 +28,11 @@ export interface WriteOptions {
   readonly idempotencyKey?: string | undefined;
 }
 
+export interface DeleteOptions extends WriteOptions {
+  /** Only for a node: deletes it even if it has volumes. */
+  readonly force?: boolean | undefined;
+}
+
 export interface PutOptions extends WriteOptions {
   /** The object must not exist. */
   readonly ifNoneMatch?: boolean | undefined;

@@ -186,8 +186,8 @@ export type CommandBody =
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
   /** Refused if this session of the dashboard has ended already. */
   | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
-  /** Only a node that is down; its lost assignments go with it. */
-  | ({ readonly kind: 'node.delete'; readonly name: string } & Preconditions)
+  /** Only a node that is down; its lost assignments go with it. One that has volumes needs `force`. */
+  | ({ readonly kind: 'node.delete'; readonly name: string; readonly force?: true } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
   | ({ readonly kind: 'node.schedule'; readonly name: string; readonly schedulable: boolean } & Preconditions)
   /** Moves its replicas to other nodes, and stops the rest after `deadlineSeconds`. Absent: a running drain keeps its deadline. */

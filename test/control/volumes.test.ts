@@ -53,7 +53,7 @@ test('a service stays with its volume through a rollout, a drain and an outage',
   await world.settle();
   expect(world.processList()).toEqual(['0@n1:2']);
   const drain = world.lab.node('n1').status.conditions.find(({ type }) => type === 'Drained');
-  expect(drain).toMatchObject({ reason: 'Blocked', message: expect.stringContaining('volume data') });
+  expect(drain).toMatchObject({ status: 'False', message: '1 replica and 1 volume are left' });
   world.run({ kind: 'node.schedule', name: 'n1', schedulable: true });
 
   await world.pullPlug('n1');

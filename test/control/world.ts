@@ -47,7 +47,7 @@ export class World {
   constructor() {
     this.control = new Control({
       view: this.lab.state,
-      propose: (term, body) => this.#propose(term, body),
+      propose: (term, body) => this.propose(term, body),
       nowMs: () => this.now,
       wallMs: () => this.lab.time,
       soon: (callback) => void setImmediate(callback),
@@ -61,7 +61,7 @@ export class World {
     });
   }
 
-  #propose(term: number, body: CommandBody): Promise<{ result: CommandResult }> {
+  protected propose(term: number, body: CommandBody): Promise<{ result: CommandResult }> {
     return new Promise((resolve, reject) => {
       const settle: Proposal['settle'] = (outcome) =>
         outcome instanceof Error ? reject(outcome) : resolve(outcome);

@@ -127,7 +127,11 @@ test('a volume that was never reported gets another node and epoch, and a late r
 test('a ready volume keeps its node and is never new again, even if the node is deleted and joins again', () => {
   const lab = ready();
   lab.lose('n1');
-  lab.run({ kind: 'node.delete', name: 'n1' });
+  expect(lab.run({ kind: 'node.delete', name: 'n1' })).toMatchObject({
+    code: 'CONFLICT',
+    message: expect.stringContaining('has the volume data'),
+  });
+  expect(lab.run({ kind: 'node.delete', name: 'n1', force: true }).kind).toBe('deleted');
   expect(lab.placeOn('n2')).toBe('STALE');
   lab.connect('n1');
   expect(lab.placeOn('n1')).toBeUndefined();

@@ -4,10 +4,10 @@ import type { CommandResult } from '../../model/command.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
+import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
 import type { OperationStep } from '../../model/volumes/operation-commands.ts';
 import {
   type Intent,
-  movedWith,
   obstacleToBegin,
   obstacleToOperation,
   preparesTarget,
@@ -15,7 +15,7 @@ import {
   usersAsApp,
   usersOf,
 } from '../../model/volumes/operations.ts';
-import type { DataSource, Origin, VolumeOperation } from '../../model/volumes/status-schema.ts';
+import type { DataSource, Origin, VolumeOperation, VolumeResult } from '../../model/volumes/status-schema.ts';
 import { askToStop, placeReplica } from '../../server/state/apply/assignment.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
@@ -23,6 +23,8 @@ import { letResume } from '../../server/state/apply/maintenance.ts';
 import { withdrawn } from '../../server/state/apply/succession.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { commitEpoch } from './apply-epoch.ts';
+import { withResult } from './apply-tasks.ts';
 import { volumeLimits } from './limits.ts';
 
 /** An operation in the state, with all its volumes. */
@@ -51,7 +53,7 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): C
   if (overlay.volumes().length > volumeLimits.volumesMax)
     return refused('CONFLICT', `A cluster has at most ${volumeLimits.volumesMax} volumes: delete some.`);
   if (kind === 'move' && volume.status.node === to) {
-    overlay.put('volume', withResult(overlay, volume, { id, kind }));
+    putResult(overlay, volume, { id, kind });
     return { kind: 'done' };
   }
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled };
@@ -60,6 +62,9 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): C
     return refused('CONFLICT', `The volume "${name}" cannot be ${participles[kind]}: ${obstacle}.`);
   return begin(overlay, intent, { id }, sources);
 }
+
+const movedWith = (volume: Volume, overlay: Overlay): readonly Volume[] =>
+  groupOf(groupsOf(overlay), volume.metadata.name)?.volumes ?? [volume];
 
 function create(overlay: Overlay, name: string): Volume {
   const metadata = overlay.metadata({ name, labels: {} });
@@ -116,6 +121,10 @@ function prepareTarget(overlay: Overlay, users: readonly Service[], node: string
 
 function putOperation(overlay: Overlay, volume: Volume, operation: VolumeOperation): void {
   overlay.put('volume', { ...volume, status: { ...volume.status, operation } });
+}
+
+function putResult(overlay: Overlay, volume: Volume, result: Omit<VolumeResult, 'time'>): void {
+  overlay.put('volume', { ...volume, status: withResult(volume.status, { ...result, time: overlay.time }) });
 }
 
 /** An apply function that runs only while the operation of its command is in one of `steps`. */
@@ -177,20 +186,7 @@ function commit(
         return stale(`volume "${name}" has no final copy`);
       origin = { kind: 'copy', generation };
     }
-    const ended = withResult(overlay, withoutOperation(volume), { id, kind });
-    const { holders: before = [], ...status } = ended.status;
-    const holders = before.filter((holder) => holder !== to);
-    overlay.put('volume', {
-      ...ended,
-      status: {
-        ...status,
-        ...(holders.length > 0 && { holders }),
-        phase: 'ready',
-        node: to,
-        epoch: status.epoch + 1,
-        origin,
-      },
-    });
+    commitEpoch(overlay, volume, { node: to, origin });
     const where = kind === 'move' ? `from ${volume.status.node} to ${to}` : `on ${to}`;
     report(overlay, volume, {
       type: 'Normal',
@@ -211,7 +207,7 @@ function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reaso
     for (const one of replicas) if (preparesTarget(one, to)) overlay.delete(withdrawn(overlay, one));
   }
   for (const volume of volumes) {
-    overlay.put('volume', withResult(overlay, withoutOperation(volume), { id, kind, error }));
+    putResult(overlay, volume, { id, kind, error });
     const message = `the ${kind} ${kind === 'move' ? 'to' : 'on'} ${to} failed, and changed nothing: ${error}`;
     report(overlay, volume, { type: 'Warning', reason: reasons[kind].failed, message });
     if (step !== 'preparing') letResume(overlay, volume.status.node ?? '', members);
@@ -231,17 +227,4 @@ function report(
   event: { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string },
 ): void {
   recordEvent(overlay, { regarding: { kind: 'Volume', name, uid }, ...event, source: 'scheduler' });
-}
-
-function withoutOperation({ status: { operation: _operation, ...status }, ...volume }: Volume): Volume {
-  return { ...volume, status };
-}
-
-function withResult(
-  overlay: Overlay,
-  volume: Volume,
-  result: Pick<VolumeOperation, 'id' | 'kind'> & { readonly error?: string },
-): Volume {
-  const others = (volume.status.results ?? []).filter(({ kind }) => kind !== result.kind);
-  return { ...volume, status: { ...volume.status, results: [...others, { ...result, time: overlay.time }] } };
 }

@@ -1,7 +1,9 @@
 // Volumes: directories that orion owns. The dispatcher talks to their agents (src/server/dispatcher/volumes.ts).
 
+import { messageOf } from '../../lib/errors.ts';
 import { deleteRoute } from '../../server/api/resources/deleting.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
+import { OperationController } from '../../server/control/volumes/operation-controller.ts';
 import type { Feature } from '../../server/feature.ts';
 import { moveRoute, moveSpec } from './operation-routes.ts';
 
@@ -20,4 +22,18 @@ export const volumeFeature = {
       moveRoute(app, context);
     },
   },
+} satisfies Feature;
+
+export const volumeOperationFeature = {
+  start: ({ peer, dispatcher, clock, log }) => ({
+    controllers: [
+      new OperationController({
+        view: peer.view,
+        states: dispatcher.volumes.states,
+        propose: peer.proposeAsLeader.bind(peer),
+        nowMs: () => clock.monotonicMs(),
+        onError: (error) => log({ error: messageOf(error) }, 'failed to continue an operation of a volume'),
+      }),
+    ],
+  }),
 } satisfies Feature;

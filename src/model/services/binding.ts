@@ -89,7 +89,7 @@ export function splitData(service: Bindable & Pick<Service, 'metadata'>, index: 
   const other = others.find(({ node }) => node !== first.node);
   return other === undefined
     ? `${start} its other data is on ${bindingNode(service, index)}: copy that, and run \`orion unbind ${service.metadata.name} --to ${first.node}\``
-    : `${start} its volume ${other.name} is on ${other.node}: volumes do not move, so mount only those of one node`;
+    : `${start} its volume ${other.name} is on ${other.node}: run \`orion volume move ${other.name} ${first.node}\``;
 }
 
 /** The bindings that restrict placement now. */
@@ -126,7 +126,7 @@ export function unbindHint(service: Service): string {
   const volume = status.volumes?.[0]?.name;
   if (volume !== undefined) {
     const then = activeBindings(service).length > 0 ? `, and run \`orion unbind ${name}\`` : '';
-    return `the volume ${volume} does not move; to start without its data, mount a volume with another name${then}`;
+    return `it follows the volume ${volume}, which \`orion volume move\` or \`orion volume failover\` takes to another node; to start without its data, mount a volume with another name${then}`;
   }
   return spec.app === undefined
     ? `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`

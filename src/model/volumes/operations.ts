@@ -43,7 +43,7 @@ export interface Intent extends Pick<VolumeOperation, 'kind' | 'to'> {
 }
 
 /** `name`: that of a service, or `job/NAME`. */
-export function userNamed(name: string, rows: OperationRows): Service | undefined {
+function userNamed(name: string, rows: OperationRows): Service | undefined {
   const job = rows.get('job', jobNameOf(name) ?? '');
   return job === undefined ? rows.get('service', name) : asService(job);
 }
@@ -62,21 +62,6 @@ export function usersOf(volumes: readonly Volume[], rows: OperationRows): readon
     .flatMap((user) => withApp(user, rows));
   return [...new Map(users.map((user) => [user.metadata.name, user])).values()];
 }
-
-/** `first`, and the volumes that its users tie to it, directly or through others on its node. */
-export function tiedVolumes(first: Volume, rows: OperationRows): readonly Volume[] {
-  const tied = new Map([[first.metadata.name, first]]);
-  for (const volume of tied.values()) {
-    if (volume.status.node !== first.status.node) continue;
-    for (const other of usersOf([volume], rows).flatMap((user) => volumesOf(user, rows)))
-      tied.set(other.metadata.name, other);
-  }
-  return [...tied.values()];
-}
-
-/** The volumes that move with `first`. */
-export const movedWith = (first: Volume, rows: OperationRows): readonly Volume[] =>
-  tiedVolumes(first, rows).filter(({ status }) => status.node === first.status.node);
 
 /** X4. */
 export const preparesTarget = (replica: Assignment, to: string): boolean =>
@@ -114,11 +99,11 @@ export function suspendingVolume(user: Service, rows: OperationRows): Volume | u
 }
 
 /** Whether the data on the node `name` can be reached, or may be soon. */
-export const isAlive = (name: string | undefined, rows: OperationRows): boolean =>
+const isAlive = (name: string | undefined, rows: OperationRows): boolean =>
   (rows.get('node', name ?? '')?.status.state ?? 'down') !== 'down';
 
 /** Why the node `name` can neither send nor receive data now. */
-export function obstacleOnNode(name: string, rows: OperationRows): string | undefined {
+function obstacleOnNode(name: string, rows: OperationRows): string | undefined {
   const node = rows.get('node', name);
   if (node === undefined) return `there is no node "${name}"`;
   if (node.status.state !== 'ready') return `${name} is ${node.status.state}`;
@@ -191,9 +176,8 @@ function misfitOfTarget(to: string, app: App, rows: OperationRows): string | und
 
 /** Why the operation cannot begin. */
 export function obstacleToBegin(intent: Intent, rows: OperationRows): string | undefined {
-  const busy = intent.volumes
-    .flatMap((volume) => tiedVolumes(volume, rows))
-    .find(({ status }) => status.operation !== undefined);
+  const mounted = usersOf(intent.volumes, rows).flatMap((user) => volumesOf(user, rows));
+  const busy = [...intent.volumes, ...mounted].find(({ status }) => status.operation !== undefined);
   if (busy !== undefined)
     return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has not ended: wait for it`;
   return (
@@ -207,8 +191,8 @@ export function obstacleToBegin(intent: Intent, rows: OperationRows): string | u
 export function obstacleAtSource(volumes: readonly Volume[], rows: OperationRows): string | undefined {
   const unready = volumes.find(({ status }) => status.phase !== 'ready');
   if (unready !== undefined) return `the volume ${unready.metadata.name} has not been created yet`;
-  const [{ metadata, status: { node = '' } = {} } = {}] = volumes;
+  const node = volumes[0]?.status.node ?? '';
   return isAlive(node, rows)
     ? obstacleOnNode(node, rows)
-    : `its node ${node} is down: bring it back, or run \`orion volume failover ${metadata?.name}\``;
+    : `its node ${node} is down: bring it back, or run \`orion volume failover ${volumes[0]?.metadata.name}\``;
 }

@@ -18,6 +18,7 @@
 //      the wall clock jumps.
 // K11. So do apps, under the name `app/NAME`. An app is planned whenever one of its members is, and before them. They wait
 //      while its commands are in flight.
+// K12. A service or app is not planned while an operation of its volume suspends it, and is planned when that changes.
 
 import { backoffMs } from '../../lib/backoff.ts';
 import { isOrionError, OrionError, passingCodes } from '../../lib/errors.ts';
@@ -27,6 +28,7 @@ import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
+import { suspendingVolume, usersOf } from '../../model/volumes/operations.ts';
 import { same } from '../state/same.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { appOfKey, keyOfApp, reconcileApp } from './app-reconciler.ts';
@@ -40,6 +42,7 @@ import { type Claim, type Reservation, SchedulingPass, type SchedulingView } fro
 import { Standings } from './scheduler/standings.ts';
 import { isAvailable } from './services/dependencies.ts';
 import { reconcileService, type ServicePlan } from './services/service-reconciler.ts';
+import { rowsOf } from './volumes/operation-rows.ts';
 
 export interface ControlOptions {
   readonly view: View;
@@ -199,6 +202,13 @@ export class Control {
       }
       if (before?.kind === 'Service' || before?.kind === 'Job') this.#onMemberChange(run, before.spec.app);
       if (row?.kind === 'Job') this.#enqueue(run, [serviceNameOf(row.metadata.name)]);
+      if (before?.kind === 'Volume' && before.status.operation !== undefined) {
+        const users = usersOf([before], rowsOf(this.#options.view)); // K12
+        this.#enqueue(
+          run,
+          users.map(({ metadata }) => metadata.name),
+        );
+      }
       if (row?.kind === 'Run') this.#enqueue(run, [serviceNameOf(row.spec.job)]);
       if (row?.kind === 'Assignment') this.#enqueue(run, [row.spec.service]);
       if (before?.kind === 'Node' && after?.kind === 'Node' && mayMoveReplicas(before, after)) {
@@ -402,6 +412,10 @@ export class Control {
   #reconcile(run: Run, name: string, pass: SchedulingPass): ServicePlan {
     const { view, nowMs } = this.#options;
     const app = appOfKey(name);
+    const service = app === undefined ? view.services.get(name) : view.membersOf(app)[0];
+    // K12. The users of a volume that has no data yet report what they wait for (dependencies.ts).
+    if (service !== undefined && suspendingVolume(service, rowsOf(view))?.status.phase === 'ready')
+      return { commands: [], unplaced: false };
     if (app !== undefined) return reconcileApp(app, withJobs(view), pass);
     const job = jobNameOf(name);
     if (job !== undefined) return run.jobs.reconcile(job, pass, nowMs());

@@ -1,7 +1,7 @@
 // Node drains: their progress, blockers and deadlines. The service reconciler moves the replicas
-// (relocation.ts).
+// (relocation.ts), and the operation controller moves the volumes with their users (volumes/evacuation.ts).
 // Pure: the node's row holds the whole state of its drain, so a new leader continues it.
-// D1. A node is drained when it runs nothing but replicas of services with `everyNode`.
+// D1. A node is drained when it has no volume, and runs nothing but replicas of services with `everyNode`.
 // D2. After the deadline the remaining replicas are asked to stop, in one entry.
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
 
@@ -12,10 +12,13 @@ import { boundNode, unbindHint } from '../../model/services/binding.ts';
 import { progressingType } from '../../model/services/progress.ts';
 import { isLive, isReserving } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
+import { usersOf } from '../../model/volumes/operations.ts';
 import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
 import { waitText } from './scheduler/app-placement.ts';
 import type { SchedulingPass } from './scheduler/scheduler.ts';
+import { groupsOn, obstacleToEvacuation } from './volumes/evacuation.ts';
+import { rowsOf } from './volumes/operation-rows.ts';
 
 /** Obstacles that a node's condition lists; the rest are only counted. */
 const obstaclesShownMax = 5;
@@ -52,21 +55,39 @@ function conditionOf(
   draining: Draining,
 ): Omit<Condition, 'lastTransitionTime'> {
   const type = drainedType;
-  if (left.length === 0) {
+  const { view } = draining;
+  const groups = groupsOn(node, view);
+  const volumes = groups.flat();
+  if (left.length + volumes.length === 0) {
     return { type, status: 'True', reason: 'Empty', message: 'no replica is left' };
   }
-  const obstacles = left.flatMap((one) => {
-    const obstacle = obstacleTo(one, node, draining);
-    return obstacle === undefined ? [] : [`${one.spec.service} ${one.spec.index}: ${obstacle}`];
-  });
+  const users = new Set(usersOf(volumes, rowsOf(view)).map(({ metadata }) => metadata.name));
+  const obstacles = [
+    ...groups.flatMap((group) => {
+      const obstacle = obstacleToEvacuation(group, node, view);
+      return obstacle === undefined ? [] : [`volume ${group[0].metadata.name}: ${obstacle}`];
+    }),
+    ...left.flatMap((one) => {
+      const obstacle = users.has(one.spec.service) ? undefined : obstacleTo(one, node, draining);
+      return obstacle === undefined ? [] : [`${one.spec.service} ${one.spec.index}: ${obstacle}`];
+    }),
+  ];
   const more = obstacles.length - obstaclesShownMax;
   const parts = [
-    left.length === 1 ? '1 replica is left' : `${left.length} replicas are left`,
+    leftText({ replica: left.length, volume: volumes.length }),
     ...obstacles.slice(0, obstaclesShownMax),
     ...(more > 0 ? [`${more} more wait, too`] : []),
   ];
   const reason = obstacles.length === 0 ? 'Moving' : 'Blocked';
   return { type, status: 'False', reason, message: drainMessageOf(parts) };
+}
+
+/** Such as `2 replicas and 1 volume are left`. */
+function leftText(counts: Readonly<Record<'replica' | 'volume', number>>): string {
+  const parts = Object.entries(counts)
+    .filter(([, count]) => count > 0)
+    .map(([noun, count]) => `${count} ${noun}${count === 1 ? '' : 's'}`);
+  return `${parts.join(' and ')} ${counts.replica + counts.volume === 1 ? 'is' : 'are'} left`;
 }
 
 /** Why a replica does not move; undefined while it is moving or queued. */

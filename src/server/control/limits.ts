@@ -18,4 +18,16 @@ export const controlLimits = {
   controlRetryMaxMs: 2_000,
   /** How long the controllers plan before they yield, in milliseconds; the last service may exceed it. */
   controlTurnMs: 3,
+  /** Moves, restores and imports of volumes, in milliseconds. */
+  operations: {
+    /** How long the data may be brought without progress, while the users run. */
+    preparingSilenceMs: 600_000,
+    /** How long a user may take to end, beyond its grace period. */
+    stoppingSlackMs: 30_000,
+    /** How long the last copy of a move may take without progress, and in all. */
+    finishingSilenceMs: 60_000,
+    finishingMs: 300_000,
+    /** Before a drain tries a failed move again. */
+    drainBackoff: { baseMs: 10_000, maxMs: 1_800_000 },
+  },
 } as const;

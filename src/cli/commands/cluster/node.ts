@@ -58,7 +58,7 @@ export class NodeDrainCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Move the replicas of a node to other nodes.',
     details:
-      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Replicas that are bound to the node by their data, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
+      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Volumes move with the services that mount them. Replicas that are bound to the node by a host directory, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
     examples: [
       ['Before pi-2 is switched off', '$0 node drain pi-2 --wait'],
       ['Stop what is left after ten minutes', '$0 node drain pi-2 --deadline 10m --wait'],
@@ -94,8 +94,7 @@ export class NodeDrainCommand extends NodeCommand {
 
   #listBound(services: readonly Service[]): void {
     for (const service of services) {
-      const data = [...activeBindings(service), ...(service.status.volumes ?? [])];
-      if (!data.some(({ node }) => node === this.name)) continue;
+      if (!activeBindings(service).some(({ node }) => node === this.name)) continue;
       const name = objectName('service', service.metadata.name);
       this.say(`${name} does not move, because its data is on this node: ${unbindHint(service)}`);
     }
@@ -133,9 +132,13 @@ export class NodeRemoveCommand extends NodeCommand {
     examples: [['Remove a retired node', '$0 node remove pi-2']] as [string, string][],
   };
 
+  force = Option.Boolean('--force', false, {
+    description: 'Remove it even if it has volumes',
+  });
+
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
-    await this.client().delete('nodes', this.name);
+    await this.client().delete('nodes', this.name, { force: this.force });
     const name = objectName('node', this.name);
     const response = { kind: 'Node', name: this.name, action: 'deleted' };
     await this.show(format, response, { table: () => `${name} removed\n`, names: () => [name] });

@@ -4,7 +4,7 @@ import type { FastifyInstance } from 'fastify';
 import type { CommandBody } from '../../../model/command.ts';
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import { accepted, type ApiContext } from '../context.ts';
-import { preconditionsOf, queryOf } from '../request.ts';
+import { flag, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
 
 const commands = {
@@ -29,10 +29,12 @@ export function deleteRoute(
   command: Extract<CommandBody['kind'], `${string}.delete`>,
 ): void {
   app.delete<{ Params: { name: string } }>(`/api/${collectionOf(kind)}/:name`, async (request, reply) => {
-    queryOf(request, []);
+    const force = flag(queryOf(request, kind === 'Node' ? ['force'] : []), 'force') && {
+      force: true as const,
+    };
     const { name } = request.params;
     const preconditions = preconditionsOf(request, { match: true, create: false });
-    accepted((await submit(context, request, { kind: command, name, ...preconditions })).result);
+    accepted((await submit(context, request, { kind: command, name, ...force, ...preconditions })).result);
     return reply.code(204).send();
   });
 }

@@ -278,11 +278,14 @@ const settings: readonly Route[] = [
 ];
 
 const nodes: readonly Route[] = [
-  deletion(
-    'Node',
-    { summary: 'Delete a node that is down' },
-    { access: 'admin', outcome: 'the node was deleted' },
-  ),
+  {
+    ...deletion(
+      'Node',
+      { summary: 'Delete a node that is down' },
+      { access: 'admin', outcome: 'the node was deleted' },
+    ),
+    query: [flagParameter('force', 'delete it even if it has volumes')],
+  },
   {
     method: 'get',
     path: '/api/nodes/{name}/loss',

@@ -5,6 +5,7 @@
 //     dependencies are available. A one-shot step must have exited with status 0.
 // W3. A dependency in the app that has failed makes its dependents fail, until it recovers or is replaced.
 // W4. A new service or job waits for the replicas of a deleted one that write to the same data.
+// W5. Nothing starts while an operation of its volume suspends it.
 
 import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
@@ -18,8 +19,10 @@ import {
 } from '../../../model/services/dependencies.ts';
 import { isRevert, progressingType, stoppedReason } from '../../../model/services/progress.ts';
 import { formerWriter } from '../../../model/services/recreate.ts';
-import { isCompleted, isEnded, isLive, isUnknown } from '../../../model/services/replica.ts';
+import { isCompleted, isEnded, isHeld, isLive, isUnknown } from '../../../model/services/replica.ts';
+import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import type { View } from '../../state/view.ts';
+import { rowsOf } from '../volumes/operation-rows.ts';
 import { currentOf, slotsOf } from './slots.ts';
 
 export interface Wait {
@@ -31,6 +34,9 @@ export interface Wait {
 
 /** What `service`, or the job that it stands for, waits for; a failure comes first. Undefined if it may start. */
 export function awaited(service: Service, view: View): Wait | undefined {
+  const busy = suspendingVolume(service, rowsOf(view)); // W5
+  if (busy !== undefined)
+    return { subject: `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name}` };
   const { app } = service.spec;
   const waits = dependenciesOf(service.spec).flatMap(({ name }): Wait | [] => {
     const dependency = view.services.get(name);
@@ -54,11 +60,12 @@ function hasStarted(service: Service, view: View): boolean {
   return view.revisionsOf(name).some((row) => row.serviceUid === uid && row.result === 'complete');
 }
 
-/** W2. Also true if it asks for none. */
+/** W2. Also true if it asks for none. A held replica that a move has left alone on its target does not count. */
 function hasCurrentReplica(service: Service, view: View): boolean {
   if (isJob(service)) return false;
-  const slots = slotsOf(service, view.assignmentsOfService(service.metadata.name));
-  return slots.length === 0 || currentOf(slots).length > 0;
+  const replicas = view.assignmentsOfService(service.metadata.name);
+  const slots = slotsOf(service, replicas);
+  return slots.length === 0 || (currentOf(slots).length > 0 && !replicas.every(isHeld));
 }
 
 /** W2, W3. */

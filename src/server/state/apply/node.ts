@@ -16,7 +16,7 @@
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
-import type { Assignment, Node, NodeState } from '../../../model/objects.ts';
+import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
@@ -172,6 +172,11 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
   if (node.status.state !== 'down') {
     return refused('CONFLICT', isInUse(command.name, node.status.state, overlay.level));
   }
+  const volumes = overlay
+    .volumes()
+    .filter(({ status }) => status.phase === 'ready' && status.node === command.name);
+  if (volumes.length > 0 && command.force !== true)
+    return refused('CONFLICT', hasVolumes(command.name, volumes));
   overlay.delete(node);
   expelMachine(overlay, 'agent', command.name);
   for (const assignment of overlay.assignmentsOfNode(command.name)) {
@@ -180,6 +185,11 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
     else overlay.put('assignment', withoutOutcome(assignment, 'was deleted')); // N4
   }
   return { kind: 'deleted' };
+}
+
+function hasVolumes(name: string, volumes: readonly Volume[]): string {
+  const names = volumes.slice(0, 10).map(({ metadata }) => metadata.name);
+  return `The node "${name}" has the volume${names.length > 1 ? 's' : ''} ${names.join(', ')}: run \`orion volume failover\`, \`orion volume restore\` or \`orion delete volume\` first, or \`orion node remove ${name} --force\`.`;
 }
 
 function isInUse(name: string, state: NodeState, level: number): string {

@@ -1,0 +1,71 @@
+// Where the volumes of a draining node can go, or why they stay. Pure.
+//
+// E1. A holder comes first, because it needs only the latest changes; then a node of the same architecture; then the least used one.
+// E2. Like the drain itself, a move waits for attempts of jobs to end.
+
+import type { Node, Volume } from '../../../model/objects.ts';
+import { runsOnce } from '../../../model/scheduling/app.ts';
+import { obstacleAtSource, obstacleToBegin, usersAsApp } from '../../../model/volumes/operations.ts';
+import type { VolumeResult } from '../../../model/volumes/status-schema.ts';
+import type { View } from '../../state/view.ts';
+import { groupsIn } from './groups.ts';
+import { rowsOf } from './operation-rows.ts';
+
+/** Volumes that move together. */
+export type Moving = readonly [Volume, ...Volume[]];
+
+type Outlook =
+  /** The best first. */
+  | { readonly kind: 'movable'; readonly targets: readonly string[] }
+  | { readonly kind: 'blocked'; readonly obstacle: string };
+
+/** Reasons of other nodes that an obstacle lists. */
+const reasonsShownMax = 3;
+
+export const groupsOn = ({ metadata }: Node, view: View): readonly Moving[] =>
+  groupsIn(view).flatMap(({ node, volumes: [first, ...others] }): Moving[] =>
+    node === metadata.name && first !== undefined ? [[first, ...others]] : [],
+  );
+
+export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
+  const rows = rowsOf(view);
+  const once = usersAsApp(volumes, rows).replicas.find(runsOnce); // E2
+  const obstacle =
+    obstacleAtSource(volumes, rows) ?? (once && `it waits for the end of ${once.spec.service}`);
+  if (obstacle !== undefined) return { kind: 'blocked', obstacle };
+  const others = [...view.nodes.values()]
+    .filter((node) => node !== source)
+    .sort(byPreference(volumes[0], source))
+    .map(({ metadata: { name: to } }) => ({
+      to,
+      reason: obstacleToBegin({ kind: 'move', to, volumes }, rows),
+    }));
+  const targets = others.flatMap(({ to, reason }) => (reason === undefined ? to : []));
+  if (targets.length > 0) return { kind: 'movable', targets };
+  const reasons = [...new Set(others.map(({ reason }) => reason))].slice(0, reasonsShownMax);
+  return { kind: 'blocked', obstacle: reasons.join(', ') || 'there is no other node' };
+}
+
+const useOf = ({ status }: Node): number => status.allocated.memory / Math.max(1, status.capacity.memory);
+
+/** E1. */
+function byPreference({ status: { holders = [] } }: Volume, source: Node): (a: Node, b: Node) => number {
+  const rank = ({ metadata, status }: Node): number =>
+    (holders.includes(metadata.name) ? 0 : 2) + (status.arch === source.status.arch ? 0 : 1);
+  return (a, b) => rank(a) - rank(b) || useOf(a) - useOf(b);
+}
+
+/** The last move of the volumes, if it failed during the drain of `source`. */
+export const failedMoveOf = ([{ status }]: Moving, { spec }: Node): VolumeResult | undefined =>
+  status.results?.find(
+    ({ kind, error, time }) => kind === 'move' && error !== undefined && time >= (spec.drain?.since ?? ''),
+  );
+
+/** What keeps the volumes on a draining node; undefined while they move, or wait for their turn. */
+export function obstacleToEvacuation(volumes: Moving, source: Node, view: View): string | undefined {
+  if (volumes.some(({ status }) => status.operation !== undefined)) return undefined;
+  const outlook = outlookOf(volumes, source, view);
+  if (outlook.kind === 'blocked') return outlook.obstacle;
+  const failed = failedMoveOf(volumes, source);
+  return failed && `its move failed, and is tried again: ${failed.error?.split('\n')[0]}`;
+}
