@@ -20,6 +20,7 @@ export type Word =
   | 'secret'
   | 'queue'
   | 'certificate'
+  | 'volume'
   | 'peer'
   | 'context'
   | 'shell'
@@ -149,6 +150,51 @@ export const commands: readonly CommandEntry[] = [
     path: 'cancel',
     load: async () => (await import('./commands/jobs/job-cancel.ts')).CancelCommand,
     words: ['run'],
+  },
+  {
+    path: 'volume copy',
+    load: async () => (await import('./commands/volumes/tasks.ts')).VolumeCopyCommand,
+    words: ['volume'],
+  },
+  {
+    path: 'volume move',
+    load: async () => (await import('./commands/volumes/tasks.ts')).VolumeMoveCommand,
+    words: ['volume', 'node'],
+  },
+  {
+    path: 'volume failover',
+    load: async () => (await import('./commands/volumes/failover.ts')).VolumeFailoverCommand,
+    words: ['volume'],
+  },
+  {
+    path: 'volume backup',
+    load: async () => (await import('./commands/volumes/tasks.ts')).VolumeBackupCommand,
+    words: ['volume'],
+  },
+  {
+    path: 'volume test',
+    load: async () => (await import('./commands/volumes/tasks.ts')).VolumeTestCommand,
+    words: ['volume'],
+  },
+  {
+    path: 'volume history',
+    load: async () => (await import('./commands/volumes/history.ts')).VolumeHistoryCommand,
+    words: ['volume'],
+  },
+  {
+    path: 'volume restore',
+    load: async () => (await import('./commands/volumes/history.ts')).VolumeRestoreCommand,
+    words: ['volume'],
+  },
+  {
+    path: 'volume forget',
+    load: async () => (await import('./commands/volumes/history.ts')).VolumeForgetCommand,
+    words: ['volume', 'other'],
+  },
+  {
+    path: 'volume import',
+    load: async () => (await import('./commands/volumes/import.ts')).VolumeImportCommand,
+    words: ['volume'],
   },
   {
     path: 'get',

@@ -98,6 +98,8 @@ export class CompleteCommand extends OrionCommand {
         return asCandidates(await this.#names('Token', line));
       case 'certificate':
         return asCandidates(await this.#names('Certificate', line));
+      case 'volume':
+        return asCandidates(await this.#names('Volume', line));
       case 'secret':
         return asCandidates(await this.#names('Secret', line));
       case 'queue':

@@ -9,6 +9,7 @@ const categories = [
   'Services',
   'Jobs',
   'Queues',
+  'Volumes',
   'Inspection',
   'Settings',
   'Cluster',

@@ -51,6 +51,7 @@ import type {
 } from './options.ts';
 import { QueueClient } from './queue.ts';
 import { conditions, jsonBody, keyOf, objectPath, queryText } from './request-parts.ts';
+import { VolumeClient } from './volume.ts';
 import { type Snapshot, type WatchUpdate, watchObjects, type WatchOptions } from './watch.ts';
 
 /** Items of one page of {@link OrionClient.listAll}. */
@@ -209,6 +210,11 @@ export class OrionClient {
   /** A queue needs no declaration: it exists while it has messages. */
   queue(name: string): QueueClient {
     return new QueueClient(this.#connection, name);
+  }
+
+  /** Copies, backs up, moves, fails over and restores a volume. */
+  volume(name: string): VolumeClient {
+    return new VolumeClient(this.#connection, name);
   }
 
   async scale(name: string, replicas: number, options: WriteOptions = {}): Promise<Service> {

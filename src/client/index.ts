@@ -22,6 +22,7 @@ export type {
   Secret,
   Service,
   Setting,
+  Volume,
 } from '../model/objects.ts';
 export type { Delivery, Message, Queue } from '../features/queues/schema.ts';
 export type { NodeHistory, NodeUsage, ReplicaUsage, ServiceUsage, Usage } from '../protocol/agent/usage.ts';

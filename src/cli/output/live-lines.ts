@@ -19,6 +19,9 @@ export interface LiveLine {
 const columnsDefault = 80;
 const rowsDefault = 24;
 
+/** The number of steps in which to report an amount. Undefined on a terminal, which shows every change. */
+export const progressSteps = (stream: Writable): number | undefined => (isTerminal(stream) ? undefined : 10);
+
 export class LiveLines {
   readonly #stream: Writable;
   readonly #isTerminal: boolean;

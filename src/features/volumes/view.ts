@@ -1,20 +1,127 @@
-// The view of volumes.
+// The view of volumes. Live status, such as `copies`, is absent while the leader has not reported it.
 
 import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
-import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
-import type { KindView } from '../../views/kinds/kind-view.ts';
+import { policyOf } from '../../model/volumes/policy.ts';
+import type { CopyMethod } from '../../model/volumes/status-schema.ts';
+import { activityText } from '../../views/explain/volume-text.ts';
+import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
+import type { Fact, KindColumn, KindView, Trouble } from '../../views/kinds/kind-view.ts';
+import { volumeActions } from '../../views/kinds/volume-actions.ts';
 import { span, type Tone } from '../../views/model/cells.ts';
-import { deleteAction } from '../../views/model/questions.ts';
+import { ageSeconds, duration } from '../../views/model/wording.ts';
+import type { World } from '../../views/model/world.ts';
+import { ageOf, bytesOf } from '../../views/text.ts';
+
+const methods: Readonly<Record<CopyMethod, string>> = {
+  snapshot: 'with a btrfs snapshot',
+  reflink: 'with reflinks',
+  quiet: 'while no file changed',
+  pause: 'by reading the changed files',
+};
 
 const toneOf = ({ status }: Volume): Tone | undefined => (status.phase === 'ready' ? 'good' : undefined);
+
+const sizeOf = ({ status }: Volume): string =>
+  status.sizeBytes === undefined ? '' : bytesOf(status.sizeBytes);
+
+/** `pi-2:12s,pi-3:4m` */
+function copiesOf({ status: { copies, phase } }: Volume, nowMs: number): string {
+  if (copies === undefined || phase !== 'ready') return '';
+  return copies.map(({ node, time }) => `${node}:${ageOf(time, nowMs)}`).join(',') || 'none';
+}
+
+/** The age of the last success. */
+const successColumn = (title: string, field: 'backup' | 'test', from: number): KindColumn<Volume> => ({
+  title,
+  cell({ spec, status }, { nowMs }) {
+    const time = status[field]?.time;
+    if (time !== undefined) return ageOf(time, nowMs);
+    return spec.backup === undefined ? '' : 'never';
+  },
+  leaves: field === 'test' ? 4 : 1,
+  ui: { from, align: 'right', sort: ({ status }, { now }) => ageSeconds(status[field]?.time, now.wallMs) },
+});
+
+function facts(volume: Volume, nowMs: number): readonly Fact[] {
+  const { metadata, spec, status } = volume;
+  const { node, backup, test, warnings = [], results = [] } = status;
+  const when = (time: string): string => `${time} (${ageOf(time, nowMs)} ago)`;
+  const failures = results.flatMap(({ kind, time, error }) =>
+    error === undefined ? [] : [`${kind}, ${ageOf(time, nowMs)} ago: ${error}`],
+  );
+  const never = spec.backup === undefined ? '' : 'never';
+  return [
+    { title: 'Phase', value: status.phase },
+    { title: 'Activity', value: activityText(volume) },
+    { title: 'Warnings', value: warnings.join('\n'), tone: 'warn' },
+    { title: 'Failed', value: failures.join('\n'), tone: 'warn' },
+    { title: 'Node', value: node ?? 'none yet: it gets that of the first replica that mounts it' },
+    { title: 'Size', value: sizeOf(volume) },
+    { title: 'Used by', value: status.usedBy.join(', ') || 'nothing' },
+    ...copyFacts(volume, when),
+    { title: 'Failover', value: failoverText(volume) },
+    { title: 'Backup to', value: spec.backup?.to ?? 'nowhere' },
+    { title: 'Last backup', value: backup ? `${when(backup.time)}, ${bytesOf(backup.sizeBytes)}` : never },
+    { title: 'Last test', value: test ? when(test.time) : never },
+    { title: 'Directory', value: node ? `volumes/${metadata.name}/data in the agent's directory` : '' },
+    { title: 'Epoch', value: String(status.epoch) },
+  ];
+}
+
+function copyFacts({ spec, status }: Volume, when: (time: string) => string): readonly Fact[] {
+  const { copies, holders = [], pause, bytesPerDay } = status;
+  const policy = policyOf(spec);
+  const lacking = holders.filter((holder) => copies?.every(({ node }) => node !== holder));
+  const lines = [
+    ...(copies ?? []).map(({ node, time }) => `${node}: ${when(time)}`),
+    ...lacking.map((holder) => `${holder}: none yet`),
+  ];
+  const rate = bytesPerDay === undefined ? '' : `; writes ${bytesOf(bytesPerDay)} a day to each`;
+  return [
+    {
+      title: 'Copying',
+      value: policy.copies === 0 ? 'off' : `${policy.copies} wanted, every ${policy.everySeconds}s${rate}`,
+    },
+    { title: 'Copies', value: copies === undefined ? '' : lines.join('\n') || 'none' },
+    {
+      title: 'Last pause',
+      value: pause ? `${duration(pause.milliseconds)} at ${when(pause.time)}, ${methods[pause.method]}` : '',
+    },
+  ];
+}
+
+function failoverText({ spec, status }: Volume): string {
+  const { failover } = policyOf(spec);
+  if (failover === 'manual') return failover;
+  const waiting = status.fence?.acknowledged === true ? '' : '; not yet acknowledged by its node';
+  return `automatic after ${failover.afterSeconds}s, losing at most ${failover.maxAgeSeconds}s${waiting}`;
+}
+
+function outage({ metadata, status: { node, usedBy } }: Volume, world: World): Trouble | undefined {
+  if (node === undefined || usedBy.length === 0) return undefined;
+  const state = world.nodes.get(node)?.status.state ?? 'gone';
+  if (state === 'down' || state === 'gone')
+    return { tone: 'bad', state: [span('unavailable', 'bad')], why: `its node ${node} is ${state}` };
+  const failed = world
+    .assignmentsOfNode(node)
+    .find(
+      ({ spec, status }) => status.reason === 'VOLUME_MISSING' && mountsVolume(spec.workload, metadata.name),
+    );
+  return failed && { tone: 'bad', state: [span('missing', 'bad')], why: failed.status.message ?? '' };
+}
+
+function risk({ status: { warnings = [] } }: Volume): Trouble | undefined {
+  if (warnings.length === 0) return undefined;
+  return { tone: 'warn', state: [span('at risk', 'warn')], why: warnings.join('; ') };
+}
 
 export const volumeView: KindView<Volume> = {
   page: {
     id: 'volumes',
     title: 'Volumes',
     aliases: ['volume', 'vol'],
-    description: 'volumes, their nodes and their users',
+    description: 'volumes with their nodes, copies and backups',
   },
   sidebar: { icon: 'disk', group: 'Infrastructure' },
   empty: 'no volumes: "mounts: [{ volume: NAME }]" in a service creates one',
@@ -22,33 +129,33 @@ export const volumeView: KindView<Volume> = {
     nameColumn,
     { title: 'PHASE', cell: ({ status }) => status.phase, tone: toneOf },
     { title: 'NODE', cell: ({ status }) => status.node ?? '' },
-    { title: 'OWNER', cell: ({ metadata }) => metadata.owner ?? '', isWide: true, ui: { from: 100 } },
-    { ...ageColumn(), leaves: 1 },
-    { title: 'USED BY', cell: ({ status }) => status.usedBy.join(','), isCut: true },
+    { title: 'SIZE', cell: sizeOf, ui: { align: 'right', sort: ({ status }) => status.sizeBytes ?? -1 } },
+    { title: 'COPIES', cell: (one, { nowMs }) => copiesOf(one, nowMs), tone: (one) => risk(one)?.tone },
+    {
+      title: 'PAUSE',
+      cell: ({ status: { pause } }) => (pause ? `${Math.round(pause.milliseconds)}ms` : ''),
+      leaves: 3,
+      ui: { from: 100, align: 'right', sort: ({ status }) => status.pause?.milliseconds ?? -1 },
+    },
+    successColumn('BACKUP', 'backup', 0),
+    successColumn('TEST', 'test', 100),
+    ownerColumn,
+    { ...ageColumn(140), leaves: 5 },
+    {
+      title: 'USED BY',
+      cell: ({ status }) => status.usedBy.join(','),
+      leaves: 2,
+      ui: { from: 100, max: 30 },
+    },
+    {
+      title: 'NOTE',
+      cell: (one) => activityText(one) || (risk(one)?.why ?? ''),
+      tone: (one) => (activityText(one) === '' ? risk(one)?.tone : undefined),
+      isCut: true,
+    },
   ],
   state: (one) => span(one.status.phase, toneOf(one)),
-  facts: ({ metadata, status }) => [
-    { title: 'Phase', value: status.phase },
-    { title: 'Node', value: status.node ?? 'none yet: it gets that of the first replica that mounts it' },
-    {
-      title: 'Directory',
-      value: status.node === undefined ? '' : `volumes/${metadata.name}/data in the agent's directory`,
-    },
-    { title: 'Epoch', value: String(status.epoch) },
-    { title: 'Used by', value: status.usedBy.join(', ') || 'nothing' },
-  ],
-  actions: [deleteAction('Volume', () => 'all its data is lost permanently')],
-  problem({ metadata, status: { node, usedBy } }, world) {
-    if (node === undefined || usedBy.length === 0) return undefined;
-    const state = world.nodes.get(node)?.status.state ?? 'gone';
-    if (state === 'down' || state === 'gone')
-      return { tone: 'bad', state: [span('unavailable', 'bad')], why: `its node ${node} is ${state}` };
-    const failed = world
-      .assignmentsOfNode(node)
-      .find(
-        ({ spec, status }) =>
-          status.reason === 'VOLUME_MISSING' && mountsVolume(spec.workload, metadata.name),
-      );
-    return failed && { tone: 'bad', state: [span('missing', 'bad')], why: failed.status.message ?? '' };
-  },
+  facts: (one, { nowMs }) => facts(one, nowMs),
+  actions: volumeActions,
+  problem: (one, world) => outage(one, world) ?? risk(one),
 };

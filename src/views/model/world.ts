@@ -2,9 +2,10 @@
 //
 // W1. Lists and changes may overlap, so an older message never replaces an object or restores a deleted one.
 // W2. Stats are kept in rings, so memory grows only with the cluster, not with time.
+// W3. The live status of a volume comes from polls. It outlasts changes from the watch, but not its epoch.
 
 import { type ObjectKind, objectKinds } from '../../model/kinds.ts';
-import type { Assignment, ObjectOf, OrionObject, Run } from '../../model/objects.ts';
+import type { Assignment, ObjectOf, OrionObject, Run, Volume } from '../../model/objects.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import { Plans } from './plans.ts';
@@ -51,6 +52,8 @@ export class World {
   version = 0;
   /** True once the objects have been listed. */
   listed = false;
+  /** When the live status of the volumes was read, by the wall clock. */
+  volumesReadMs = 0;
 
   /** Replaces all objects. */
   reset(items: readonly OrionObject[], version: number): void {
@@ -70,7 +73,17 @@ export class World {
     this.version = version;
     for (const { type, object } of changes) {
       if (type === 'DELETED') this.#remove(object);
-      else this.#put(object);
+      else if (object.kind !== 'Volume') this.#put(object);
+      else this.#put(withLiveStatus(object, this.objects.Volume.get(object.metadata.name)));
+    }
+  }
+
+  /** W3. */
+  refreshVolumes(polled: readonly Volume[], wallMs: number): void {
+    this.volumesReadMs = wallMs;
+    for (const volume of polled) {
+      const known = this.objects.Volume.get(volume.metadata.name);
+      if (known !== undefined) this.#put(withLiveStatus(known, volume));
     }
   }
 
@@ -158,6 +171,17 @@ export class World {
 
 /** The name that users know: `hello/0`. */
 export const replicaName = ({ spec }: Assignment): string => `${spec.service}/${spec.index}`;
+
+/** W3. */
+function withLiveStatus(volume: Volume, source: Volume | undefined): Volume {
+  if (source?.metadata.uid !== volume.metadata.uid || source.status.epoch !== volume.status.epoch)
+    return volume;
+  const { copies, sizeBytes, bytesPerDay, pause, progress, warnings } = source.status;
+  return {
+    ...volume,
+    status: { ...volume.status, copies, sizeBytes, bytesPerDay, pause, progress, warnings },
+  };
+}
 
 const shareOf = (part: number, whole: number): number => (whole <= 0 ? 0 : part / whole);
 

@@ -1,0 +1,133 @@
+// `orion volume history|restore|forget`: the earlier data of a volume.
+
+import { Option } from 'clipanion';
+import { unreachable } from '../../../lib/assert.ts';
+import { parseMoment, withZone } from '../../../lib/moment.ts';
+import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
+import type { Kept } from '../../../model/volumes/status-schema.ts';
+import { ageOf } from '../../../views/text.ts';
+import { confirm } from '../../confirm.ts';
+import { objectName } from '../../kinds.ts';
+import { type Column, renderTable } from '../../output/table.ts';
+import { VolumeCommand } from './volume-command.ts';
+
+const reasons: Readonly<Record<Kept['reason'], string>> = {
+  rollout: 'kept before a rollout',
+  failover: 'set aside after a failover',
+  replaced: 'replaced by a restore or import',
+};
+
+function whatOf(entry: HistoryEntry): string {
+  switch (entry.kind) {
+    case 'copy':
+    case 'backup':
+      return entry.kind;
+    case 'kept':
+      return reasons[entry.reason];
+    default:
+      return unreachable(entry);
+  }
+}
+
+const whereOf = (entry: HistoryEntry): string => (entry.kind === 'backup' ? entry.target : entry.node);
+
+const columns: readonly Column<HistoryEntry>[] = [
+  { title: 'ID', cell: ({ id }) => id },
+  { title: 'TIME', cell: ({ time }) => time, leaves: 1 },
+  { title: 'AGE', cell: ({ time }) => ageOf(time, Date.now()) },
+  { title: 'WHERE', cell: whereOf },
+  { title: 'WHAT', cell: whatOf, isCut: true },
+  { title: 'PATH', cell: (entry) => (entry.kind === 'kept' ? entry.path : ''), isWide: true },
+];
+
+export class VolumeHistoryCommand extends VolumeCommand {
+  static override paths = [['volume', 'history']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'List the copies, backups and kept data of a volume.',
+    details:
+      'Nodes keep the data from before a rollout, a restore or an import, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories.',
+    examples: [['What can be restored?', '$0 volume history db']] as [string, string][],
+  };
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const history = await this.client().volume(this.name).history();
+    await this.show(format, history, {
+      table: ({ entries }, style) => renderTable(columns, entries, style),
+      names: ({ entries }) => entries.map(({ id }) => id),
+    });
+    for (const warning of history.warnings) this.say(`warning: ${warning}`);
+  }
+}
+
+export class VolumeRestoreCommand extends VolumeCommand {
+  static override paths = [['volume', 'restore']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Replace the data of a volume with earlier data.',
+    details:
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. Asks for confirmation, except with --as.',
+    examples: [
+      ['Restore the newest backup', '$0 volume restore db'],
+      ["Put yesterday's data into a new volume", '$0 volume restore db --at 1d --as db-old'],
+    ] as [string, string][],
+  };
+
+  at = Option.String('--at', { description: 'An ID from the history, an age or a time' });
+  as = Option.String('--as', { description: 'Restore into a new volume with this name' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    const { name, as } = this;
+    const at = this.at === undefined ? undefined : timeOrId(this.at);
+    if (as === undefined && !this.yes) {
+      const { usedBy } = (await this.client().get('volumes', name)).status;
+      const data = at === undefined ? 'its newest backup' : `its data at ${at}`;
+      const restart = usedBy.length === 0 ? '' : `, and restarts ${usedBy.join(', ')}`;
+      await confirm(this.context, `this replaces the data of the volume ${name} with ${data}${restart}`);
+    }
+    const onStart = (entry: HistoryEntry): void =>
+      this.say(`restoring the data of ${entry.time} from ${whereOf(entry)} (${whatOf(entry)})`);
+    await this.follow(
+      (options) =>
+        this.client()
+          .volume(name)
+          .restore({ at, as, onStart, ...options }),
+      ({ status }) => `restored on ${status.node}`,
+    );
+  }
+}
+
+/** Converts an age or a local time to RFC 3339. Any other text is an id. */
+function timeOrId(text: string): string {
+  const now = new Date();
+  try {
+    return new Date(parseMoment(withZone(text, now), '--at', now.getTime())).toISOString();
+  } catch {
+    return text;
+  }
+}
+
+export class VolumeForgetCommand extends VolumeCommand {
+  static override paths = [['volume', 'forget']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Delete data that a node has kept or set aside.',
+    details: 'ID is from `volume history`. Copies and backups cannot be deleted in this way.',
+    examples: [['Free the space after a failover', '$0 volume forget db ID']] as [string, string][],
+  };
+
+  id = Option.String({ name: 'ID' });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const { name, id } = this;
+    if (!this.yes) await confirm(this.context, `this permanently deletes ${id} of the volume ${name}`);
+    await this.client().volume(name).forget(id);
+    const table = (): string => `${objectName('volume', name)}: ${id} deleted\n`;
+    await this.show(format, { volume: name, id, action: 'deleted' }, { table, names: () => [id] });
+  }
+}

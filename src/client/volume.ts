@@ -1,0 +1,160 @@
+// The requests of one volume. The cluster runs tasks and operations on its own, and the client polls the volume for their result.
+//
+// V1. A wait outlasts a change of leader, because tasks, operations and results are in the log.
+// V2. The end of a wait, by its signal or by an outage, does not cancel the work.
+
+import { isOrionError, OrionError } from '../lib/errors.ts';
+import type { Volume } from '../model/objects.ts';
+import type {
+  HistoryEntry,
+  ImportBody,
+  RestoreBody,
+  RestoreStarted,
+  VolumeHistory,
+} from '../model/volumes/history-schema.ts';
+import type { Generation, VolumeResult } from '../model/volumes/status-schema.ts';
+import type { Connection, Request } from './connection.ts';
+import { passingCodes } from './failures.ts';
+import type { WriteOptions } from './options.ts';
+import { pause } from './pause.ts';
+import { jsonBody, keyOf, objectPath } from './request-parts.ts';
+
+export interface WaitOptions extends Pick<WriteOptions, 'idempotencyKey'> {
+  /** Gets the volume after each poll, while the work is in progress. */
+  readonly onProgress?: ((volume: Volume) => void) | undefined;
+  /** Called when the cluster stops responding. The wait continues for two minutes. */
+  readonly onOutage?: ((error: OrionError) => void) | undefined;
+  /** Ends the wait, which then throws its reason (V2). */
+  readonly signal?: AbortSignal | undefined;
+}
+
+interface RestoreOptions extends RestoreBody, WaitOptions {
+  /** Gets the entry of the history that the cluster has chosen. */
+  readonly onStart?: ((entry: HistoryEntry) => void) | undefined;
+}
+
+interface FailoverOptions extends Pick<WriteOptions, 'idempotencyKey'> {
+  /** Default: the node with the newest copy. */
+  readonly to?: string | undefined;
+  /** The generation of the copy in `status.copies` that the caller has accepted. */
+  readonly generation?: Pick<Generation, 'epoch' | 'number'> | undefined;
+}
+
+type Work = Pick<VolumeResult, 'id' | 'kind'>;
+
+const pollMs = 250;
+const outageMsMax = 120_000;
+/** The leader lists the backups before it responds to these requests. */
+const historyMs = 60_000;
+
+/** Methods that wait return the volume. They throw CONFLICT if the work fails, and OUTCOME_UNKNOWN if they cannot get its result. */
+export class VolumeClient {
+  readonly #connection: Connection;
+  readonly #name: string;
+
+  constructor(connection: Connection, name: string) {
+    this.#connection = connection;
+    this.#name = name;
+  }
+
+  /** Waits until every holder has the current data of the volume's group. */
+  async copy(options: WaitOptions = {}): Promise<Volume> {
+    return this.#perform('copy', {}, options);
+  }
+
+  async backup(options: WaitOptions = {}): Promise<Volume> {
+    return this.#perform('backup', {}, options);
+  }
+
+  /** Restores the newest backup, and checks it with the volume's service. */
+  async test(options: WaitOptions = {}): Promise<Volume> {
+    return this.#perform('test', {}, options);
+  }
+
+  /** Moves its group to another node without loss. Its services may still be starting when this resolves. */
+  async move(to: string, options: WaitOptions = {}): Promise<Volume> {
+    return this.#perform('move', { to }, options);
+  }
+
+  /** Fills it from a directory or a Docker volume, and creates it if needed. */
+  async import({ node, source, ...options }: ImportBody & WaitOptions): Promise<Volume> {
+    return this.#perform('import', { node, source }, options);
+  }
+
+  /** Returns the volume that got the data, which is a new one with `as`. */
+  async restore({ at, as, onStart, ...options }: RestoreOptions = {}): Promise<Volume> {
+    const request = { ...this.#post('restore', { at, as }, options), answerMs: historyMs };
+    const { id, volume, entry } = await this.#json<RestoreStarted>(request);
+    onStart?.(entry);
+    return new VolumeClient(this.#connection, volume).#wait({ id, kind: 'restore' }, options);
+  }
+
+  /** Continues its group from a copy while its node is down. Writes since that copy are lost. */
+  async failover({ to, generation, ...options }: FailoverOptions = {}): Promise<Volume> {
+    const accepted = generation && { epoch: generation.epoch, number: generation.number };
+    return this.#json(this.#post('failover', { to, generation: accepted }, options));
+  }
+
+  /** Its copies, backups and kept data, newest first. */
+  async history(): Promise<VolumeHistory> {
+    return this.#json({ method: 'GET', path: `${this.#path}/history`, answerMs: historyMs });
+  }
+
+  /** Deletes the kept data that has this id in the history. */
+  async forget(id: string): Promise<void> {
+    const path = `${this.#path}/history/${encodeURIComponent(id)}`;
+    await this.#connection.text({ method: 'DELETE', path });
+  }
+
+  async #perform(kind: Work['kind'], body: object, options: WaitOptions): Promise<Volume> {
+    const { id } = await this.#json<{ id: string }>(this.#post(kind, body, options));
+    return this.#wait({ id, kind }, options);
+  }
+
+  async #wait({ id, kind }: Work, options: WaitOptions): Promise<Volume> {
+    const work = `The ${kind} of the volume "${this.#name}"`;
+    for (;;) {
+      const volume = await this.#poll(work, options);
+      const { results = [], tasks = [], operation } = volume.status;
+      const result = results.find((one) => one.id === id);
+      if (result?.error !== undefined) throw new OrionError('CONFLICT', `${work} failed: ${result.error}`);
+      if (result !== undefined) return volume;
+      if (operation?.id !== id && tasks.every((one) => one.id !== id))
+        throw new OrionError(
+          'OUTCOME_UNKNOWN',
+          `${work} has ended, but a later one has replaced its result.`,
+        );
+      options.onProgress?.(volume);
+      await pause(pollMs);
+    }
+  }
+
+  /** V1. */
+  async #poll(work: string, { onOutage, signal }: WaitOptions): Promise<Volume> {
+    const untilMs = performance.now() + outageMsMax;
+    for (let isFirst = true; ; isFirst = false) {
+      signal?.throwIfAborted();
+      try {
+        return await this.#json({ method: 'GET', path: this.#path, stop: signal });
+      } catch (error) {
+        if (!isOrionError(error, 'UNREACHABLE', ...passingCodes)) throw error;
+        if (performance.now() > untilMs)
+          throw new OrionError('OUTCOME_UNKNOWN', `${work} may still be in progress. ${error.message}`);
+        if (isFirst) onOutage?.(error);
+      }
+      await pause(pollMs);
+    }
+  }
+
+  get #path(): string {
+    return objectPath('volumes', this.#name);
+  }
+
+  #post(verb: string, body: object, options: WriteOptions): Request {
+    return { method: 'POST', path: `${this.#path}/${verb}`, ...jsonBody(body), ...keyOf(options) };
+  }
+
+  async #json<T>(request: Request): Promise<T> {
+    return JSON.parse(await this.#connection.text(request)) as T;
+  }
+}

@@ -1,0 +1,100 @@
+// The actions on volumes. A row shows the progress of their work, and a message its result.
+
+import type { Volume } from '../../model/objects.ts';
+import { failoverCopy, failoverWarning } from '../explain/volume-text.ts';
+import type { Write } from '../model/messages.ts';
+import { type Outcome, say } from '../model/outcome.ts';
+import { ask, deleteAction, line, send, write } from '../model/questions.ts';
+import type { World } from '../model/world.ts';
+import type { KindAction, Names } from './kind-view.ts';
+
+const isUp = ({ status }: Volume, world: World): boolean =>
+  world.nodes.get(status.node ?? '')?.status.state === 'ready';
+
+const isStranded = (volume: Volume, world: World): boolean =>
+  volume.status.phase === 'ready' && !isUp(volume, world);
+
+const done = (): string => 'done';
+
+const tasks = (kind: 'copy' | 'backup', names: Names): readonly Write[] =>
+  names.map((name) => write(`${kind} volume/${name}`, (client) => client.volume(name)[kind](), done));
+
+const onOne =
+  (act: (volume: Volume, world: World) => Outcome): KindAction<Volume>['run'] =>
+  ([name, ...others], world) => {
+    const volume = world.objects.Volume.get(name);
+    return others.length > 0 ? say('mark only one volume') : volume && act(volume, world);
+  };
+
+export const volumeActions: readonly KindAction<Volume>[] = [
+  {
+    key: 'c',
+    hint: 'copy',
+    description: 'copy it to its other nodes now',
+    role: 'developer',
+    label: (one, world) => (isUp(one, world) && one.status.holders?.length ? 'Copy' : undefined),
+    run: (names) => send(tasks('copy', names)),
+  },
+  {
+    key: 'b',
+    hint: 'backup',
+    description: 'back it up now',
+    role: 'developer',
+    label: ({ spec }) => spec.backup && 'Back up',
+    run: (names) => send(tasks('backup', names)),
+  },
+  {
+    key: 'M',
+    hint: 'move',
+    description: 'move it and its services to another node',
+    role: 'developer',
+    label: (one, world) => (isUp(one, world) ? 'Move' : undefined),
+    run: onOne(move),
+  },
+  {
+    key: 'F',
+    hint: 'failover',
+    description: 'continue from its newest copy while its node is down',
+    role: 'developer',
+    label: (one, world) => (isStranded(one, world) ? 'Fail over' : undefined),
+    urgentHint: (one, world) => (isStranded(one, world) ? 'failover' : undefined),
+    run: onOne(failover),
+  },
+  deleteAction('Volume', () => 'its data and its copies are lost permanently'),
+];
+
+function move({ metadata: { name }, status }: Volume, world: World): Outcome {
+  const onText = (text: string): Outcome => {
+    const to = text.trim();
+    if (!world.nodes.has(to)) return say(`there is no node "${to}"`);
+    if (to === status.node) return say(`volume/${name} is on ${to} already`);
+    const users = status.usedBy.join(', ');
+    return ask(
+      `Move volume/${name}`,
+      [
+        line(`volume/${name} moves from ${status.node} to ${to}. No write is lost.`),
+        ...(users === '' ? [] : [line(`These restart there, with all their volumes: ${users}`, 'warn')]),
+      ],
+      [write(`move volume/${name} to ${to}`, (client) => client.volume(name).move(to), done)],
+    );
+  };
+  return { kind: 'prompt', title: `Move ${name} to node`, text: status.holders?.[0] ?? '', onText };
+}
+
+function failover(volume: Volume, world: World): Outcome {
+  const { name } = volume.metadata;
+  const copy = failoverCopy(volume, isUp(volume, world));
+  if (typeof copy === 'string') return say(copy);
+  const options = { to: copy.node, generation: copy };
+  return ask(
+    `Fail over volume/${name}`,
+    failoverWarning(volume, copy, world.volumesReadMs).map((text) => line(text)),
+    [
+      write(
+        `fail over volume/${name} to ${copy.node}`,
+        (client) => client.volume(name).failover(options),
+        done,
+      ),
+    ],
+  );
+}
