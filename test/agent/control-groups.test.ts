@@ -48,6 +48,12 @@ test('version 2: a start has a group beside that of the agent, with its limits',
   expect(existsSync(join(root, own, 'cgroup.subtree_control'))).toBe(false);
 });
 
+test('version 2: an agent in the root group creates groups below it', () => {
+  const { root, mounts } = second();
+  const [made] = new Cgroups('me', { groups: '0::/\n', mounts }).make('a', most);
+  expect(dirname(made?.path ?? '')).toBe(join(root, 'orion-replicas-me'));
+});
+
 const unit = '/system.slice/orion-replicas.service';
 
 test('version 2: with a delegated unit, nothing outside it changes, and it is never created', () => {

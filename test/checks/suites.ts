@@ -142,6 +142,11 @@ export const suites: readonly Suite[] = [
     [...network, 'src/platform/resolver/', 'agent/network/', 'test/hosts/'],
     [...filesIn('e2e', 'addresses host-names'), ...filesIn('hosts', 'addresses hosts published-ports')],
   ),
+  tests(
+    'pausing',
+    ['agent/volumes/', 'agent/runtimes/', 'agent/checks/', 'test/pausing/'],
+    ['test/pausing/'],
+  ),
   tests('proxy', ['src/proxy/', 'agent/network/'], filesIn('e2e', 'proxy-takeover')),
   tests(
     'cli',

@@ -343,7 +343,7 @@ function parseMount(line: string): readonly Mount[] {
 
 function pathIn({ point, root }: Mount, group: string): string {
   const isBelow = root !== '/' && (group === root || group.startsWith(`${root}/`));
-  return join(point, isBelow ? group.slice(root.length) : group);
+  return resolve(join(point, isBelow ? group.slice(root.length) : group));
 }
 
 const kernelView = (): KernelView => ({
