@@ -30,7 +30,7 @@ const mounting = (...names: readonly string[]): object => ({
 const source = { kind: 'path', path: '/srv/old' } as const;
 
 class OperationWorld extends DataWorld {
-  readonly states = new VolumeStates({ monotonicMs: () => this.now });
+  readonly states = new VolumeStates({ monotonicMs: () => this.now, wallMs: () => this.lab.time });
   readonly operations = new OperationController({
     view: this.lab.state,
     states: this.states,

@@ -81,7 +81,14 @@ test.each([
 });
 
 test.each([
-  [{ volumes: [{ name: 'a', copies: 1 }] }, 'spec.volumes[0].copies'],
+  [{ volumes: [{ name: 'a', copies: 5 }] }, 'spec.volumes[0].copies'],
+  [{ volumes: [{ name: 'a', everySeconds: 1 }] }, 'spec.volumes[0].everySeconds'],
+  [{ volumes: [{ name: 'a', external: true, copies: 1 }] }, 'spec.volumes[0].copies'],
+  [{ volumes: [{ name: 'a', failover: 'yes' }] }, 'spec.volumes[0].failover'],
+  [{ volumes: [{ name: 'a', failover: { afterSeconds: 9 } }] }, 'spec.volumes[0].failover.afterSeconds'],
+  [{ volumes: [{ name: 'a', failover: 'auto', copies: 0 }] }, 'spec.volumes[0].failover'],
+  [{ volumes: [{ name: 'a', exclude: ['cache/', '../x'] }] }, 'spec.volumes[0].exclude[1]'],
+  [{ volumes: [{ name: 'a', backup: { to: 'nas', schedule: 'daily' } }] }, 'spec.volumes[0].backup.schedule'],
   [{ volumes: [{ name: 'a' }, { name: 'a' }] }, 'spec.volumes[1].name'],
   [{ volumes: { a: {} } }, 'spec.volumes'],
   [{ secrets: [{ name: 'a' }] }, 'spec.secrets[0].random'],

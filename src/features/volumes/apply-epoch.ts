@@ -1,12 +1,15 @@
 // Commits a new epoch: the one step by which a ready volume gets another node or other data (V3 of schema.ts).
 
 import type { Volume } from '../../model/objects.ts';
+import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
+import { isAlive } from '../../model/volumes/operations.ts';
 import type { Origin } from '../../model/volumes/status-schema.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
 import { withResult } from './apply-tasks.ts';
+import { volumeLimits } from './limits.ts';
 
-export interface NewEpoch {
+interface NewEpoch {
   readonly node: string;
   readonly origin: Origin;
   /** Why the operation in progress has failed. Absent: this commit completes it. */
@@ -15,35 +18,42 @@ export interface NewEpoch {
 
 /** Call it for each volume of a group in one command. The volume need not be ready. Its tasks fail, and its operation ends. */
 export function commitEpoch(overlay: Overlay, volume: Volume, { node, origin, error }: NewEpoch): void {
-  const { time } = overlay;
-  const { node: former, epoch, tasks = [], operation, holders = [] } = volume.status;
-  let { status } = volume;
-  for (const { id, kind } of tasks)
-    status = withResult(status, {
-      id,
-      kind,
-      time,
-      error: 'the volume got another node or other data meanwhile',
-    });
-  if (operation !== undefined)
-    status = withResult(status, {
-      id: operation.id,
-      kind: operation.kind,
-      time,
-      ...(error !== undefined && { error }),
-    });
-  // The former owner takes the place of a holder that becomes the owner.
-  const swapped = holders.flatMap((one) => (one === node ? (former ?? []) : one));
-  const originEpoch =
-    origin.kind === 'copy' ? origin.generation.epoch : origin.kind === 'directory' ? origin.epoch : 0;
+  const { node: former = node, epoch, holders = [] } = volume.status;
+  // A former owner that is up takes the place of the holder that becomes the owner.
+  const successors = former !== node && isAlive(former, overlay) ? [former] : [];
+  const swapped = holders.flatMap((one) => (one === node ? successors : one));
+  const latest = Math.max(epoch, origin.kind === 'copy' ? origin.generation.epoch : 0);
+  const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
   overlay.put('volume', {
     ...volume,
     status: {
-      ...withField(status, 'holders', swapped),
+      ...withField(withoutWork(overlay, volume.status, error), 'holders', swapped),
+      ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
       phase: 'ready',
       node,
-      epoch: Math.max(epoch, originEpoch) + 1,
+      epoch: latest + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 1),
       origin,
     },
+  });
+}
+
+/** `status` after its tasks have failed, and its operation has ended with `error`. */
+export function withoutWork(
+  { time }: Overlay,
+  status: Volume['status'],
+  error: string | undefined,
+): Volume['status'] {
+  const { tasks = [], operation } = status;
+  const failure = 'the volume got another node or other data meanwhile';
+  const idle = tasks.reduce(
+    (rest, { id, kind }) => withResult(rest, { id, kind, time, error: failure }),
+    status,
+  );
+  if (operation === undefined) return idle;
+  return withResult(idle, {
+    id: operation.id,
+    kind: operation.kind,
+    time,
+    ...(error !== undefined && { error }),
   });
 }

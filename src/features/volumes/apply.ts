@@ -1,4 +1,4 @@
-// The commands of volumes (V1 to V5 of schema.ts).
+// The commands of volumes (V1 to V7 of schema.ts).
 
 import type { CommandResult } from '../../model/command.ts';
 import type { Node } from '../../model/objects.ts';
@@ -8,6 +8,8 @@ import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { failoverAppliers } from './apply-failover.ts';
+import { acknowledgeFence, fenceGroups } from './apply-fence.ts';
 import { createVolumes } from './apply-manifest.ts';
 import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
@@ -18,13 +20,18 @@ import type { VolumeCommand } from './schema.ts';
 export const volumeState = {
   appliers: {
     ...operationAppliers,
+    ...failoverAppliers,
+    'volume.acknowledge': acknowledgeFence,
     'volume.delete': deleteVolume,
     'volume.report': reportVolumes,
     'volume.startTask': startTask,
     'volume.endTask': endTask,
   },
   sections: { volumes: createVolumes },
-  afterCommand: placeVolumes,
+  afterCommand: (overlay) => {
+    placeVolumes(overlay);
+    fenceGroups(overlay);
+  },
 } satisfies FeatureState<VolumeCommand>;
 
 /** V5. Replicas that are stopping do not count as users: the agent waits for them. */
@@ -44,8 +51,11 @@ function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete'>): Co
   const users = [...new Set([...usedBy, ...running.map(({ spec }) => spec.service)])];
   if (users.length > 0) return refused('CONFLICT', volumeInUse(name, users));
   overlay.delete(volume);
-  const node = overlay.get('node', nodeName);
-  if (node !== undefined) {
+  // Former owners and holders may have data of it, too.
+  const mayHaveData = ({ metadata, status }: Node): boolean =>
+    metadata.name === nodeName ||
+    (volume.status.phase === 'ready' && status.capabilities?.includes('copies') === true);
+  for (const node of overlay.nodes().filter(mayHaveData)) {
     putDeletions(overlay, node, [...(node.status.deletedVolumes ?? []), { name, uid: volume.metadata.uid }]);
   }
   return { kind: 'deleted' };

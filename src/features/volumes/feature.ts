@@ -3,24 +3,43 @@
 import { messageOf } from '../../lib/errors.ts';
 import { deleteRoute } from '../../server/api/resources/deleting.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
+import { VolumeController } from '../../server/control/volumes/controller.ts';
 import { OperationController } from '../../server/control/volumes/operation-controller.ts';
 import type { Feature } from '../../server/feature.ts';
+import { failoverRoutes, failoverSpec } from './failover-routes.ts';
+import { volumeMetrics } from './metrics.ts';
 import { moveRoute, moveSpec } from './operation-routes.ts';
 
 export const volumeFeature = {
   routes: {
     spec: [
       moveSpec,
+      ...failoverSpec,
       deletion('Volume', {
         summary: 'Delete a volume and its data',
         description:
-          'Refused while a service or job mounts it. Its agent removes the data as soon as it is connected.',
+          'Refused while a service or job mounts it. Each agent removes its data and copies as soon as it is connected.',
       }),
     ],
     serve: (app, context) => {
       deleteRoute(app, context, 'Volume', 'volume.delete');
       moveRoute(app, context);
+      failoverRoutes(app, context);
     },
+  },
+  start: ({ peer, dispatcher, clock, log }) => {
+    const facts = { view: peer.view, states: dispatcher.volumes.states };
+    const controller = new VolumeController({
+      ...facts,
+      propose: peer.proposeAsLeader.bind(peer),
+      freeBytesOf: (node) => dispatcher.usage.freeBytesOf(node),
+      nowMs: () => clock.monotonicMs(),
+      onError: (error) => log({ error: messageOf(error) }, 'failed to update a volume'),
+    });
+    return {
+      controllers: [controller],
+      metrics: volumeMetrics(facts, () => peer.controlTerm() !== undefined),
+    };
   },
 } satisfies Feature;
 

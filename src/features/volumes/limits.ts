@@ -8,4 +8,6 @@ export const volumeLimits = {
   preparedMax: 64,
   /** The error of a failed task or operation. */
   errorCharsMax: 2_000,
+  /** More than a volume can have had between a backup of the cluster and its restore. */
+  epochsSkippedAfterRestore: 1_000,
 } as const;

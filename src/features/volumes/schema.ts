@@ -3,9 +3,15 @@
 // V1. A volume is `pending` until a replica that mounts it is placed, and then `creating` on that node. It is `ready` once the log has
 //     the agent's report that the directory exists.
 // V2. No program starts on a volume before it is `ready`. So one that is `creating` has no data, and may get another node.
-// V3. A `ready` volume is never created again, and never changes its node.
-// V4. The epoch increases whenever a volume gets a node. A directory counts only if its marker has the uid and the epoch.
-// V5. Only `volume.delete` deletes a volume, and its agent removes the data only when it is sent that uid.
+// V3. A `ready` volume is never created again. It gets another node or other data only by one entry that raises its epoch and names
+//     the origin of the data (apply-epoch.ts).
+// V4. The epoch also increases whenever a volume that is not ready gets a node. A directory counts only if its marker has the uid
+//     and the epoch.
+// V5. Only `volume.delete` deletes a volume, and an agent removes its directory, copies and kept data only when it is sent that uid.
+// V6. A volume fails over by itself only if its node is down and has acknowledged the fence (apply-fence.ts). So its users never
+//     run on two nodes.
+// V7. After a restore of the cluster the disks decide: a volume takes the node, epoch and uid of the latest data of its name. Its
+//     first new epoch skips those that the lost entries may have used.
 
 import { z } from 'zod';
 import type { Fenced, Preconditions } from '../../model/command.ts';
@@ -13,6 +19,11 @@ import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
+import {
+  type CopyCommand,
+  copyCommandLevels,
+  failoverBodySchema,
+} from '../../model/volumes/copy-commands.ts';
 import { listedVolumeSchema } from '../../model/volumes/manifest-schema.ts';
 import {
   moveBodySchema,
@@ -20,7 +31,7 @@ import {
   operationCommandLevels,
 } from '../../model/volumes/operation-commands.ts';
 import { volumeSpecSchema } from '../../model/volumes/spec-schema.ts';
-import { liveStatusShape, storedStatusShape, type VolumeTask } from '../../model/volumes/status-schema.ts';
+import { liveStatusShape, storedStatusShape } from '../../model/volumes/status-schema.ts';
 import { volumeLimits } from './limits.ts';
 
 const volumeSchema = z.strictObject({
@@ -35,7 +46,7 @@ const volumeSchema = z.strictObject({
           'pending: no replica has needed it yet; creating: its agent creates it; ready: it exists on its node.',
         ),
       node: z.string().optional().describe('The node that has it. Absent while it is pending.'),
-      epoch: z.int().min(0).describe('Increases whenever it gets a node.'),
+      epoch: z.int().min(0).describe('Increases whenever it gets a node or other data.'),
       usedBy: z.array(z.string()).describe('The services that mount it, and the jobs as `job/NAME`.'),
       ...storedStatusShape,
       ...liveStatusShape,
@@ -49,6 +60,7 @@ const volumesSchema = namedList(listedVolumeSchema, volumeLimits.volumesMax).des
 
 export type VolumeCommand =
   | OperationCommand
+  | CopyCommand
   | ({ readonly kind: 'volume.delete'; readonly name: string } & Preconditions)
   /** The directories that the agent of `node` has created and removed. Outdated items are ignored. */
   | (Fenced & {
@@ -56,32 +68,16 @@ export type VolumeCommand =
       readonly node: string;
       readonly created: readonly VolumeEpoch[];
       readonly removed: readonly VolumeId[];
-    })
-  /** `node` does it; default: the owner. A copy is a task of each volume of the group. */
-  | {
-      readonly kind: 'volume.startTask';
-      readonly name: string;
-      readonly id: string;
-      readonly task: VolumeTask['kind'];
-      readonly node?: string;
-    }
-  | (Fenced & {
-      readonly kind: 'volume.endTask';
-      readonly id: string;
-      readonly error?: string;
-      /** Of a backup that succeeded. */
-      readonly backup?: z.infer<typeof storedStatusShape.backup>;
     });
 
 export const volumeModel = {
   commands: commandSet<VolumeCommand>({
     ...operationCommandLevels,
+    ...copyCommandLevels,
     'volume.delete': 3,
     'volume.report': 3,
-    'volume.startTask': 3,
-    'volume.endTask': 3,
   }),
-  bodies: { MoveVolumeBody: moveBodySchema },
+  bodies: { MoveVolumeBody: moveBodySchema, FailoverVolumeBody: failoverBodySchema },
   objects: { Volume: volumeSchema },
   sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },
 } satisfies FeatureModel;

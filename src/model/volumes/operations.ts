@@ -99,11 +99,11 @@ export function suspendingVolume(user: Service, rows: OperationRows): Volume | u
 }
 
 /** Whether the data on the node `name` can be reached, or may be soon. */
-const isAlive = (name: string | undefined, rows: OperationRows): boolean =>
+export const isAlive = (name: string | undefined, rows: OperationRows): boolean =>
   (rows.get('node', name ?? '')?.status.state ?? 'down') !== 'down';
 
 /** Why the node `name` can neither send nor receive data now. */
-function obstacleOnNode(name: string, rows: OperationRows): string | undefined {
+export function obstacleOnNode(name: string, rows: OperationRows): string | undefined {
   const node = rows.get('node', name);
   if (node === undefined) return `there is no node "${name}"`;
   if (node.status.state !== 'ready') return `${name} is ${node.status.state}`;

@@ -18,3 +18,17 @@ export const policyOf = (spec: VolumeSpec): VolumePolicy => ({
   exclude: spec.exclude ?? [],
   keepBeforeRollout: spec.keepBeforeRollout ?? 1,
 });
+
+/** Volumes fail over together, so each must allow it, and the most cautious values apply. */
+export function automaticFailoverOf(
+  volumes: readonly { readonly spec: VolumeSpec }[],
+): Exclude<VolumePolicy['failover'], 'manual'> | undefined {
+  const policies = volumes.flatMap(({ spec: { failover } }) =>
+    typeof failover === 'object' ? failover : [],
+  );
+  if (policies.length < volumes.length) return undefined;
+  return {
+    afterSeconds: Math.max(...policies.map(({ afterSeconds }) => afterSeconds)),
+    maxAgeSeconds: Math.min(...policies.map(({ maxAgeSeconds }) => maxAgeSeconds)),
+  };
+}

@@ -124,6 +124,10 @@ export const storedStatusShape = {
     })
     .optional()
     .describe('Only with automatic failover, which needs the acknowledgement.'),
+  confirmedIn: z
+    .string()
+    .optional()
+    .describe('After a restore of the cluster: the id of the cluster that has found its data again.'),
   operation: operationSchema.optional().describe('The move, restore or import in progress.'),
   tasks: z.array(taskSchema).optional().describe('Requested copies, backups and tests, one of each at most.'),
   results: z.array(resultSchema).optional().describe('How the last task or operation of each kind ended.'),

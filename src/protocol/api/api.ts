@@ -8,7 +8,7 @@ import { manifestKinds } from '../../model/manifest/sections.ts';
 import { timestampSchema } from '../../model/metadata.ts';
 import { serviceSpecSchema } from '../../model/objects.ts';
 import { imageIdSchema } from '../../model/services/image-pin.ts';
-import { objectDiff, plannedReplica } from './dry-run.ts';
+import { objectDiff, plannedReplica, plannedVolume } from './dry-run.ts';
 import type { problemSchema } from './problem-schema.ts';
 
 export interface List<T> {
@@ -76,6 +76,11 @@ export const lossResponseSchema = z.strictObject({
     .describe(
       'where the replicas of the node would be placed without it, and the replicas that they would preempt',
     ),
+  volumes: z
+    .array(plannedVolume)
+    .readonly()
+    .optional()
+    .describe('the volumes that it has or holds a copy of; absent: none'),
 });
 export type LossResponse = z.infer<typeof lossResponseSchema>;
 

@@ -30,6 +30,20 @@ export const plannedReplica = z
 
 export type PlannedReplica = z.infer<typeof plannedReplica>;
 
+export const plannedVolume = z
+  .strictObject({
+    name: z.string().describe('Name of the volume.'),
+    outcome: z
+      .enum(['failsOver', 'waits', 'lost', 'losesCopy'])
+      .describe(
+        'failsOver: by itself; waits: for a manual failover; lost: it has no whole copy; losesCopy: it keeps running.',
+      ),
+    text: z.string().describe('What is lost and what waits, as a sentence that follows the name.'),
+  })
+  .describe('One volume that the loss of a node affects.');
+
+export type PlannedVolume = z.infer<typeof plannedVolume>;
+
 /** What the scheduler has to say about a request that was not applied. */
 export interface DryRunPlan {
   readonly placement: readonly PlannedReplica[];

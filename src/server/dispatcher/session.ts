@@ -364,8 +364,9 @@ export class Session {
     if (state.kind === 'greeting' || state.kind === 'closed') return this.#drop('a message before hello');
     switch (message.type) {
       case 'heartbeat':
-        if (state.kind === 'live') this.#host.onHeartbeat(state.agent.nodeId, message.metrics);
-        return;
+        if (state.kind !== 'live') return;
+        this.#host.onHeartbeat(state.agent.nodeId, message.metrics);
+        return this.#volumes.onHeartbeat(state.agent.nodeId);
       case 'status':
         return state.reports.add(message);
       case 'logs.chunk':

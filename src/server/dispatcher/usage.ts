@@ -52,6 +52,12 @@ export class FleetUsage implements UsageSource {
     this.#reports.delete(node);
   }
 
+  /** On the disk of the agent's directory; undefined if it has not been reported. */
+  freeBytesOf(node: string): number | undefined {
+    const disk = this.#reports.get(node)?.disk;
+    return disk && disk.size - disk.used;
+  }
+
   now(): Usage {
     const { view, nodes, wallMs } = this.#options;
     const used = [...nodes()].toSorted(([a], [b]) => (a < b ? -1 : 1));

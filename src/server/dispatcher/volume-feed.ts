@@ -54,6 +54,7 @@ export class VolumeFeed {
   onChanges(changes: readonly RowChange[]): void {
     for (const { before, after } of changes) {
       if (before?.kind === 'Node' && after === undefined) this.states.onNodeDeleted(before.metadata.name);
+      if (before?.kind === 'Volume' && after === undefined) this.states.onVolumeDeleted(before.metadata.uid);
       const kind = (after ?? before)?.kind;
       if (kind === 'Volume') this.#schedule((send) => this.#clock.soon(send));
       else if (!unrelatedKinds.has(kind)) this.refresh();

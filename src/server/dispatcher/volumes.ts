@@ -1,11 +1,14 @@
 // Exchanges the state of volumes with one agent (src/features/volumes/schema.ts).
 // V1. Each report is complete, so only the newest one waits. At most one command is in flight.
 // V2. A report that the state already has is not written again.
+// V3. A new directory is not recorded, so nothing starts on it, while the volume's data may be on another node.
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Node } from '../../model/objects.ts';
 import type { AgentUp } from '../../protocol/agent/agent.ts';
+import type { VolumeFacts } from '../control/volumes/copies.ts';
+import { mayBeCreated } from '../control/volumes/survivors.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import type { RowChange } from '../state/view.ts';
 
@@ -13,6 +16,7 @@ type Report = Extract<AgentUp, { type: 'volumes' }>;
 
 interface ReportingHost {
   readonly controlPlane: Pick<ControlPlane, 'view' | 'proposeAsLeader'>;
+  readonly volumes: Pick<VolumeFacts, 'states'>;
   readonly log: Log;
 }
 
@@ -26,6 +30,8 @@ export class VolumeReports {
   readonly #session: ReportingSession;
   readonly #host: ReportingHost;
   #waiting: Report | undefined;
+  /** V3. */
+  #deferred: Report | undefined;
   #isInFlight = false;
 
   constructor(session: ReportingSession, host: ReportingHost) {
@@ -35,7 +41,13 @@ export class VolumeReports {
 
   onReport(node: string, report: Report): void {
     this.#waiting = report;
+    this.#deferred = undefined;
     if (!this.#isInFlight) void this.#writeAll(node);
+  }
+
+  /** V3. The agent does not repeat its report. */
+  onHeartbeat(node: string): void {
+    if (this.#deferred !== undefined) this.onReport(node, this.#deferred);
   }
 
   async #writeAll(node: string): Promise<void> {
@@ -59,11 +71,19 @@ export class VolumeReports {
     const { view } = controlPlane;
     const { term } = this.#session;
     // V2. Filtering the rows, not the report, also bounds the command.
-    const created = [...view.table('volume').values()].flatMap(({ metadata: { name, uid }, status }) => {
+    const created = [...view.table('volume').values()].flatMap((volume) => {
+      const {
+        metadata: { name, uid },
+        status,
+      } = volume;
       if (status.phase !== 'creating' || status.node !== node) return [];
-      return (
-        report.created.find((one) => one.name === name && one.uid === uid && one.epoch === status.epoch) ?? []
+      const made = report.created.find(
+        (one) => one.name === name && one.uid === uid && one.epoch === status.epoch,
       );
+      if (made === undefined || mayBeCreated(volume, { view, states: this.#host.volumes.states }))
+        return made ?? [];
+      this.#deferred = report; // V3
+      return [];
     });
     const removed = (view.nodes.get(node)?.status.deletedVolumes ?? []).filter(({ uid }) =>
       report.removed.some((one) => one.uid === uid),

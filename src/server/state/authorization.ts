@@ -123,19 +123,27 @@ function programsOf(view: View, { kind, metadata, spec }: Owner): readonly Progr
   return [spec, fallback?.spec ?? spec, ...replicas.map((one) => one.spec.workload)];
 }
 
+const protectionOfVolumes = (view: View, names: readonly string[]): string | undefined =>
+  names
+    .flatMap((name) => view.table('volume').get(name)?.status.usedBy ?? [])
+    .map((user) => protectionOf(view, ownerNamed(view, user)))
+    .find((one) => one !== undefined);
+
 /** For commands that act on an object without changing its spec. */
 function reasonForCommand(view: View, command: CommandBody): string | undefined {
   if (command.kind === 'job.run') {
     const hasOverrides = Object.keys(command.env ?? {}).length + (command.args?.length ?? 0) > 0;
     return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
   }
+  if (command.kind === 'volume.failover')
+    return protectionOfVolumes(
+      view,
+      command.volumes.map(({ name }) => name),
+    );
   if (!('name' in command)) return undefined;
   if (command.kind === 'volume.begin') {
     const names = [command.name, ...(command.operation === 'move' ? [] : Object.keys(command.sources))];
-    return names
-      .flatMap((name) => view.table('volume').get(name)?.status.usedBy ?? [])
-      .map((user) => protectionOf(view, ownerNamed(view, user)))
-      .find((one) => one !== undefined);
+    return protectionOfVolumes(view, names);
   }
   if (command.kind.startsWith('service.')) {
     const { app } = ownerNamed(view, command.name)?.spec ?? {};

@@ -87,8 +87,8 @@ export class Overlay {
    * L3).
    */
   readonly level: number;
+  readonly clusterId: string;
   #raisedLevel: number | undefined;
-  readonly #clusterId: string;
   readonly #tables: Tables;
   readonly #base: Pick<Contents, 'revisions' | 'security' | 'queues' | 'operations'>;
   readonly #writes: Writes = {};
@@ -111,7 +111,7 @@ export class Overlay {
   ) {
     this.#base = base;
     this.#tables = base.tables;
-    this.#clusterId = origin.clusterId;
+    this.clusterId = origin.clusterId;
     this.index = entry.index;
     this.time = timestamp(entry.time);
     this.timeMs = entry.time;
@@ -122,6 +122,11 @@ export class Overlay {
   get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined {
     const writes: ReadonlyMap<string, RowOf[Name] | undefined> | undefined = this.#writes[table];
     if (writes?.has(name) === true) return writes.get(name);
+    return this.#tables[table].get(name) as RowOf[Name] | undefined;
+  }
+
+  /** The row as it was before this entry. */
+  before<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined {
     return this.#tables[table].get(name) as RowOf[Name] | undefined;
   }
 
@@ -228,7 +233,7 @@ export class Overlay {
    * reused.
    */
   metadata({ name, labels, owner }: Pick<Metadata, 'name' | 'labels' | 'owner'>): Metadata {
-    assert(this.#clusterId !== '', 'no command stands before genesis');
+    assert(this.clusterId !== '', 'no command stands before genesis');
     this.#created += 1;
     return {
       annotations: {},
@@ -238,7 +243,7 @@ export class Overlay {
       name,
       ...(owner !== undefined && { owner }),
       resourceVersion: String(this.index),
-      uid: `${this.#clusterId.slice(0, 16)}-${this.index.toString(36)}-${this.#created}`,
+      uid: `${this.clusterId.slice(0, 16)}-${this.index.toString(36)}-${this.#created}`,
       updatedAt: this.time,
     };
   }

@@ -2,11 +2,13 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
-import type { LossResponse } from '../../../protocol/api/api.ts';
 import { drainBodySchema, labelsBodySchema } from '../../../protocol/api/maintenance.ts';
+import { withVolumeLoss } from '../../control/volumes/loss.ts';
 import { type ApiContext, sendJson, sendWritten } from '../context.ts';
+import { passOn } from '../pass-on.ts';
 import { bodyTextOf, optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
+import { needsLeader } from './live-volumes.ts';
 import { absent, viewFor } from './reading.ts';
 
 type Named = { Params: { name: string } };
@@ -18,8 +20,9 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     const view = await viewFor(request, reply, controlPlane);
     const { name } = request.params;
     if (view.nodes.get(name) === undefined) throw absent('nodes', name);
-    const response: LossResponse = { placement: await turns.run(planner.loss(name)) };
-    return sendJson(reply, 200, response);
+    if (needsLeader(context, request)) return passOn(context, request, reply);
+    const placement = await turns.run(planner.loss(name));
+    return sendJson(reply, 200, withVolumeLoss(placement, name, { view, states: context.volumes }));
   });
 
   for (const [verb, schedulable] of [

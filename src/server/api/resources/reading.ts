@@ -7,9 +7,11 @@ import type { ControlPlane } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import { type ApiContext, etagOf, sendObject } from '../context.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
+import { passOn } from '../pass-on.ts';
 import { queryOf } from '../request.ts';
 import { assertKnown, listKeys, listRequestOf, versionOf } from './list-request.ts';
 import { sendList } from './list-text.ts';
+import { needsLeader, withLive } from './live-volumes.ts';
 import { sightOf } from './visible.ts';
 
 /** `GET /api/COLLECTION` and `GET /api/COLLECTION/:name`, for every kind. */
@@ -19,32 +21,38 @@ export function readRoutes(app: FastifyInstance, context: ApiContext): void {
 
 function readRoutesOf(
   app: FastifyInstance,
-  { controlPlane, turns }: ApiContext,
+  context: ApiContext,
   collection: Collection,
   table: TableName,
 ): void {
+  const { controlPlane, turns } = context;
+  const isLive = table === 'volume';
   app.get(`/api/${collection}`, async (request, reply) => {
     const query = queryOf(request, listKeys);
     const list = listRequestOf(collection, query, sightOf(request.raw));
     const view = await viewAs(query.consistency, reply, controlPlane);
+    if (isLive && needsLeader(context, request)) return passOn(context, request, reply);
     const index = list.at ?? view.appliedIndex;
     assertKnown(view, index, query.consistency !== undefined);
     const rows = index === view.appliedIndex ? view.table(table).values() : view.valuesAt(table, index);
-    return sendList(reply, list, { rows: [...rows], index, turns });
+    const shown = isLive ? [...rows].map((row) => withLive(context, request, row)) : [...rows];
+    return sendList(reply, list, { rows: shown, index, turns });
   });
 
   app.get<{ Params: { name: string } }>(`/api/${collection}/:name`, async (request, reply) => {
     const query = queryOf(request, ['consistency', 'at']);
     const at = versionOf(query.at);
     const view = await viewAs(query.consistency, reply, controlPlane);
+    if (isLive && needsLeader(context, request)) return passOn(context, request, reply);
     if (at !== undefined) assertKnown(view, at, query.consistency !== undefined);
     const { name } = request.params;
     const whole = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
     const sight = sightOf(request.raw);
     const object = whole === undefined || sight === undefined ? whole : sight(whole);
     if (object === undefined) throw absent(collection, request.params.name);
+    const shown = withLive(context, request, object);
     if (isKnown(reply, etagOf(object.metadata.resourceVersion))) return sendNotModified(reply);
-    return sendObject(reply, 200, object);
+    return sendObject(reply, 200, shown);
   });
 }
 

@@ -1,6 +1,10 @@
-// Judges the copies that the agents report.
+// Facts about groups and their copies that several decisions share.
 
-import type { Volume } from '../../../model/objects.ts';
+import type { Fenced } from '../../../model/command.ts';
+import type { Node, Volume } from '../../../model/objects.ts';
+import { freeCapacityOf, misfit } from '../../../model/scheduling/fit.ts';
+import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
+import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { View } from '../../state/view.ts';
@@ -10,15 +14,58 @@ import { copyIn, directoryIn, type VolumeStates } from './states.ts';
 export interface VolumeFacts {
   readonly view: View;
   readonly states: VolumeStates;
-  readonly wallMs: number;
 }
 
+type Unfenced<Command> = Command extends Fenced ? Omit<Command, 'fence'> : never;
+
+/** A command of the controller. */
+export type VolumeStep = Unfenced<CopyCommand>;
+
+export const epochOf = ({ metadata: { name, uid }, status: { epoch } }: Volume): VolumeEpoch => ({
+  name,
+  uid,
+  epoch,
+});
+
 export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0;
+
+export const copiesWanted = ({ volumes }: VolumeGroup): number =>
+  Math.max(...volumes.map(({ spec }) => policyOf(spec).copies));
+
+export const canCopy = ({ status }: Node): boolean => status.capabilities?.includes('copies') === true;
+
+/** Also true for a node that was deleted. */
+export const isDown = (node: string, view: View): boolean =>
+  (view.nodes.get(node)?.status.state ?? 'down') === 'down';
+
+/** Undefined unless the node is down. */
+export function downSinceMs(node: string, view: View): number | undefined {
+  const status = view.nodes.get(node)?.status;
+  const ready = status?.conditions.find(({ type }) => type === 'Ready');
+  return status?.state === 'down' && ready !== undefined ? Date.parse(ready.lastTransitionTime) : undefined;
+}
+
+/** Whether the node meets the requirements of each user. What runs there now does not count, because that changes. */
+export function canRun({ users }: VolumeGroup, name: string, view: View): boolean {
+  const node = view.nodes.get(name);
+  if (node === undefined) return false;
+  const free = freeCapacityOf(node, []);
+  return users.every((user) => misfit(user, node, free) === undefined);
+}
 
 /** Whether the owner is connected, and has each volume in its current epoch. */
 export function isServed({ node, volumes }: VolumeGroup, states: VolumeStates): boolean {
   const state = states.current.get(node);
   return volumes.every(({ metadata, status }) => directoryIn(state, metadata)?.epoch === status.epoch);
+}
+
+/** Whether the owner reports that it has no directory for the volume, and cannot make one. */
+export function isMissing({ metadata, status }: Volume, states: VolumeStates): boolean {
+  const missing = states.current.get(status.node ?? '')?.missing ?? [];
+  return (
+    status.phase === 'ready' &&
+    missing.some(({ uid, epoch }) => uid === metadata.uid && epoch === status.epoch)
+  );
 }
 
 /** Whether `node` is connected, and has a copy from the current epoch of each volume that is copied. */

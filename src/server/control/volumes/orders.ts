@@ -4,18 +4,17 @@
 
 import type { Volume } from '../../../model/objects.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
 import { hasCurrentCopy, isCopied, isServed, type VolumeFacts } from './copies.ts';
 import { groupsIn } from './groups.ts';
 import { copyIn, directoryIn } from './states.ts';
 
-type Facts = Pick<VolumeFacts, 'view' | 'states'>;
-
 export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard'>;
 
 /** By node. Nodes without orders are absent. */
-export function ordersByNode(facts: Facts): ReadonlyMap<string, CopyOrders> {
+export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders> {
   const orders = new Map<string, CopyOrders>();
   const of = (node: string): CopyOrders => {
     const own = orders.get(node) ?? { groups: [], discard: [] };
@@ -37,7 +36,7 @@ export function ordersByNode(facts: Facts): ReadonlyMap<string, CopyOrders> {
 }
 
 /** Volumes that get their first data from a restore or an import. */
-const beingFilled = ({ view }: Facts): readonly VolumeGroup[] =>
+const beingFilled = ({ view }: VolumeFacts): readonly VolumeGroup[] =>
   [...view.table('volume').values()].flatMap((volume) => {
     const { phase, operation } = volume.status;
     return phase === 'ready' || operation === undefined
@@ -45,7 +44,7 @@ const beingFilled = ({ view }: Facts): readonly VolumeGroup[] =>
       : [{ node: operation.to, volumes: [volume], users: [] }];
   });
 
-function orderOf(group: VolumeGroup, { view, states }: Facts): GroupOrder {
+function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder {
   const { node: owner, volumes } = group;
   const copied = volumes.filter(isCopied);
   const policies = (copied.length > 0 ? copied : volumes).map(({ spec }) => policyOf(spec));
@@ -94,10 +93,16 @@ const discardOf = ({
   ...(origin !== undefined && { origin }),
 });
 
-function isUnneeded(volume: Volume, node: string, group: VolumeGroup, { states }: Facts): boolean {
+function isUnneeded(
+  volume: Volume,
+  node: string,
+  group: VolumeGroup,
+  { view, states }: VolumeFacts,
+): boolean {
   const { metadata, status } = volume;
   const holders = holdersOf(group);
-  if (status.phase !== 'ready' || (holders.includes(node) && isCopied(volume))) return false;
+  if (status.phase !== 'ready' || isUnconfirmed(volume, view.clusterId)) return false;
+  if (holders.includes(node) && isCopied(volume)) return false;
   const state = states.current.get(node);
   const copy = copyIn(state, metadata);
   if (copy === undefined) {

@@ -7,16 +7,30 @@ import type { Clock } from '../../../lib/clock.ts';
 import type { VolumeId } from '../../../model/services/volume-schema.ts';
 import type { Generation } from '../../../model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
+import { copyLimits } from './limits.ts';
+
+/** A directory or a whole copy on a connected node. */
+export interface Survivor {
+  readonly kind: 'directory' | 'copy';
+  readonly node: string;
+  readonly uid: string;
+  readonly epoch: number;
+  /** No program has started on it. */
+  readonly isNew: boolean;
+}
 
 export class VolumeStates {
-  readonly #clock: Pick<Clock, 'monotonicMs'>;
+  readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   readonly #current = new Map<string, VolumeState>();
   readonly #last = new Map<string, VolumeState>();
   readonly #contactMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
+  readonly #deleted = new Set<string>();
+  /** By the name of a volume. Made on the first read after a change. */
+  #named: Map<string, Survivor[]> | undefined;
   #sinceMs: number;
 
-  constructor(clock: Pick<Clock, 'monotonicMs'>) {
+  constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>) {
     this.#clock = clock;
     this.#sinceMs = clock.monotonicMs();
   }
@@ -29,6 +43,21 @@ export class VolumeStates {
   /** R2, by node. */
   get last(): ReadonlyMap<string, VolumeState> {
     return this.#last;
+  }
+
+  /** R1: the data of volumes with this name, whatever their uid. */
+  named(name: string): readonly Survivor[] {
+    this.#named ??= survivorsByName(this.#current);
+    return this.#named.get(name) ?? [];
+  }
+
+  /** Whether the volume was deleted lately. A report may be older than that. */
+  isDeleted(uid: string): boolean {
+    return this.#deleted.has(uid);
+  }
+
+  wallMs(): number {
+    return this.#clock.wallMs();
   }
 
   /** R3. The node has been silent for at least this long. */
@@ -66,15 +95,35 @@ export class VolumeStates {
     this.#contactMs.delete(node);
   }
 
+  onVolumeDeleted(uid: string): void {
+    this.#deleted.add(uid);
+    const [oldest = ''] = this.#deleted;
+    if (this.#deleted.size > copyLimits.deletedMax) this.#deleted.delete(oldest);
+  }
+
   /** R3. */
   reset(): void {
+    this.#named = undefined;
     for (const map of [this.#current, this.#last, this.#contactMs]) map.clear();
     this.#sinceMs = this.#clock.monotonicMs();
   }
 
   #notify(): void {
+    this.#named = undefined;
     for (const listener of this.#listeners) listener();
   }
+}
+
+function survivorsByName(reports: ReadonlyMap<string, VolumeState>): Map<string, Survivor[]> {
+  const named = new Map<string, Survivor[]>();
+  const add = (name: string, one: Survivor): void => void named.set(name, [...(named.get(name) ?? []), one]);
+  for (const [node, { directories, copies }] of reports) {
+    for (const { name, uid, epoch, isNew = false } of directories)
+      add(name, { kind: 'directory', node, uid, epoch, isNew });
+    for (const { name, uid, generation } of copies)
+      add(name, { kind: 'copy', node, uid, epoch: generation.epoch, isNew: false });
+  }
+  return named;
 }
 
 /** The generation of the whole copy of a volume that `state` reports. */

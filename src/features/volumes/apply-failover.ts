@@ -1,0 +1,173 @@
+// Holders, failovers, and the recovery of volumes after a restore of the cluster (V3, V6 and V7 of schema.ts).
+
+import { present } from '../../lib/assert.ts';
+import type { CommandResult } from '../../model/command.ts';
+import { isAttempt } from '../../model/jobs/jobs.ts';
+import type { Event, Volume } from '../../model/objects.ts';
+import { isFaultOfNode, isReserving } from '../../model/services/replica.ts';
+import type { VolumeEpoch } from '../../model/services/volume-schema.ts';
+import { mountsVolume } from '../../model/services/volumes.ts';
+import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
+import type { Failover } from '../../model/volumes/copy-commands.ts';
+import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
+import { isAlive, obstacleOnNode } from '../../model/volumes/operations.ts';
+import { askToStop } from '../../server/state/apply/assignment.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import { stopping } from '../../server/state/apply/job-run.ts';
+import { type CommandOf, refused, stale } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { withField } from '../../server/state/with-field.ts';
+import { commitEpoch, withoutWork } from './apply-epoch.ts';
+
+export const failoverAppliers = {
+  'volume.holders': setHolders,
+  'volume.failover': failOverManually,
+  'volume.autoFailover': failOverAutomatically,
+  'volume.recover': recover,
+  'volume.adopt': adopt,
+  'volume.confirm': confirm,
+};
+
+/** Undefined if it has got another epoch since. */
+function planned(overlay: Overlay, { name, uid, epoch }: VolumeEpoch): Volume | undefined {
+  const volume = overlay.get('volume', name);
+  return volume?.metadata.uid === uid && volume.status.epoch === epoch ? volume : undefined;
+}
+
+function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.holders'>): CommandResult {
+  for (const one of volumes) {
+    const volume = planned(overlay, one);
+    if (volume === undefined) return stale(`volume "${one.name}" has changed`);
+    overlay.put('volume', { ...volume, status: withField(volume.status, 'holders', [...holders]) });
+  }
+  return { kind: 'done' };
+}
+
+function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'>): CommandResult {
+  const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'on request' });
+  return obstacle === undefined
+    ? { kind: 'done' }
+    : refused('CONFLICT', `Nothing has failed over: ${obstacle}.`);
+}
+
+/** V6. */
+function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.autoFailover'>): CommandResult {
+  const isFenced = command.volumes.every((one) => planned(overlay, one)?.status.fence?.acknowledged === true);
+  if (!isFenced || command.isOwnerOutdated) return stale('the owner may still run the services');
+  const extent = `, about ${secondsText(command.lostSeconds)} of them`;
+  const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'automatically', extent });
+  return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
+}
+
+function recover(overlay: Overlay, command: CommandOf<'volume.recover'>): CommandResult {
+  const obstacle = failOver(overlay, command, {
+    reason: 'VolumeRecovered',
+    cause: 'after a restore of the cluster',
+  });
+  return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
+}
+
+/** Returns the obstacle, if there is one, and then changes nothing. */
+function failOver(
+  overlay: Overlay,
+  failover: Failover,
+  {
+    reason,
+    cause,
+    extent = '',
+  }: { readonly reason: string; readonly cause: string; readonly extent?: string },
+): string | undefined {
+  const obstacle = obstacleToFailover(overlay, failover);
+  if (obstacle !== undefined) return obstacle;
+  const { to } = failover;
+  for (const {
+    name,
+    copy: { uid, time, ...generation },
+  } of failover.volumes) {
+    const { metadata, ...rest } = present(overlay.get('volume', name), 'it is as planned');
+    const volume = { ...rest, metadata: { ...metadata, uid } };
+    commitEpoch(overlay, volume, {
+      node: to,
+      origin: { kind: 'copy', generation },
+      error: 'the volume failed over',
+    });
+    stopReplicas(overlay, volume);
+    const from = volume.status.phase === 'ready' ? ` from ${volume.status.node}` : '';
+    const age = secondsText(secondsSince(time, overlay.timeMs));
+    const message = `it failed over${from} to ${to} ${cause}: the copy is ${age} old, and writes after ${time} are lost${extent}`;
+    report(overlay, volume, { type: 'Warning', reason, message });
+  }
+  return undefined;
+}
+
+function obstacleToFailover(
+  overlay: Overlay,
+  { to, volumes, isOwnerOutdated }: Failover,
+): string | undefined {
+  const rows = volumes.flatMap((one) => planned(overlay, one) ?? []);
+  const [first] = rows;
+  if (first === undefined || rows.length < volumes.length) return 'the volume has changed meanwhile';
+  const group = groupOf(groupsOf(overlay), first.metadata.name)?.volumes ?? [first];
+  if (group.length !== rows.length || group.some((one) => !rows.includes(one)))
+    return 'its services mount other volumes by now';
+  if (!isOwnerOutdated && isAlive(first.status.node, overlay)) return `its node ${first.status.node} is back`;
+  return obstacleOnNode(to, overlay);
+}
+
+/** V7. The epoch of the marker is kept if possible, so that a later directory that turns up can still win. */
+function adopt(
+  overlay: Overlay,
+  { volume: expected, node, directory }: CommandOf<'volume.adopt'>,
+): CommandResult {
+  const volume = planned(overlay, expected);
+  if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
+  const { uid, epoch } = directory;
+  const error = 'the cluster was restored';
+  if (uid === expected.uid && epoch <= expected.epoch) {
+    commitEpoch(overlay, volume, { node, origin: { kind: 'directory', epoch }, error });
+  } else {
+    const { origin: _origin, fence: _fence, holders, ...status } = withoutWork(overlay, volume.status, error);
+    const adopted: Volume['status'] = { ...status, phase: 'ready', node, epoch };
+    overlay.put('volume', {
+      ...volume,
+      metadata: { ...volume.metadata, uid },
+      status: withField(
+        adopted,
+        'holders',
+        holders?.filter((one) => one !== node),
+      ),
+    });
+  }
+  stopReplicas(overlay, volume);
+  const message = `it continues from its directory on ${node}, which has survived a restore of the cluster`;
+  report(overlay, volume, { type: 'Normal', reason: 'VolumeRecovered', message });
+  return { kind: 'done' };
+}
+
+/** V7. The acknowledgement of its fence was given to the former cluster. */
+function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confirm'>): CommandResult {
+  const volume = planned(overlay, expected);
+  if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
+  const { fence: _fence, ...status } = volume.status;
+  overlay.put('volume', { ...volume, status: { ...status, confirmedIn: overlay.clusterId } });
+  return { kind: 'done' };
+}
+
+/** Stops what runs on the former data of `volume`, or has failed for the lack of it. The controllers replace it on the new node. */
+function stopReplicas(overlay: Overlay, { metadata, status }: Volume): void {
+  for (const replica of overlay.assignmentsOfNode(status.node ?? '')) {
+    if (!mountsVolume(replica.spec.workload, metadata.name)) continue;
+    if (!isAttempt(replica)) {
+      if (isReserving(replica) || isFaultOfNode(replica)) askToStop(overlay, replica);
+    } else if (isReserving(replica)) overlay.put('assignment', stopping(replica));
+  }
+}
+
+function report(
+  overlay: Overlay,
+  { metadata: { name } }: Volume,
+  event: Pick<Event['spec'], 'type' | 'reason' | 'message'>,
+): void {
+  const { uid } = present(overlay.get('volume', name), 'it was just written').metadata;
+  recordEvent(overlay, { regarding: { kind: 'Volume', name, uid }, ...event, source: 'scheduler' });
+}

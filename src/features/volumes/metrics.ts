@@ -1,0 +1,56 @@
+// The metrics of volumes. Only the leader has them.
+
+import type { Volume } from '../../model/objects.ts';
+import { secondsSince } from '../../model/volumes/ages.ts';
+import { policyOf } from '../../model/volumes/policy.ts';
+import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
+import { copiesOf } from '../../server/control/volumes/live-status.ts';
+import { directoryIn } from '../../server/control/volumes/states.ts';
+import type { Metric } from '../../server/telemetry/metrics.ts';
+
+export function volumeMetrics(facts: VolumeFacts, isLeading: () => boolean): readonly Metric[] {
+  const { view, states } = facts;
+  const volumes = (): readonly Volume[] =>
+    isLeading() ? [...view.table('volume').values()].filter(({ status }) => status.phase === 'ready') : [];
+  const gauge = (name: string, help: string, valueOf: (volume: Volume) => number | undefined): Metric => ({
+    name,
+    help,
+    kind: 'gauge',
+    labels: ['volume'],
+    read: () =>
+      volumes().flatMap((volume) => {
+        const value = valueOf(volume);
+        return value === undefined ? [] : { labels: { volume: volume.metadata.name }, value };
+      }),
+  });
+  return [
+    {
+      name: 'volume_copy_age_seconds',
+      help: 'Time since the moment that the copy of a volume on a node shows.',
+      kind: 'gauge',
+      labels: ['volume', 'node'],
+      read: () =>
+        volumes().flatMap((volume) =>
+          copiesOf(volume, facts).map(({ node, time }) => ({
+            labels: { volume: volume.metadata.name, node },
+            value: secondsSince(time, states.wallMs()),
+          })),
+        ),
+    },
+    gauge(
+      'volume_copies',
+      'Whole copies of a volume on connected nodes.',
+      (volume) => copiesOf(volume, facts).filter(({ node }) => states.current.has(node)).length,
+    ),
+    gauge(
+      'volume_copies_wanted',
+      'Copies that the spec of a volume asks for.',
+      ({ spec }) => policyOf(spec).copies,
+    ),
+    gauge(
+      'volume_size_bytes',
+      'Size of the files of a volume.',
+      ({ metadata, status }) => directoryIn(states.last.get(status.node ?? ''), metadata)?.sizeBytes,
+    ),
+  ];
+}

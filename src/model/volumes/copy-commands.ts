@@ -1,0 +1,79 @@
+// The commands of tasks, holders, failovers and recovery. The leader decides from the agents' reports; apply checks what the log knows.
+
+import { z } from 'zod';
+import type { Fenced } from '../command.ts';
+import { nameSchema } from '../name-schema.ts';
+import type { VolumeEpoch } from '../services/volume-schema.ts';
+import {
+  type Generation,
+  generationSchema,
+  type storedStatusShape,
+  type VolumeTask,
+} from './status-schema.ts';
+
+export const failoverBodySchema = z.strictObject({
+  to: nameSchema.optional().describe('The node whose copy is used. Absent: the one with the newest copy.'),
+  generation: generationSchema
+    .pick({ epoch: true, number: true })
+    .optional()
+    .describe('The generation that the user has confirmed. An older copy is refused. Absent: any.'),
+});
+
+export type FailoverBody = z.infer<typeof failoverBodySchema>;
+
+export interface Failover {
+  readonly to: string;
+  /** A whole group as it was planned on, each with its copy on `to`. After a restore of the cluster, that may have another uid. */
+  readonly volumes: readonly (VolumeEpoch & { readonly copy: Generation & { readonly uid: string } })[];
+  /** The owner has lost the data, or another node has later data. So the owner need not be down. */
+  readonly isOwnerOutdated: boolean;
+}
+
+export type CopyCommand =
+  /** `node` does it; default: the owner. A copy is a task of each volume of the group. */
+  | {
+      readonly kind: 'volume.startTask';
+      readonly name: string;
+      readonly id: string;
+      readonly task: VolumeTask['kind'];
+      readonly node?: string;
+    }
+  | (Fenced & {
+      readonly kind: 'volume.endTask';
+      readonly id: string;
+      readonly error?: string;
+      /** Of a backup that succeeded. */
+      readonly backup?: z.infer<typeof storedStatusShape.backup>;
+    })
+  | (Fenced & {
+      readonly kind: 'volume.holders';
+      readonly volumes: readonly VolumeEpoch[];
+      readonly holders: readonly string[];
+    })
+  | (Fenced & { readonly kind: 'volume.acknowledge'; readonly node: string; readonly id: string })
+  | ({ readonly kind: 'volume.failover' } & Failover)
+  /** `lostSeconds`: from the time of the copy to the owner's last sign of life. */
+  | (Fenced & { readonly kind: 'volume.autoFailover'; readonly lostSeconds: number } & Failover)
+  /** The others follow a restore of the cluster. This one continues from a copy, because no directory has survived. */
+  | (Fenced & { readonly kind: 'volume.recover' } & Failover)
+  /** Continues from the directory that `node` has. */
+  | (Fenced & {
+      readonly kind: 'volume.adopt';
+      readonly volume: VolumeEpoch;
+      readonly node: string;
+      readonly directory: Omit<VolumeEpoch, 'name'>;
+    })
+  /** The owner has the directory, and no node has a later one. */
+  | (Fenced & { readonly kind: 'volume.confirm'; readonly volume: VolumeEpoch });
+
+export const copyCommandLevels = {
+  'volume.startTask': 3,
+  'volume.endTask': 3,
+  'volume.holders': 3,
+  'volume.acknowledge': 3,
+  'volume.failover': 3,
+  'volume.autoFailover': 3,
+  'volume.recover': 3,
+  'volume.adopt': 3,
+  'volume.confirm': 3,
+} as const;

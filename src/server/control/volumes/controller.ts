@@ -1,0 +1,97 @@
+// The leader's controller for copied volumes: recovery, automatic failover, fences, holders, and the end of requested copies.
+// It does no I/O, and proposes nothing while nothing has to change.
+
+import { OrionError } from '../../../lib/errors.ts';
+import type { CommandBody, CommandResult } from '../../../model/command.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import type { RowChange } from '../../state/view.ts';
+import { LeaderLoop } from '../leader-loop.ts';
+import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
+import { chooseAutomatically, isFailoverDue, lastSignOf } from './failover.ts';
+import { groupsIn, unreadyIn } from './groups.ts';
+import { type FreeBytesOf, HolderPass } from './holders.ts';
+import { copyLimits } from './limits.ts';
+import { recoverySteps } from './recovery.ts';
+
+export interface VolumeControllerOptions extends VolumeFacts {
+  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly freeBytesOf: FreeBytesOf;
+  /** Monotonic milliseconds. */
+  readonly nowMs: () => number;
+  readonly onError: (error: unknown) => void;
+}
+
+export class VolumeController extends LeaderLoop {
+  readonly #options: VolumeControllerOptions;
+  #dueMs = -Infinity;
+
+  constructor(options: VolumeControllerOptions) {
+    super(options.onError);
+    this.#options = options;
+    options.states.onChange(() => (this.#dueMs = -Infinity));
+  }
+
+  onChanges(changes: readonly RowChange[]): void {
+    if (changes.some(({ after }) => after?.kind === 'Volume')) this.#dueMs = -Infinity;
+  }
+
+  protected override next(term: number): (() => Promise<unknown>) | undefined {
+    const { view, nowMs, propose, freeBytesOf } = this.#options;
+    if (view.table('volume').size === 0 || nowMs() < this.#dueMs) return undefined;
+    this.#dueMs = nowMs() + copyLimits.passMs;
+    const steps = planVolumes(this.#options, freeBytesOf).slice(0, copyLimits.stepsMax);
+    const take = async (step: VolumeStep): Promise<void> => {
+      const { result } = await propose(term, { ...step, fence: { term } });
+      if (result.kind === 'refused' && result.code !== 'STALE')
+        throw new OrionError(result.code, result.message);
+    };
+    return steps.length === 0
+      ? undefined
+      : () => Promise.all(steps.map((step) => this.attempt(() => take(step))));
+  }
+}
+
+export function planVolumes(facts: VolumeFacts, freeBytesOf: FreeBytesOf): readonly VolumeStep[] {
+  const groups = groupsIn(facts.view);
+  const holders = new HolderPass(groups, facts, freeBytesOf);
+  const steps = groups.flatMap((group) => {
+    const urgent = [...recoverySteps(group, facts), ...failoverSteps(group, facts)];
+    return urgent.length > 0
+      ? urgent
+      : [...fenceSteps(group, facts), ...taskSteps(group, facts), ...holders.stepsOf(group)];
+  });
+  return [...unreadyIn(facts.view).flatMap((single) => recoverySteps(single, facts)), ...steps];
+}
+
+function failoverSteps(group: VolumeGroup, facts: VolumeFacts): readonly VolumeStep[] {
+  // A restore onto another node is the user's own answer to the failure.
+  const isReplaced = group.volumes.some(({ status }) => status.operation !== undefined);
+  if (isReplaced || !isFailoverDue(group, facts)) return [];
+  const choice = chooseAutomatically(group, lastSignOf(group.node, facts), facts);
+  if (choice.kind !== 'chosen') return [];
+  const {
+    candidate: { to, volumes },
+    lostSeconds,
+  } = choice;
+  return [{ kind: 'volume.autoFailover', to, volumes, isOwnerOutdated: false, lostSeconds }];
+}
+
+function fenceSteps({ node, volumes }: VolumeGroup, { states }: VolumeFacts): readonly VolumeStep[] {
+  const fence = volumes[0]?.status.fence;
+  const isNews =
+    fence?.acknowledged === false && states.current.get(node)?.fences.includes(fence.id) === true;
+  return isNews ? [{ kind: 'volume.acknowledge', node, id: fence.id }] : [];
+}
+
+/** Ends requested copies. Backups and tests have a controller of their own. */
+function taskSteps({ volumes }: VolumeGroup, { view, states }: VolumeFacts): readonly VolumeStep[] {
+  const tasks = volumes.flatMap(({ status }) => status.tasks ?? []).filter(({ kind }) => kind === 'copy');
+  return [...new Map(tasks.map(({ id, node }) => [id, node]))].flatMap(([id, node]): VolumeStep[] => {
+    if (isDown(node, view)) return [{ kind: 'volume.endTask', id, error: `the node ${node} is down` }];
+    const results = states.current.get(node)?.results.filter((one) => one.id === id) ?? [];
+    const error = results.find((one) => one.error !== undefined)?.error;
+    return results.length === 0
+      ? []
+      : [{ kind: 'volume.endTask', id, ...(error !== undefined && { error }) }];
+  });
+}

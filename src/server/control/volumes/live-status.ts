@@ -1,0 +1,161 @@
+// The part of a volume's status that only the leader's memory has, and the warnings that follow from it.
+
+import type { Volume } from '../../../model/objects.ts';
+import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
+import { compareGenerations } from '../../../model/volumes/generations.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { policyOf } from '../../../model/volumes/policy.ts';
+import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
+import {
+  type Candidate,
+  candidatesOf,
+  chooseAutomatically,
+  isOwnerOutdated,
+  lastSignOf,
+} from './failover.ts';
+import { groupIn } from './groups.ts';
+import { copyLimits } from './limits.ts';
+import { copyIn, directoryIn } from './states.ts';
+import { laterData, survivorsOf, unreportedNodes } from './survivors.ts';
+
+type Copies = NonNullable<Volume['status']['copies']>;
+
+/** `volume` itself if there is nothing to add. It must be a current row. */
+export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
+  const { metadata, status } = volume;
+  const { states } = facts;
+  const reports = [...states.current.values()];
+  const running = reports.flatMap((state) => state.progress.filter(({ uid }) => uid === metadata.uid));
+  const { uid: _uid, ...progress } = running.find(({ id }) => id !== undefined) ??
+    running[0] ?? { uid: '', activity: '' };
+  const copies = copiesOf(volume, facts);
+  const { sizeBytes, bytesPerDay, pause } = directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
+  const warnings = [
+    ...warningsOf(volume, copies, facts),
+    ...reports.flatMap((state) =>
+      state.warnings.filter(({ uid }) => uid === metadata.uid).map(({ message }) => message),
+    ),
+  ];
+  if (status.phase !== 'ready' && running.length + copies.length + warnings.length === 0) return volume;
+  return {
+    ...volume,
+    status: {
+      ...status,
+      copies,
+      ...(sizeBytes !== undefined && { sizeBytes }),
+      ...(bytesPerDay !== undefined && { bytesPerDay }),
+      ...(pause !== undefined && { pause }),
+      ...(running.length > 0 && { progress }),
+      ...(warnings.length > 0 && { warnings }),
+    },
+  };
+}
+
+/** The newest first. Those of nodes that have disconnected are listed as they were last reported. */
+export function copiesOf(volume: Volume, facts: VolumeFacts): Copies {
+  const uid = survivorsOf(volume, facts)[0]?.uid ?? volume.metadata.uid;
+  const isOwnersData = (node: string): boolean =>
+    node === volume.status.node && !isOwnerOutdated(groupIn(facts.view, volume), facts);
+  return [...facts.states.last]
+    .flatMap(([node, state]) => {
+      const generation = copyIn(state, { uid });
+      return generation === undefined || isOwnersData(node) ? [] : { node, ...generation };
+    })
+    .sort(
+      (a, b) =>
+        compareGenerations(b, a) || Date.parse(b.time) - Date.parse(a.time) || (a.node < b.node ? -1 : 1),
+    );
+}
+
+function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonly string[] {
+  const group = groupIn(facts.view, volume);
+  const outage = outageOf(volume, group, facts);
+  if (outage !== undefined) return [`${outage}: ${wayOut(volume, group, facts)}`];
+  // A new leader knows too little to warn.
+  if (volume.status.phase !== 'ready' || unreportedNodes(facts).includes(group.node)) return [];
+  const others = facts.states
+    .named(volume.metadata.name)
+    .filter(({ uid, isNew }) => uid !== volume.metadata.uid && !isNew && !facts.states.isDeleted(uid));
+  return [
+    ...(isCopied(volume) ? copyWarnings(volume, group, copies, facts) : []),
+    ...failoverWarnings(volume, group, copies, facts),
+    ...others.map(
+      ({ node, kind }) =>
+        `${node} has a ${kind} of an earlier volume of this name, which is neither used nor removed`,
+    ),
+  ];
+}
+
+function outageOf(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string | undefined {
+  const later = laterData(volume, facts);
+  if (later !== undefined) return `${later.node} has later data than the restored state of the cluster knows`;
+  if (volume.status.phase !== 'ready') return undefined;
+  if (isDown(group.node, facts.view)) return `its node ${group.node} is down`;
+  return isOwnerOutdated(group, facts) ? `its data is missing on ${group.node}` : undefined;
+}
+
+/** How the users of an unavailable volume can run again. */
+function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string {
+  const { name } = volume.metadata;
+  const waiting = unreportedNodes(facts)[0];
+  if (waiting !== undefined) return `waiting for the report of ${waiting}`;
+  if (laterData(volume, facts)?.kind === 'directory') return 'it continues from that directory';
+  const [best] = candidatesOf(group, facts);
+  if (best === undefined)
+    return `no node that is up has a whole copy; run \`orion volume restore ${name}\` to use a backup`;
+  const manual = `\`orion volume failover ${name}\` continues from ${copyText(best, facts)}`;
+  if (policyOf(volume.spec).failover === 'manual' || !isDown(group.node, facts.view)) return manual;
+  const choice = chooseAutomatically(group, lastSignOf(group.node, facts), facts);
+  return choice.kind === 'chosen'
+    ? `it will fail over to ${copyText(choice.candidate, facts)}`
+    : `it does not fail over by itself, because ${choice.reason}; ${manual}`;
+}
+
+export const copyText = ({ to, time }: Candidate, { states }: VolumeFacts): string =>
+  `the copy on ${to}, which is ${secondsText(secondsSince(time, states.wallMs()))} old`;
+
+function copyWarnings(
+  volume: Volume,
+  group: VolumeGroup,
+  copies: Copies,
+  facts: VolumeFacts,
+): readonly string[] {
+  const { view, states } = facts;
+  const owner = view.nodes.get(group.node);
+  if (owner === undefined || !canCopy(owner))
+    return [`it is not copied, because the agent of ${group.node} is too old: upgrade it`];
+  const { copies: wanted, everySeconds } = policyOf(volume.spec);
+  const holders = holdersOf(group);
+  const hint = 'add a node, free disk space, or lower `copies`';
+  const shortage =
+    holders.length === 0
+      ? `no other node can keep a copy: ${hint}`
+      : `only ${holders.length} of its ${wanted} copies have a node: ${hint}`;
+  // Pauses take at most 2 % of the time.
+  const pauseMs = directoryIn(states.current.get(group.node), volume.metadata)?.pause?.milliseconds ?? 0;
+  const overdueSeconds = Math.max(
+    copyLimits.overdueSecondsMin,
+    copyLimits.overdueIntervals * Math.max(everySeconds, pauseMs / 20),
+  );
+  const late = holders.flatMap((node) => {
+    if (isDown(node, view)) return `its holder ${node} is down`;
+    const time = copies.find((one) => one.node === node)?.time;
+    if (time === undefined)
+      return states.current.has(node) && copies.length === 0 ? `${node} has no whole copy yet` : [];
+    const age = secondsSince(time, states.wallMs());
+    return age > overdueSeconds ? `the copy on ${node} is ${secondsText(age)} old` : [];
+  });
+  return holders.length < wanted ? [shortage, ...late] : late;
+}
+
+function failoverWarnings(
+  volume: Volume,
+  group: VolumeGroup,
+  copies: Copies,
+  facts: VolumeFacts,
+): readonly string[] {
+  if (policyOf(volume.spec).failover === 'manual' || copies.length === 0 || !isServed(group, facts.states))
+    return [];
+  const choice = chooseAutomatically(group, facts.states.wallMs(), facts);
+  return choice.kind === 'refused' ? [`it would not fail over by itself now, because ${choice.reason}`] : [];
+}

@@ -1,0 +1,52 @@
+// The data of a volume's name on all connected nodes. After a restore of the cluster, it may be later than the state knows.
+// S1. Data with another uid counts only if the former cluster made it, the state has no confirmed data, and no node has the volume's uid.
+// S2. A directory on which no program has started is not data, unless the volume is ready.
+
+import type { Volume } from '../../../model/objects.ts';
+import { isInherited, isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import type { VolumeFacts } from './copies.ts';
+import type { Survivor } from './states.ts';
+
+/** All of one uid; the latest epoch first, and in it directories before copies, and the owner before others. */
+export function survivorsOf(volume: Volume, { view, states }: VolumeFacts): readonly Survivor[] {
+  const { metadata, status } = volume;
+  const isReady = status.phase === 'ready';
+  const rank = ({ kind, node }: Survivor): number => (kind === 'copy' ? 0 : 2) + Number(node === status.node);
+  const all = states
+    .named(metadata.name)
+    .filter(({ uid, isNew, epoch }) => !isNew || (isReady && uid === metadata.uid && epoch === status.epoch)) // S2
+    .toSorted((a, b) => b.epoch - a.epoch || rank(b) - rank(a));
+  const own = all.filter(({ uid }) => uid === metadata.uid);
+  if (own.length > 0 || (isReady && !isUnconfirmed(volume, view.clusterId))) return own;
+  const isDeleted = ({ node, uid }: Survivor): boolean =>
+    states.isDeleted(uid) ||
+    view.nodes.get(node)?.status.deletedVolumes?.some((one) => one.uid === uid) === true;
+  const foreign = all.filter((one) => isInherited(one.uid, view.clusterId) && !isDeleted(one)); // S1
+  const uid = (foreign.find(({ kind }) => kind === 'directory') ?? foreign[0])?.uid;
+  return foreign.filter((one) => one.uid === uid);
+}
+
+/** The best survivor, if the state does not know of it. */
+export function laterData(volume: Volume, facts: VolumeFacts): Survivor | undefined {
+  const { metadata, status } = volume;
+  const [best, second] = survivorsOf(volume, facts);
+  if (best === undefined || best.uid !== metadata.uid || best.epoch > status.epoch) return best;
+  // An operator may have put data into the directory that the agent is creating.
+  const isBeingCreated = best.kind === 'directory' && best.node === status.node && second === undefined;
+  return status.phase === 'ready' || isBeingCreated ? undefined : best;
+}
+
+/** The nodes that are not down, and whose report has not arrived. */
+export const unreportedNodes = ({ view, states }: VolumeFacts): readonly string[] =>
+  [...view.nodes.values()]
+    .filter(({ status }) => status.state !== 'down' && status.capabilities?.includes('copies') === true)
+    .map(({ metadata }) => metadata.name)
+    .filter((node) => !states.current.has(node));
+
+/** Whether an empty directory may become `volume`: not while a node has its data, or one of the former cluster may. */
+export function mayBeCreated(volume: Volume, facts: VolumeFacts): boolean {
+  const { view } = facts;
+  const mayHaveData = (node: string): boolean =>
+    isInherited(view.nodes.get(node)?.metadata.uid ?? '', view.clusterId);
+  return laterData(volume, facts) === undefined && !unreportedNodes(facts).some(mayHaveData);
+}
