@@ -1,0 +1,413 @@
+// Failovers, and the recovery of volumes after a restore of the cluster.
+
+import * as fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { withVolumeLoss } from '../../src/server/control/volumes/loss.ts';
+import { CopyWorld, mounting } from './copy-world.ts';
+import { mount, nodes } from './data-world.ts';
+
+const failover = { afterSeconds: 10, maxAgeSeconds: 100 };
+const automatic = { name: 'data', failover };
+
+const isolations = (world: CopyWorld): unknown[] =>
+  [...world.lab.state.assignments.values()].map(({ spec }) => spec.onIsolation);
+
+describe('a manual failover', () => {
+  test('is refused while the node is up, takes the newest copy, and sets the old directory aside', async () => {
+    const world = await CopyWorld.with({ volumes: [{ name: 'data', copies: 2 }] });
+    expect(world.failOver()).toMatch(/n1 is up; `orion volume move data NODE`/);
+    world.lagging.add('n2');
+    await world.pass(2);
+    world.kill('n1');
+    await world.pass(13);
+    expect([world.where(), world.status().warnings]).toEqual([
+      [],
+      [
+        expect.stringMatching(
+          /n1 is down: `orion volume failover data` continues from the copy on n3, which is \d+ s old/,
+        ),
+      ],
+    ]);
+    const [{ epoch = 0, number = 0 } = {}] = world.status().copies ?? [];
+    expect(world.failOver({ to: 'n2', generation: { epoch, number } })).toMatch(
+      /older than the one that was confirmed/,
+    );
+    expect(world.failOver({ generation: { epoch, number } })).toBeUndefined();
+    await world.pass(2);
+    expect(world.where()).toEqual(['db@n3']);
+    expect(world.status()).toMatchObject({
+      epoch: 2,
+      origin: { kind: 'copy', generation: { epoch, number } },
+    });
+    expect(world.events('VolumeFailedOver')).toEqual([
+      expect.stringMatching(/from n1 to n3 on request: the copy is \d+ s old/),
+    ]);
+
+    world.connect('n1');
+    await world.pass(3);
+    expect([world.where(), world.disk('n1').setAside, world.copies()]).toMatchObject([
+      ['db@n3'],
+      [{ epoch: 1 }],
+      ['n1', 'n2'],
+    ]);
+  });
+
+  test('never starts a volume of the group empty', async () => {
+    const world = await CopyWorld.with({
+      services: { db: mounting('data', 'cache') },
+      volumes: [{ name: 'cache', copies: 0 }],
+    });
+    world.kill('n1');
+    await world.pass(12);
+    expect(world.failOver()).toMatch(/the volume cache has `copies: 0`.*orion volume restore data/);
+  });
+
+  test('is allowed, but not automatic, if the node is up and has lost its disk', async () => {
+    const world = await CopyWorld.with({ volumes: [automatic] });
+    world.wipe('n1');
+    await world.pass(13);
+    expect(world.status()).toMatchObject({
+      node: 'n1',
+      warnings: [expect.stringMatching(/missing on n1.*failover/)],
+    });
+    expect(world.failOver()).toBeUndefined();
+    await world.pass(2);
+    expect(world.where()).toEqual(['db@n2']);
+  });
+});
+
+describe('an automatic failover', () => {
+  const services = { db: mounting('data'), web: {} };
+
+  test('fences and moves the whole app', async () => {
+    const world = await CopyWorld.with({ services, together: true });
+    world.applyApp({ services, together: true, volumes: [automatic] });
+    expect([isolations(world), world.status().fence?.acknowledged]).toEqual([['stop', 'stop'], false]);
+    await world.pass(2);
+    world.kill('n1');
+    await world.pass(9);
+    expect(world.status().node).toBe('n1');
+    await world.pass(5);
+    expect([world.where(), isolations(world).includes(undefined)]).toEqual([['db@n2', 'web@n2'], false]);
+    expect(world.events('VolumeFailedOver')).toEqual([
+      expect.stringMatching(/automatically: the copy is \d+ s old/),
+    ]);
+
+    world.applyApp({ services, together: true, volumes: [{ name: 'data' }] });
+    expect([isolations(world).includes('stop'), world.status().fence]).toEqual([false, undefined]);
+  });
+
+  test('keeps its fence through a rollout and a changed check, and fences the attempts of jobs', async () => {
+    const world = await CopyWorld.with({ volumes: [automatic] });
+    const { fence } = world.status();
+    const jobs = { dump: mounting('data') };
+    const db = { ...mounting('data'), args: ['2'] };
+    world.applyApp({ services: { db }, jobs, volumes: [automatic] });
+    expect(world.run({ kind: 'job.run', name: 'dump' }).kind).not.toBe('refused');
+    await world.pass(3);
+    world.applyApp({
+      services: { db: { ...db, health: { live: { command: ['true'] } } } },
+      jobs,
+      volumes: [automatic],
+    });
+    expect([isolations(world), world.status().fence]).toEqual([
+      ['stop', 'stop'],
+      { id: fence?.id, acknowledged: true },
+    ]);
+  });
+
+  test.each<[string, RegExp, (world: CopyWorld) => unknown]>([
+    [
+      'the fence is not acknowledged',
+      /n1 has not acknowledged/,
+      (world) => {
+        world.stalled.add('n1');
+        world.applyApp({ volumes: [{ name: 'data' }] });
+        world.applyApp({ volumes: [automatic] });
+      },
+    ],
+    [
+      'the copy is too old',
+      /would lose \d+ min of writes/,
+      (world) => {
+        world.lagging.add('n2');
+        world.lab.time += 200_000;
+      },
+    ],
+    [
+      'a volume of the group is manual',
+      /logs has `failover: manual`/,
+      (world) => world.applyApp({ services: { db: mounting('data', 'logs') }, volumes: [automatic] }),
+    ],
+    [
+      'a user has a host mount',
+      /db also has data in a directory of n1/,
+      (world) =>
+        world.applyApp({
+          services: { db: { mounts: [{ volume: 'data', target: '/db' }, mount] } },
+          volumes: [automatic],
+        }),
+    ],
+    [
+      'the holder cannot run the service',
+      /no node with a copy can run/,
+      (world) => world.connect('n2', { runtimes: ['node'] }),
+    ],
+  ])('does not happen if %s, and the status says so beforehand', async (_why, reason, change) => {
+    const world = await CopyWorld.with({ volumes: [automatic] });
+    change(world);
+    await world.pass(4);
+    expect(world.status().warnings).toContainEqual(expect.stringMatching(reason));
+    world.kill('n1');
+    await world.pass(14);
+    expect(world.status()).toMatchObject({ node: 'n1', warnings: [expect.stringMatching(reason)] });
+  });
+
+  test('under a new leader waits for the lease again, and for the report of every holder', async () => {
+    const world = await CopyWorld.with({ volumes: [{ ...automatic, copies: 2 }] });
+    world.lagging.add('n2');
+    await world.pass(2);
+    world.stalled.add('n3');
+    world.kill('n1');
+    world.lab.nodeState('n1', 'down');
+    world.newTerm();
+    world.stalled.clear();
+    await world.pass(9);
+    expect(world.status().node).toBe('n1');
+
+    world.newTerm();
+    world.stalled.add('n3');
+    await world.pass(12);
+    expect([world.status().node, world.failOver()]).toEqual(['n1', 'n3 has not reported its copy yet']);
+    world.stalled.clear();
+    await world.pass(3);
+    expect(world.where()).toEqual(['db@n3']);
+  });
+
+  test('happens again if the target dies right after the commit', async () => {
+    const world = await CopyWorld.with({ volumes: [{ ...automatic, copies: 2 }] });
+    world.kill('n1');
+    while (world.status().node === 'n1') await world.pass(1);
+    world.kill('n2');
+    await world.pass(14);
+    expect([world.where(), world.status().epoch]).toEqual([['db@n3'], 3]);
+  });
+
+  test('does not undo a restore of the volume', async () => {
+    const world = await CopyWorld.with({ volumes: [automatic] });
+    const step = { name: 'data', id: 'op', fence: world.lab.fence };
+    const sources = { data: { kind: 'path', path: '/srv/old' } } as const;
+    world.run({ kind: 'volume.begin', operation: 'import', name: 'data', id: 'op', to: 'n1', sources });
+    world.run({ kind: 'volume.stop', ...step });
+    await world.pass(1);
+    world.run({ kind: 'volume.commit', ...step, generations: {} });
+    world.kill('n1');
+    await world.pass(14);
+    expect(world.status()).toMatchObject({
+      node: 'n1',
+      epoch: 2,
+      warnings: [expect.stringContaining('before its data was replaced')],
+    });
+  });
+});
+
+test('the plan for the loss of a node says what fails over, waits and is lost', async () => {
+  const placement = { placement: { labels: { own: 'yes' } } };
+  const world = await CopyWorld.with({
+    services: {
+      db: mounting('data'),
+      a: { ...mounting('a'), ...placement },
+      b: { ...mounting('b'), ...placement },
+    },
+    volumes: [automatic, { name: 'b', copies: 0 }],
+  });
+  world.connect('n1', { labels: { own: 'yes' } });
+  await world.pass(5);
+  const [holder = ''] = world.copies();
+  const stuck = { service: 'db', index: 0, node: null, reason: 'its data is on n1' };
+  expect(withVolumeLoss([stuck], 'n1', world.facts)).toEqual({
+    placement: [{ service: 'db', index: 0, node: holder }],
+    volumes: [
+      {
+        name: 'a',
+        outcome: 'waits',
+        text: expect.stringMatching(/orion volume failover a.* s old.*a would wait/),
+      },
+      { name: 'b', outcome: 'lost', text: expect.stringContaining('all its data is lost') },
+      { name: 'data', outcome: 'failsOver', text: expect.stringContaining(`the copy on ${holder}`) },
+    ],
+  });
+  expect(withVolumeLoss([], holder, world.facts).volumes).toContainEqual({
+    name: 'data',
+    outcome: 'losesCopy',
+    text: 'loses its only copy',
+  });
+});
+
+describe('after a restore of the cluster', () => {
+  /** The backup has the volume on n1 in epoch 1. It has failed over to n2 since, and n3 has its copy. */
+  async function failedOverSinceBackup(): Promise<[CopyWorld, ReturnType<CopyWorld['backUp']>]> {
+    const world = await CopyWorld.with();
+    const restore = world.backUp();
+    world.kill('n1');
+    await world.pass(12);
+    world.failOver();
+    await world.pass(4);
+    return [world, restore];
+  }
+
+  test('a volume that has not changed stays as it is', async () => {
+    const world = await CopyWorld.with({ volumes: [automatic] });
+    world.backUp()();
+    await world.pass(5);
+    expect([world.where(), world.status().warnings]).toEqual([['db@n1'], undefined]);
+    expect(world.status()).toMatchObject({
+      epoch: 1,
+      confirmedIn: world.lab.state.clusterId,
+      fence: { acknowledged: true },
+    });
+  });
+
+  test.each([0, 12])(
+    'a later directory wins over the one that the state names, also if it comes %i s late',
+    async (seconds) => {
+      const [world, restore] = await failedOverSinceBackup();
+      restore(['n1', 'n3']);
+      await world.pass(seconds);
+      world.connect('n2');
+      await world.pass(5);
+      expect([world.where(), world.status().epoch, world.disk('n2').setAside]).toEqual([['db@n2'], 2, []]);
+      expect(world.disk('n1').setAside).toMatchObject([{ epoch: 1 }]);
+    },
+  );
+
+  test('a later copy is used by itself only when no node is missing', async () => {
+    const [world, restore] = await failedOverSinceBackup();
+    world.wipe('n2');
+    restore(['n1', 'n3']);
+    await world.pass(14);
+    expect(world.status().warnings).toEqual([
+      expect.stringMatching(/n3 has later data.*orion volume failover data/),
+    ]);
+    world.connect('n2');
+    await world.pass(4);
+    expect([world.where(), world.status().epoch]).toEqual([['db@n3'], 1_002]);
+  });
+
+  test.each([
+    [['n1'], ['db@n2'], undefined],
+    [nodes, [], [expect.stringContaining('run `orion volume restore data`')]],
+  ])('with %j wiped, the service runs at %j', async (wiped, where, warnings) => {
+    const world = await CopyWorld.with();
+    const restore = world.backUp();
+    for (const node of wiped) world.wipe(node);
+    restore();
+    await world.pass(6);
+    expect([world.where(), world.status().warnings]).toEqual([where, warnings]);
+  });
+
+  test.each(['directory', 'copy'])(
+    'a volume that the state lacks is not created empty while a node has its %s',
+    async (kind) => {
+      const world = await CopyWorld.with({ services: { web: {} } });
+      const restore = world.backUp();
+      world.applyApp({});
+      await world.pass(5);
+      const { uid } = world.row().metadata;
+      const [owner = '', holder = ''] = [world.status().node, ...world.copies()];
+      if (kind === 'copy') world.wipe(owner);
+      const survivor = kind === 'copy' ? holder : owner;
+      restore(nodes.filter((node) => node !== survivor));
+      world.applyApp({});
+      await world.pass(3);
+      expect(world.status().phase).toBe('creating');
+      world.connect(survivor);
+      await world.pass(5);
+      expect([world.row().metadata.uid, world.where()]).toEqual([uid, [`db@${survivor}`, 'web@n1']]);
+    },
+  );
+});
+
+const faults = fc.array(
+  fc.record({
+    kind: fc.constantFrom(
+      'kill',
+      'cut',
+      'cut',
+      'return',
+      'leader',
+      'lag',
+      'drain',
+      'manual',
+      'automatic',
+      'join',
+    ),
+    node: fc.constantFrom('owner', 'owner', ...nodes),
+    seconds: fc.constantFrom(0, 1, 3, 12),
+  }),
+  { minLength: 4, maxLength: 10 },
+);
+
+test('under any faults, a group runs on one node at a time, stays together, and keeps a whole copy', async () => {
+  const property = fc.asyncProperty(faults, async (steps) => {
+    const app = { services: { db: mounting('data'), web: mounting('files') }, together: true };
+    const specs = (policy: unknown): object[] =>
+      ['data', 'files'].map((name) => ({ name, failover: policy }));
+    const world = await CopyWorld.with({ ...app, volumes: specs(failover) });
+    /** By node that is cut off: until when its processes may run. */
+    const runsUntilMs = new Map<string, number>();
+    const check = (): void => {
+      for (const [node, untilMs] of runsUntilMs) if (world.now >= untilMs) world.processesOf(node).clear();
+      expect(nodes.filter((node) => world.processesOf(node).size > 0).length).toBeLessThanOrEqual(1);
+      const { node = '', epoch } = world.row().status;
+      expect(world.row('files').status).toMatchObject({ node, epoch });
+      const outdated = nodes.filter(
+        (one) =>
+          one !== node && [...world.disk(one).directories.values(), ...world.disk(one).setAside].length > 0,
+      );
+      expect(world.copies().length + outdated.length).toBeGreaterThan(0);
+    };
+    const comeBack = (node: string): void => {
+      runsUntilMs.delete(node);
+      world.connect(node);
+      const wanted = world.lab.state.assignmentsOfNode(node).map(({ metadata }) => metadata.name);
+      for (const id of world.processesOf(node)) if (!wanted.includes(id)) world.processesOf(node).delete(id);
+    };
+    for (const { kind, node: which, seconds } of steps) {
+      const node = which === 'owner' ? (world.row().status.node ?? '') : which;
+      const isConnected = world.control.liveNodes.has(node);
+      if (kind === 'cut' && isConnected) {
+        const isFenced = world.lab.state
+          .assignmentsOfNode(node)
+          .every(({ spec }) => spec.onIsolation === 'stop');
+        runsUntilMs.set(node, isFenced ? world.now + 7_500 : Infinity);
+        world.cut(node);
+      } else if (kind === 'kill') world.kill(node);
+      else if (kind === 'return' && !isConnected) comeBack(node);
+      else if (kind === 'leader') world.newTerm();
+      else if (kind === 'lag') world.lagging.add(node);
+      else if (kind === 'drain' && which !== 'owner') world.run({ kind: 'node.drain', name: node });
+      else if (kind === 'manual' || kind === 'automatic')
+        world.applyApp({ ...app, volumes: specs(kind === 'manual' ? kind : failover) });
+      else if (kind === 'join') world.applyApp({ ...app, jobs: { dump: mounting('data') } });
+      for (let second = 0; second < seconds; second += 1) {
+        await world.pass(1);
+        check();
+      }
+    }
+    world.lagging.clear();
+    for (const node of nodes) {
+      world.run({ kind: 'node.schedule', name: node, schedulable: true });
+      if (!world.control.liveNodes.has(node)) comeBack(node);
+    }
+    await world.pass(8);
+    check();
+    const { node } = world.status();
+    expect([world.where(), world.copies().length, world.status().warnings]).toEqual([
+      [`db@${node}`, `web@${node}`],
+      1,
+      undefined,
+    ]);
+  });
+  await fc.assert(property, { numRuns: 25 });
+});
