@@ -6,6 +6,7 @@
 //     was paused.
 // E4. Nothing is queued here. Senders repeat unsent messages on the next connection.
 // E5. A repeated failure is logged only occasionally, so an agent that is refused for days does not fill its disk.
+// E6. The hello renews the lease only with the complete set that answers it. Until then, the replicas may have successors elsewhere.
 
 import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
@@ -218,7 +219,11 @@ export class Session {
     if (isHandledBy<SessionMessageType>(this.#handlers, message))
       return dispatch(this.#handlers, message.type, message);
     if (this.#state.kind !== 'live') return beforeWelcome;
-    return dispatch(this.#options.handlers, message.type, message);
+    const reason = dispatch(this.#options.handlers, message.type, message);
+    // E6
+    if (reason === undefined && message.type === 'assignments' && message.complete)
+      this.#options.onAcknowledged(this.#greetedSeconds);
+    return reason;
   }
 
   #onWelcome(welcome: Welcome): string | undefined {
@@ -233,7 +238,6 @@ export class Session {
       return undefined;
     }
     this.#options.peers.welcomed(welcome.peers);
-    this.#options.onAcknowledged(this.#greetedSeconds);
     this.#options.log({ url }, 'session opened');
     return undefined;
   }

@@ -44,6 +44,23 @@ test('it stops when the node loses contact, others run on, and both run once the
   expect(isPidAlive(other)).toBe(true);
 });
 
+test('a welcome without assignments does not start it again: it may run elsewhere by now', async () => {
+  const leader = await gateway();
+  leader.desire(once('single'));
+  await agentFor(leader, { timing: { ...quick, lease } });
+  const { pid = 0 } = await leader.status('single', { state: 'running' });
+  leader.greet = (socket) => socket.close();
+  leader.drop();
+  await until('it is stopped', () => !isPidAlive(pid));
+  const [leaseFile = ''] = [...leader.agentIds].map(leaseFileOf);
+  const expired = readFileSync(leaseFile, 'utf8');
+  const { clusterId, url } = leader;
+  leader.greet = (socket) =>
+    leader.say(socket, { type: 'welcome', protocol: 1, clusterId, heartbeatMs: 60_000, peers: [url] });
+  await leader.status('single', { reason: 'ISOLATED' });
+  expect(readFileSync(leaseFile, 'utf8')).toBe(expired);
+});
+
 test('it is reported as isolated while it may start again, and as stopped once the leader asks for that', async () => {
   const leader = await gateway();
   leader.desire(once('single'));

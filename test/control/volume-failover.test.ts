@@ -2,6 +2,7 @@
 
 import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { present } from '../../src/lib/assert.ts';
 import { withVolumeLoss } from '../../src/server/control/volumes/loss.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount, nodes } from './data-world.ts';
@@ -28,7 +29,7 @@ describe('a manual failover', () => {
         ),
       ],
     ]);
-    const [{ epoch = 0, number = 0 } = {}] = world.status().copies ?? [];
+    const { epoch, number } = present(world.status().copies?.[0], 'it has a copy');
     expect(world.failOver({ to: 'n2', generation: { epoch, number } })).toMatch(
       /older than the one that was confirmed/,
     );
@@ -306,6 +307,22 @@ describe('after a restore of the cluster', () => {
     expect([world.where(), world.status().warnings]).toEqual([where, warnings]);
   });
 
+  test('a volume that the state has as pending waits for a node that is down', async () => {
+    const world = await CopyWorld.with({ services: { web: {} }, volumes: [{ name: 'data' }] });
+    const restore = world.backUp();
+    world.applyApp({});
+    await world.pass(5);
+    const { node: owner = '' } = world.status();
+    for (const node of world.copies()) world.wipe(node);
+    restore(nodes.filter((node) => node !== owner));
+    world.applyApp({});
+    await world.pass(14);
+    expect(world.status().warnings).toEqual([expect.stringContaining(`${owner} may have its data`)]);
+    world.connect(owner);
+    await world.pass(5);
+    expect(world.where()).toEqual([`db@${owner}`, 'web@n1']);
+  });
+
   test.each(['directory', 'copy'])(
     'a volume that the state lacks is not created empty while a node has its %s',
     async (kind) => {
@@ -370,8 +387,8 @@ test('under any faults, a group runs on one node at a time, stays together, and 
     const comeBack = (node: string): void => {
       runsUntilMs.delete(node);
       world.connect(node);
-      const wanted = world.lab.state.assignmentsOfNode(node).map(({ metadata }) => metadata.name);
-      for (const id of world.processesOf(node)) if (!wanted.includes(id)) world.processesOf(node).delete(id);
+      const wanted = new Set(world.lab.state.assignmentsOfNode(node).map(({ metadata }) => metadata.name));
+      for (const id of world.processesOf(node)) if (!wanted.has(id)) world.processesOf(node).delete(id);
     };
     for (const { kind, node: which, seconds } of steps) {
       const node = which === 'owner' ? (world.row().status.node ?? '') : which;

@@ -16,6 +16,7 @@ import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
 import { plural } from '../model/wording.ts';
 import { appLines, withApp } from './why-app.ts';
+import { volumeLines, volumesOf } from './why-volumes.ts';
 import { checkNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
 
 export interface JobWhy {
@@ -63,6 +64,7 @@ export function whyJob(job: Job, objects: JobObjects): JobWhy {
       : []),
     ...causes(job),
     ...bindingLines(service),
+    ...volumeLines(volumesOf(service, objects.services, objects.volumes)),
     ...appLines(service, objects),
     ...(last === undefined || last === failed ? [] : [runText(last)]),
     ...missed(job),

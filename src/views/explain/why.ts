@@ -6,7 +6,7 @@
 
 import type { Condition } from '../../model/metadata.ts';
 import { namesProblemPrefix } from '../../model/network/service-address.ts';
-import type { Assignment, Event, Job, Node, Service } from '../../model/objects.ts';
+import type { Assignment, Event, Job, Node, Service, Volume } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
 import {
@@ -26,6 +26,7 @@ import {
   type ShownState,
 } from '../../model/services/replica.ts';
 import { appLines, withApp } from './why-app.ts';
+import { volumeLines, volumesOf } from './why-volumes.ts';
 
 /** The reason of the event that a peer lacks uploaded files. */
 export const filesMissingReason = 'FilesMissing';
@@ -59,7 +60,7 @@ export interface Why {
   readonly conditions: readonly Condition[];
   /** Indexes without a live assignment of the current revision. Empty when a replica is explained. */
   readonly missing: readonly number[];
-  /** One line for each replica that is bound to a node by its data. */
+  /** One line for each replica that is bound to a node by its data, and for each problem of its volumes. */
   readonly bindings: readonly string[];
   /** Lines about its app, if it is in one. */
   readonly app: readonly string[];
@@ -80,6 +81,8 @@ export interface WhyObjects {
   readonly nodes: readonly Node[];
   readonly assignments: readonly Assignment[];
   readonly events: readonly Event[];
+  /** With their live status. Default: none. */
+  readonly volumes?: readonly Volume[];
 }
 
 /** Explains the service called `name`, or else the assignment. Undefined if neither exists. */
@@ -94,6 +97,7 @@ function whyService(service: Service, objects: WhyObjects): Why {
   const { assignments, events } = objects;
   const { name } = service.metadata;
   const own = assignments.filter((one) => one.spec.service === name);
+  const volumes = volumesOf(service, objects.services, objects.volumes);
   return {
     kind: 'Service',
     name,
@@ -103,11 +107,11 @@ function whyService(service: Service, objects: WhyObjects): Why {
       ...unnamed(service, own, objects.nodes),
     ],
     missing: missingReplicas(service, assignments),
-    bindings: bindingLines(service),
+    bindings: [...bindingLines(service), ...volumeLines(volumes)],
     app: appLines(service, objects),
     replicas: own.map(stateOf).toSorted((a, b) => a.index - b.index || b.revision - a.revision),
     nodes: validatePlaces(service, objects),
-    events: eventsOn([service, ...own], events, service.spec.source !== undefined),
+    events: eventsOn([service, ...own, ...volumes], events, service.spec.source !== undefined),
   };
 }
 
@@ -175,7 +179,7 @@ function stateOf(assignment: Assignment): ReplicaState {
 
 /** `hasFiles`: also those of peers that lack files of services. */
 function eventsOn(
-  objects: readonly (Service | Assignment | Node)[],
+  objects: readonly (Service | Assignment | Node | Volume)[],
   events: readonly Event[],
   hasFiles = false,
 ): Event[] {

@@ -3,7 +3,7 @@
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
-import type { Job } from '../../../model/objects.ts';
+import type { Job, Service, Volume } from '../../../model/objects.ts';
 import { dependencyFailed, dependencyMissing } from '../../../model/services/dependencies.ts';
 import { isRevert, stoppedReason } from '../../../model/services/progress.ts';
 import { isWaiting, warningPrefix } from '../../../model/services/replica.ts';
@@ -56,6 +56,7 @@ export class WhyCommand extends OutputCommand {
       assignments: objects.of('Assignment'),
       nodes: objects.of('Node'),
       events: objects.of('Event'),
+      volumes: await this.#volumesOf(objects.of('Service')),
       wallMs: Date.now(),
     });
     if (why === undefined) {
@@ -75,6 +76,7 @@ export class WhyCommand extends OutputCommand {
       services: objects.of('Service'),
       jobs: objects.of('Job'),
       runs: objects.of('Run'),
+      volumes: await this.#volumesOf([job, ...objects.of('Service')]),
       assignments: objects.of('Assignment'),
       nodes: objects.of('Node'),
       wallMs: Date.now(),
@@ -84,6 +86,12 @@ export class WhyCommand extends OutputCommand {
       table: (value, style) => renderWhyJob(name, value, style),
       names: () => [name],
     });
+  }
+
+  /** Peers of earlier releases do not have the collection. */
+  async #volumesOf(users: readonly (Service | Job)[]): Promise<readonly Volume[]> {
+    const hasVolumes = users.some(({ spec }) => spec.volumes !== undefined);
+    return hasVolumes ? (await this.client().listAll('volumes')).items : [];
   }
 
   async #explainUrl(format: OutputFormat, url: URL): Promise<void> {

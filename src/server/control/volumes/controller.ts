@@ -13,7 +13,7 @@ import { type FreeBytesOf, HolderPass } from './holders.ts';
 import { copyLimits } from './limits.ts';
 import { recoverySteps } from './recovery.ts';
 
-export interface VolumeControllerOptions extends VolumeFacts {
+interface VolumeControllerOptions extends VolumeFacts {
   readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
   readonly freeBytesOf: FreeBytesOf;
   /** Monotonic milliseconds. */
@@ -51,16 +51,16 @@ export class VolumeController extends LeaderLoop {
   }
 }
 
-export function planVolumes(facts: VolumeFacts, freeBytesOf: FreeBytesOf): readonly VolumeStep[] {
+function planVolumes(facts: VolumeFacts, freeBytesOf: FreeBytesOf): readonly VolumeStep[] {
   const groups = groupsIn(facts.view);
   const holders = new HolderPass(groups, facts, freeBytesOf);
-  const steps = groups.flatMap((group) => {
+  const steps = unreadyIn(facts.view).flatMap((single) => recoverySteps(single, facts));
+  for (const group of groups) {
     const urgent = [...recoverySteps(group, facts), ...failoverSteps(group, facts)];
-    return urgent.length > 0
-      ? urgent
-      : [...fenceSteps(group, facts), ...taskSteps(group, facts), ...holders.stepsOf(group)];
-  });
-  return [...unreadyIn(facts.view).flatMap((single) => recoverySteps(single, facts)), ...steps];
+    if (urgent.length > 0) steps.push(...urgent);
+    else steps.push(...fenceSteps(group, facts), ...taskSteps(group, facts), ...holders.stepsOf(group));
+  }
+  return steps;
 }
 
 function failoverSteps(group: VolumeGroup, facts: VolumeFacts): readonly VolumeStep[] {

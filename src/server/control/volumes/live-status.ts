@@ -16,7 +16,7 @@ import {
 import { groupIn } from './groups.ts';
 import { copyLimits } from './limits.ts';
 import { copyIn, directoryIn } from './states.ts';
-import { laterData, survivorsOf, unreportedNodes } from './survivors.ts';
+import { awaitedNode, laterData, survivorsOf, unreportedNodes } from './survivors.ts';
 
 type Copies = NonNullable<Volume['status']['copies']>;
 
@@ -71,6 +71,11 @@ function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonl
   const group = groupIn(facts.view, volume);
   const outage = outageOf(volume, group, facts);
   if (outage !== undefined) return [`${outage}: ${wayOut(volume, group, facts)}`];
+  const awaited = volume.status.phase === 'creating' ? awaitedNode(volume, facts) : undefined;
+  if (awaited !== undefined)
+    return [
+      `it is not created empty, because ${awaited} may have its data from before the cluster was restored: connect that node, or delete it`,
+    ];
   // A new leader knows too little to warn.
   if (volume.status.phase !== 'ready' || unreportedNodes(facts).includes(group.node)) return [];
   const others = facts.states

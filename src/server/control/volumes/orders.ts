@@ -26,7 +26,8 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     const targets = group.volumes.flatMap(({ status }) => status.operation?.to ?? []);
     const concerned = new Set([group.node, ...holdersOf(group), ...targets]);
     for (const node of concerned) of(node).groups.push(order);
-    for (const node of facts.states.current.keys()) {
+    const withData = group.volumes.flatMap(({ metadata }) => facts.states.named(metadata.name));
+    for (const node of new Set(withData.map((one) => one.node))) {
       if (node === group.node || targets.includes(node)) continue;
       const unneeded = group.volumes.filter((volume) => isUnneeded(volume, node, group, facts));
       if (unneeded.length > 0) of(node).discard.push(...unneeded.map(discardOf));

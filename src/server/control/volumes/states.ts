@@ -126,13 +126,26 @@ function survivorsByName(reports: ReadonlyMap<string, VolumeState>): Map<string,
   return named;
 }
 
+const indexes = new WeakMap<readonly object[], ReadonlyMap<string, unknown>>();
+
+/** Each pass looks up every volume, so a list of a report is indexed on its first use. */
+function find<Item extends Pick<VolumeId, 'uid'>>(
+  list: readonly Item[] | undefined,
+  uid: string,
+): Item | undefined {
+  if (list === undefined) return undefined;
+  const index = indexes.get(list) ?? new Map(list.map((one) => [one.uid, one]));
+  indexes.set(list, index);
+  return index.get(uid) as Item | undefined;
+}
+
 /** The generation of the whole copy of a volume that `state` reports. */
 export const copyIn = (
   state: VolumeState | undefined,
   { uid }: Pick<VolumeId, 'uid'>,
-): Generation | undefined => state?.copies.find((one) => one.uid === uid)?.generation;
+): Generation | undefined => find(state?.copies, uid)?.generation;
 
 export const directoryIn = (
   state: VolumeState | undefined,
   { uid }: Pick<VolumeId, 'uid'>,
-): VolumeState['directories'][number] | undefined => state?.directories.find((one) => one.uid === uid);
+): VolumeState['directories'][number] | undefined => find(state?.directories, uid);

@@ -2,7 +2,7 @@
 // S1. Data with another uid counts only if the former cluster made it, the state has no confirmed data, and no node has the volume's uid.
 // S2. A directory on which no program has started is not data, unless the volume is ready.
 
-import type { Volume } from '../../../model/objects.ts';
+import type { Node, Volume } from '../../../model/objects.ts';
 import { isInherited, isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import type { VolumeFacts } from './copies.ts';
 import type { Survivor } from './states.ts';
@@ -43,10 +43,19 @@ export const unreportedNodes = ({ view, states }: VolumeFacts): readonly string[
     .map(({ metadata }) => metadata.name)
     .filter((node) => !states.current.has(node));
 
-/** Whether an empty directory may become `volume`: not while a node has its data, or one of the former cluster may. */
-export function mayBeCreated(volume: Volume, facts: VolumeFacts): boolean {
-  const { view } = facts;
-  const mayHaveData = (node: string): boolean =>
-    isInherited(view.nodes.get(node)?.metadata.uid ?? '', view.clusterId);
-  return laterData(volume, facts) === undefined && !unreportedNodes(facts).some(mayHaveData);
+/**
+ * A node of the former cluster that may have data of a volume that is not ready. One that is down counts only if that cluster knew
+ * the volume, or a single dead node would block all new volumes.
+ */
+export function awaitedNode({ metadata }: Volume, facts: VolumeFacts): string | undefined {
+  const { clusterId, nodes } = facts.view;
+  const unreported = unreportedNodes(facts);
+  const mayHaveData = ({ metadata: { name, uid }, status }: Node): boolean =>
+    isInherited(uid, clusterId) &&
+    (status.state === 'down' ? isInherited(metadata.uid, clusterId) : unreported.includes(name));
+  return [...nodes.values()].find(mayHaveData)?.metadata.name;
 }
+
+/** Whether an empty directory may become `volume`. */
+export const mayBeCreated = (volume: Volume, facts: VolumeFacts): boolean =>
+  laterData(volume, facts) === undefined && awaitedNode(volume, facts) === undefined;

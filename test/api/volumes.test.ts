@@ -1,0 +1,104 @@
+// The routes of copied volumes, asked on a follower that forwards to the leader. Every response is checked against the OpenAPI document.
+
+import { expect, onTestFinished, test } from 'vitest';
+import { volumeMetrics } from '../../src/features/volumes/metrics.ts';
+import type { CommandBody, Origin } from '../../src/model/command.ts';
+import type { Volume } from '../../src/model/objects.ts';
+import type { LossResponse } from '../../src/protocol/api/api.ts';
+import { buildApi } from '../../src/server/api/api.ts';
+import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
+import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
+import { whyOf } from '../../src/views/explain/why.ts';
+import { type Ask, Contract } from '../contract/contract.ts';
+import { CopyWorld } from '../control/copy-world.ts';
+import { FakeControlPlane } from './fake-control-plane.ts';
+import { stubParts } from './stub-parts.ts';
+
+const contract = new Contract(openApiDocument());
+
+type Asking = <Body>(operation: string, outcome: string, ask?: Ask) => Promise<Body>;
+
+async function followerOf(world: CopyWorld): Promise<Asking> {
+  const listen = (role: Partial<FakeControlPlane>): Promise<string> => {
+    const controlPlane = Object.assign(new FakeControlPlane(), role, {
+      view: world.lab.state,
+      propose: async (body: CommandBody, origin?: Origin) => {
+        const { result } = world.lab.entry(body, origin);
+        return result?.kind === 'repeated' ? result : { index: world.lab.state.appliedIndex, result };
+      },
+    }) as unknown as ControlPlane;
+    const { app } = buildApi({ ...stubParts(), controlPlane, volumes: world.states });
+    onTestFinished(() => app.close());
+    return app.listen({ host: '127.0.0.1', port: 0 });
+  };
+  const url = await listen({ term: undefined, leader: await listen({}) });
+  return async <Body>(operation: string, outcome: string, ask: Ask = {}) => {
+    const { text } = await contract.expect(url, operation, outcome, { path: { name: 'data' }, ...ask });
+    expect(contract.failures.splice(0)).toEqual([]);
+    return JSON.parse(text) as Body;
+  };
+}
+
+test('reads have the live status, except stale ones', async () => {
+  const world = await CopyWorld.with();
+  const ask = await followerOf(world);
+  const live = { copies: [{ node: 'n2' }], sizeBytes: 1e9 };
+  const headers = { 'if-none-match': `"${world.row().metadata.resourceVersion}"` };
+  expect(await ask('get /api/volumes/{name}', '200', { headers })).toMatchObject({ status: live });
+  expect(await ask('get /api/volumes', '200')).toMatchObject({ items: [{ status: live }] });
+  expect(await ask('get /api/volumes/{name}', '200', { query: 'consistency=stale' })).toEqual(world.row());
+  const loss = await ask<LossResponse>('get /api/nodes/{name}/loss', '200', { path: { name: 'n1' } });
+  expect(loss.volumes).toMatchObject([{ name: 'data', outcome: 'waits' }]);
+});
+
+test('a repeated request for a copy gets the same id', async () => {
+  const world = await CopyWorld.with();
+  const ask = await followerOf(world);
+  const copy = 'post /api/volumes/{name}/copy';
+  const headers = { 'idempotency-key': 'once' };
+  const { id } = await ask<{ id: string }>(copy, '202', { headers });
+  expect([await ask(copy, '202', { headers }), world.status().tasks]).toMatchObject([{ id }, [{ id }]]);
+  await ask(copy, '409 CONFLICT');
+  await ask(copy, '404 NOT_FOUND', { path: { name: 'other' } });
+});
+
+test('a failover is refused until the node is down and the holders have reported, and is applied once', async () => {
+  const world = await CopyWorld.with();
+  const ask = await followerOf(world);
+  const failover = 'post /api/volumes/{name}/failover';
+  await ask(failover, '409 CONFLICT');
+  await ask(failover, '404 NOT_FOUND', { path: { name: 'other' } });
+  await ask(failover, '422 INVALID', { body: { generation: 7 } });
+  world.kill('n1');
+  await world.pass(12);
+  world.newTerm();
+  await ask(failover, '503 BUSY');
+  await world.pass(1);
+  await ask(failover, '409 CONFLICT', { body: { to: 'n3' } });
+  const request = { body: { generation: { epoch: 1, number: 1 } }, headers: { 'idempotency-key': 'once' } };
+  for (const _attempt of [1, 2])
+    expect((await ask<Volume>(failover, '200', request)).status).toMatchObject({ node: 'n2', epoch: 2 });
+});
+
+test('the metrics and `why` show the age of the copy', async () => {
+  const world = await CopyWorld.with();
+  world.kill('n1');
+  await world.pass(12);
+  world.lab.time = Date.parse(world.status().copies?.[0]?.time ?? '') + 42_000;
+  const read = (isLeading: boolean): unknown => volumeMetrics(world.facts, () => isLeading)[0]?.read();
+  expect([read(true), read(false)]).toEqual([[{ labels: { volume: 'data', node: 'n2' }, value: 42 }], []]);
+
+  const { services, nodes, assignments } = world.lab.state;
+  const why = whyOf('db', {
+    services: [...services.values()],
+    nodes: [...nodes.values()],
+    assignments: [...assignments.values()],
+    volumes: [{ ...world.row(), status: world.status() }],
+    jobs: [],
+    events: [],
+    wallMs: world.lab.time,
+  });
+  expect(why?.bindings).toContain(
+    'volume data: its node n1 is down: `orion volume failover data` continues from the copy on n2, which is 42 s old',
+  );
+});

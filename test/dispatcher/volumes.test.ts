@@ -1,0 +1,69 @@
+// The orders about volumes that agents get, and the reports that the leader keeps.
+
+import { expect, test } from 'vitest';
+import type { Volume } from '../../src/model/objects.ts';
+import { nodeRow } from '../api/fake-rows.ts';
+import { clock, type FakeAgent, gateway, joined, peer, until, useGateway } from './harness.ts';
+
+useGateway();
+
+const capable = { 'orion-capabilities': 'tolerant,volumes,copies' };
+const id = { name: 'data', uid: 'c1-1-1' };
+
+const volumeRow = (status: Partial<Volume['status']>): { after: Volume } => ({
+  after: {
+    kind: 'Volume',
+    metadata: { ...nodeRow('data').metadata, ...id },
+    spec: {},
+    status: { phase: 'ready', node: 'n1', epoch: 1, usedBy: [], ...status },
+  },
+});
+
+async function report(agent: FakeAgent, fields: object): Promise<void> {
+  const lists = ['directories', 'missing', 'copies', 'kept', 'fences', 'progress', 'warnings', 'results'];
+  const { states } = gateway.volumes;
+  let hasArrived = false;
+  const stop = states.onChange(() => (hasArrived = true));
+  agent.say({ type: 'volumes.state', ...Object.fromEntries(lists.map((list) => [list, []])), ...fields });
+  await until(() => hasArrived);
+  stop();
+  clock.settle();
+}
+
+test('an agent gets its orders when it connects and when they change, and an older agent gets none', async () => {
+  peer.view.level = 3;
+  peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') }, volumeRow({ holders: ['n2'] }));
+  const owner = await joined('n1', {}, capable);
+  const holder = await joined('n2', {}, capable);
+  const old = await joined('n3', {}, { 'orion-capabilities': 'tolerant,volumes' });
+  clock.settle();
+  const { groups } = await owner.next('volumes.orders');
+  expect(groups).toMatchObject([{ owner: 'n1', volumes: [id], holders: [{ node: 'n2' }], everySeconds: 60 }]);
+  expect((await holder.next('volumes.orders')).groups).toEqual(groups);
+
+  await report(holder, {});
+  await report(holder, { port: 7_000 });
+  expect((await owner.next('volumes.orders')).groups[0]?.holders).toMatchObject([{ port: 7_000 }]);
+  expect(old.received.map(({ type }) => type)).toEqual(['welcome', 'assignments']);
+
+  const { states } = gateway.volumes;
+  holder.socket.terminate();
+  await until(() => !states.current.has('n2'));
+  expect(states.last.get('n2')?.port).toBe(7_000);
+});
+
+test('a new directory is not recorded while another node has data of the volume', async () => {
+  peer.view.level = 3;
+  peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') }, volumeRow({ phase: 'creating' }));
+  const creator = await joined('n1', {}, capable);
+  const other = await joined('n2', {}, capable);
+  const recorded = (): number => peer.proposed.filter(({ kind }) => kind === 'volume.report').length;
+  await report(other, { directories: [{ ...id, epoch: 1 }] });
+  creator.say({ type: 'volumes', created: [{ ...id, epoch: 1 }], removed: [] });
+  await report(creator, {});
+  expect(recorded()).toBe(0);
+
+  await report(other, {});
+  creator.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } });
+  await until(() => recorded() === 1);
+});
