@@ -34,7 +34,7 @@ async function expectStill(rig: PauseRig, names: readonly string[]): Promise<voi
 }
 
 /** Runs every kind of writer, and pauses them. */
-async function pausesEveryWriter(rig: PauseRig, workload: Partial<Workload>): Promise<void> {
+async function expectAllPaused(rig: PauseRig, workload: Partial<Workload>): Promise<void> {
   const family = replica('family', `(${counting('child')}) & ${counting('main')}`, workload);
   const attempt = replica('attempt', counting('attempt'), { ...workload, run: { name: 'a-1' } });
   const ready = { command: shell(counting('check')), timeoutSeconds: 600 };
@@ -59,7 +59,7 @@ describe.each(mechanisms())('with $name', (mechanism) => {
   const start = (): Promise<PauseRig> => new PauseRig(mechanism).start();
 
   test('a pause stops replicas, attempts, checks, hooks and exec programs of its volume, and nothing else', async () => {
-    await pausesEveryWriter(await start(), {});
+    await expectAllPaused(await start(), {});
   });
 
   test('a replica continues if the agent hangs, if it is killed, and if its guard is killed too', async () => {
@@ -221,7 +221,7 @@ describe.skipIf(obstacle !== undefined)(`containers${obstacle === undefined ? ''
   test.each(mechanisms())(
     'with $name, a pause stops them with their checks, hooks and exec programs',
     async (mechanism) => {
-      await pausesEveryWriter(await new PauseRig(mechanism).start(), container);
+      await expectAllPaused(await new PauseRig(mechanism).start(), container);
     },
   );
 });
