@@ -1,0 +1,50 @@
+// Orders the users of a holder's copies: one writer for each, and any number of pins.
+
+interface Writer {
+  readonly done: Promise<unknown>;
+  readonly abort: (() => void) | undefined;
+}
+
+export class Access {
+  readonly #writers = new Map<string, Writer>();
+  readonly #pins = new Set<{ readonly uids: readonly string[]; readonly released: Promise<void> }>();
+
+  /** Runs `task` as the only writer of `uids`. With `isUrgent`, it aborts the writers before it that have an `abort`. */
+  async write<T>(
+    uids: readonly string[],
+    { isUrgent, abort }: { readonly isUrgent: boolean; readonly abort?: () => void },
+    task: () => Promise<T>,
+  ): Promise<T> {
+    for (;;) {
+      const others = uids.flatMap((uid) => this.#writers.get(uid) ?? []);
+      if (others.length === 0) break;
+      if (isUrgent) for (const other of others) other.abort?.();
+      await Promise.allSettled(others.map(({ done }) => done));
+    }
+    const done = Promise.resolve()
+      .then(task)
+      .finally(() => uids.forEach((uid) => this.#writers.delete(uid)));
+    for (const uid of uids) this.#writers.set(uid, { done, abort });
+    return done;
+  }
+
+  /** Returns the function that releases the pin. */
+  pin(uids: readonly string[]): () => void {
+    let resolve: () => void;
+    const pin = { uids, released: new Promise<void>((settle) => (resolve = settle)) };
+    this.#pins.add(pin);
+    return () => {
+      this.#pins.delete(pin);
+      resolve();
+    };
+  }
+
+  isPinned(uid: string): boolean {
+    return [...this.#pins].some(({ uids }) => uids.includes(uid));
+  }
+
+  /** Waits for the present pins of `uid`. */
+  async released(uid: string): Promise<void> {
+    for (const { uids, released } of [...this.#pins]) if (uids.includes(uid)) await released;
+  }
+}

@@ -1,0 +1,201 @@
+// Applies the changes of one pass to a directory that only the agent can reach.
+//
+// A1. Applying a pass again after an interruption gives the same tree, since it names each path once (C1) and only sets values.
+// A2. The tree is durable when `applyPass` resolves.
+
+import * as fs from 'node:fs';
+import { assert, unreachable } from '../../../src/lib/assert.ts';
+import { isErrno } from '../../files.ts';
+import { writeAttributes } from './attributes.ts';
+import { zeroBlock } from './blocks.ts';
+import type { Change } from './changes.ts';
+import { type Entry, isBelow, parentOf, separator, shown } from './entry.ts';
+import { syncFile, writeAll } from './frames.ts';
+import { copierLimits } from './limits.ts';
+import { requireTool, toolHandlePath } from './tools.ts';
+import { Tree } from './tree.ts';
+import { Damage, type Work } from './work.ts';
+
+const { blockBytes } = copierLimits;
+const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
+
+export const isRoot = (): boolean => process.getuid?.() === 0;
+
+/** Throws {@link Damage} if `root` lacks something that the changes build on. */
+export function applyPass<T>(
+  root: string,
+  work: Work,
+  feed: (apply: (change: Change) => Promise<void>) => Promise<T>,
+): Promise<T> {
+  return Tree.with(root, (tree) =>
+    Tree.with(root, async (linked) => {
+      const applier = new Applier(tree, linked, work);
+      try {
+        const result = await feed((change) => applier.apply(change));
+        await applier.finish(root);
+        return result;
+      } finally {
+        applier.closeFile();
+      }
+    }),
+  );
+}
+
+class Applier {
+  readonly #tree: Tree;
+  /** The same tree, since a hard link needs two paths at once. */
+  readonly #linked: Tree;
+  readonly #work: Work;
+  /** The last entry and its parents. Each gets its metadata when its content is complete. */
+  readonly #unfinished: Entry[] = [];
+  readonly #withoutAttributes: Entry[] = [];
+  readonly #unsynced: string[] = [];
+  #file: number | undefined;
+
+  constructor(tree: Tree, linked: Tree, work: Work) {
+    this.#tree = tree;
+    this.#linked = linked;
+    this.#work = work;
+  }
+
+  async apply(change: Change): Promise<void> {
+    await this.#work.breathe();
+    switch (change.kind) {
+      case 'put':
+        await this.#moveTo(change.entry.path);
+        return this.#put(change.entry, change.isNew && change.entry.path !== '');
+      case 'block':
+        return this.#write(change.block, change.data);
+      case 'remove':
+        await this.#moveTo(change.path);
+        return this.#remove(change.path);
+      default:
+        return unreachable(change);
+    }
+  }
+
+  async finish(root: string): Promise<void> {
+    await this.#finishUpTo('');
+    await writeAttributes(this.#tree, this.#withoutAttributes, this.#work);
+    if (this.#unsynced.length > copierLimits.fileSyncsMax) await requireTool('sync', ['-f', root]);
+    else for (const path of this.#unsynced) await syncFile(this.#tree.at(path));
+  }
+
+  closeFile(): void {
+    if (this.#file !== undefined) fs.closeSync(this.#file);
+    this.#file = undefined;
+  }
+
+  async #moveTo(path: string): Promise<void> {
+    await this.#finishUpTo(path);
+    const parent = this.#unfinished.at(-1);
+    assert(
+      path === '' || (parent?.kind === 'directory' && parent.path === parentOf(path)),
+      'a change follows its directory',
+    );
+  }
+
+  async #finishUpTo(path: string): Promise<void> {
+    this.closeFile();
+    for (let last = this.#unfinished.at(-1); last !== undefined; last = this.#unfinished.at(-1)) {
+      if (isBelow(path, last.path)) break;
+      this.#unfinished.pop();
+      if (last.kind !== 'link') this.#setMetadata(last);
+    }
+    if (this.#withoutAttributes.length >= copierLimits.attributeFilesMax)
+      await writeAttributes(this.#tree, this.#withoutAttributes.splice(0), this.#work);
+  }
+
+  async #put(entry: Entry, isNew: boolean): Promise<void> {
+    if (isNew) await this.#remove(entry.path);
+    const name = this.#tree.at(entry.path);
+    if (isNew) await this.#create(entry, name);
+    else {
+      const stats = requireKind(name, entry.path, entry.kind);
+      if (!isRoot()) fs.chmodSync(name, stats.mode | 0o700);
+      if (entry.kind === 'file') this.#file = fs.openSync(name, O_WRONLY | O_NOFOLLOW);
+    }
+    if (this.#file !== undefined) fs.ftruncateSync(this.#file, entry.size);
+    this.#unfinished.push(entry);
+  }
+
+  async #create(entry: Entry, name: Buffer): Promise<void> {
+    switch (entry.kind) {
+      case 'directory':
+        return fs.mkdirSync(name, 0o700);
+      case 'file':
+        this.#file = fs.openSync(name, O_WRONLY | O_CREAT | O_EXCL, 0o600);
+        return undefined;
+      case 'symlink':
+        return fs.symlinkSync(Buffer.from(entry.target, 'latin1'), name);
+      case 'link':
+        requireKind(this.#linked.at(entry.target), entry.target, 'file');
+        return fs.linkSync(this.#linked.at(entry.target), name);
+      case 'fifo':
+        return this.#createFifo(entry.path);
+      default:
+        return unreachable(entry.kind);
+    }
+  }
+
+  /** Arguments are UTF-8, so it starts with another name. */
+  async #createFifo(path: string): Promise<void> {
+    const directory = this.#tree.handleOf(parentOf(path));
+    assert(directory !== undefined, 'the directory was put before');
+    const temporary = parentOf(path) + separator + fifoName;
+    try {
+      await this.#remove(temporary);
+      await requireTool('mkfifo', [`${toolHandlePath(0)}/${fifoName}`], { handles: [directory] });
+      fs.renameSync(this.#tree.at(temporary), this.#tree.at(path));
+    } finally {
+      fs.closeSync(directory);
+    }
+  }
+
+  #write(block: number, data: Buffer): void {
+    const position = block * blockBytes;
+    const length = Math.min(blockBytes, (this.#unfinished.at(-1)?.size ?? 0) - position);
+    assert(this.#file !== undefined && length > 0, 'a block is in the last file');
+    writeAll(this.#file, data.length === 0 ? zeroBlock.subarray(0, length) : data, position);
+  }
+
+  async #remove(path: string): Promise<void> {
+    const stats = fs.lstatSync(this.#tree.at(path), { throwIfNoEntry: false });
+    if (stats === undefined) return;
+    if (stats.isDirectory()) {
+      if (!isRoot()) fs.chmodSync(this.#tree.at(path), 0o700);
+      for (const name of this.#tree.namesIn(path)) await this.#remove(path + separator + name);
+      fs.rmdirSync(this.#tree.at(path));
+    } else fs.unlinkSync(this.#tree.at(path));
+    await this.#work.breathe();
+  }
+
+  /** In this order, since a change of the owner clears setuid bits and capabilities. */
+  #setMetadata(entry: Entry): void {
+    const name = this.#tree.at(entry.path);
+    try {
+      fs.lchownSync(name, entry.uid, entry.gid);
+    } catch (error) {
+      if (!isErrno(error, 'EPERM', 'EINVAL')) throw error;
+      this.#work.warn(
+        `files of ${entry.uid}:${entry.gid} lose their owner in the copy: run the agent as root`,
+      );
+    }
+    if (entry.kind !== 'symlink') fs.chmodSync(name, entry.mode);
+    // Half a microsecond survives the rounding. Node takes a negative number for "now", but not a string.
+    const seconds = String((entry.mtimeUs + (entry.mtimeUs < 0 ? -0.5 : 0.5)) / 1e6);
+    fs.lutimesSync(name, seconds, seconds);
+    this.#withoutAttributes.push(entry);
+    const isSyncable = entry.kind === 'file' || entry.kind === 'directory';
+    if (isSyncable && this.#unsynced.length <= copierLimits.fileSyncsMax) this.#unsynced.push(entry.path);
+  }
+}
+
+const fifoName = '.orion-fifo-5c1e7a90';
+
+function requireKind(name: Buffer, path: string, kind: Entry['kind']): fs.Stats {
+  const stats = fs.lstatSync(name, { throwIfNoEntry: false });
+  const isRight = kind === 'file' ? stats?.isFile() : kind === 'directory' && stats?.isDirectory();
+  if (stats === undefined || isRight !== true) throw new Damage(`the copy lacks the ${kind} ${shown(path)}`);
+  return stats;
+}

@@ -1,0 +1,101 @@
+// Extended attributes and ACLs, through getfattr and setfattr. The tools get open handles, never paths (T1 in tree.ts).
+//
+// The attributes of an entry are sorted lines of NAME=0xVALUE. Security labels are left out, since they belong to their machine.
+
+import * as fs from 'node:fs';
+import { type Entry, shown } from './entry.ts';
+import { copierLimits } from './limits.ts';
+import { runTool, toolHandlePath } from './tools.ts';
+import type { Tree } from './tree.ts';
+import type { Work } from './work.ts';
+
+const copiedNames = String.raw`^(user\.|trusted\.|system\.posix_acl_|security\.capability$)`;
+
+interface Opened {
+  readonly entry: Entry;
+  readonly handle: number;
+  /** The attributes that it has on the disk. */
+  readonly lines: string[];
+}
+
+/** Sets `attributes` in each of `entries`. */
+export function readAttributes(tree: Tree, entries: readonly Entry[], work: Work): Promise<void> {
+  return inspect(tree, entries, work, (files) => {
+    for (const { entry, lines } of files) entry.attributes = lines.join('\n');
+  });
+}
+
+/** Also removes those that a file had before, or has inherited from a default ACL. */
+export function writeAttributes(tree: Tree, entries: readonly Entry[], work: Work): Promise<void> {
+  return inspect(tree, entries, work, async (files) => {
+    const wrong = files.filter(({ entry, lines }) => entry.attributes !== lines.join('\n'));
+    const surplus = new Map<string, Opened[]>();
+    for (const file of wrong) {
+      const wanted = new Set(file.entry.attributes.split('\n').map(nameIn));
+      for (const name of file.lines.map(nameIn))
+        if (!wanted.has(name)) surplus.set(name, [...(surplus.get(name) ?? []), file]);
+    }
+    for (const [name, owners] of surplus)
+      await set(owners, ['-x', escaped(name), ...owners.map((_, at) => toolHandlePath(at))], '', work);
+    const lacking = wrong.filter(({ entry }) => entry.attributes !== '');
+    const dump = lacking.map(({ entry }, at) => `# file: ${toolHandlePath(at)}\n${entry.attributes}\n\n`);
+    await set(lacking, ['--restore=-'], dump.join(''), work);
+  });
+}
+
+const nameIn = (line: string): string => line.replace(/=.*/s, '');
+
+/** Arguments are UTF-8, but setfattr accepts octal escapes. */
+const escaped = (name: string): string =>
+  name.replaceAll(/[\x80-\xff]/g, (byte) => `\\${byte.charCodeAt(0).toString(8)}`);
+
+async function set(files: readonly Opened[], args: string[], input: string, work: Work): Promise<void> {
+  if (files.length === 0) return;
+  const result = await runTool('setfattr', args, { handles: files.map(({ handle }) => handle), input });
+  const error = result === undefined ? 'setfattr is not installed' : result.error;
+  if (error === undefined) return;
+  if (error.includes('No space left')) throw Object.assign(new Error(error), { code: 'ENOSPC' });
+  const [, handle = '3', reason = error] = /\/fd\/(\d+): (.*)/.exec(error) ?? [];
+  const path = files[Number(handle) - 3]?.entry.path ?? '';
+  work.warn(`cannot copy the extended attributes or ACL of ${shown(path)}: ${reason}`);
+}
+
+async function inspect(
+  tree: Tree,
+  entries: readonly Entry[],
+  work: Work,
+  use: (files: readonly Opened[]) => Promise<void> | void,
+): Promise<void> {
+  const waiting = entries.filter(({ kind }) => kind !== 'symlink' && kind !== 'link');
+  while (waiting.length > 0) {
+    const files: Opened[] = [];
+    try {
+      for (const entry of waiting.splice(0, copierLimits.attributeFilesMax)) {
+        const handle = tree.handleOf(entry.path);
+        if (handle !== undefined) files.push({ entry, handle, lines: [] });
+      }
+      if (files.length > 0 && (await query(files, work))) await use(files);
+    } finally {
+      for (const { handle } of files) fs.closeSync(handle);
+    }
+    await work.breathe();
+  }
+}
+
+/** Fills `lines`. False without getfattr. */
+async function query(files: readonly Opened[], work: Work): Promise<boolean> {
+  const options = ['--absolute-names', '--dump', '--encoding=hex', `--match=${copiedNames}`];
+  const result = await runTool('getfattr', [...options, ...files.map((_, at) => toolHandlePath(at))], {
+    handles: files.map(({ handle }) => handle),
+  });
+  if (result === undefined) {
+    work.warn('extended attributes and ACLs are not copied: install getfattr (package attr)');
+    return false;
+  }
+  // Errors mean that an attribute has vanished meanwhile, or that the file system has none.
+  for (const section of result.output.split('\n\n')) {
+    const [title = '', ...lines] = section.split('\n');
+    files[Number(/\d+$/.exec(title)?.[0]) - 3]?.lines.push(...lines.sort());
+  }
+  return true;
+}

@@ -1,0 +1,57 @@
+// The hashes of blocks.
+//
+// Why not SHA-256: hashing decides the length of a pause, and GMAC is several times faster. It resists collisions only while its key is
+// secret, so each volume has a random key that no service can read. Hashes are never shown, so the nonce can be fixed.
+
+import { createCipheriv, randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { copierLimits } from './limits.ts';
+
+const { blockBytes } = copierLimits;
+
+export const hashBytes = 16;
+
+export const zeroBlock: Buffer = Buffer.alloc(blockBytes);
+
+/** The hash of zeros of any length, and of a block beyond the end of a file: growing a file thus takes no data. */
+export const zeroHash: Buffer = Buffer.alloc(hashBytes);
+
+const nonce = Buffer.alloc(12);
+
+export const newKey = (): string => randomBytes(16).toString('hex');
+
+export const blockCountOf = (size: number): number => Math.ceil(size / blockBytes);
+
+export const hashAt = (hashes: Buffer, block: number): Buffer =>
+  block * hashBytes < hashes.length ? hashes.subarray(block * hashBytes, (block + 1) * hashBytes) : zeroHash;
+
+export class Hasher {
+  readonly #key: Buffer;
+  readonly #buffer = Buffer.allocUnsafe(blockBytes);
+
+  constructor(key: string) {
+    this.#key = Buffer.from(key, 'hex');
+  }
+
+  hash(data: Buffer): Buffer {
+    if (data.equals(zeroBlock.subarray(0, data.length))) return zeroHash;
+    const cipher = createCipheriv('aes-128-gcm', this.#key, nonce).setAAD(data);
+    cipher.final();
+    return cipher.getAuthTag();
+  }
+
+  /** The blocks of a file of `size` bytes, each valid until the next. Zeros replace what the file has lost meanwhile. */
+  *read(file: number | undefined, size: number): Generator<{ block: number; data: Buffer; hash: Buffer }> {
+    for (let block = 0; block < blockCountOf(size); block++) {
+      const position = block * blockBytes;
+      const data = this.#buffer.subarray(0, Math.min(blockBytes, size - position));
+      for (let done = 0; done < data.length;) {
+        const length =
+          file === undefined ? 0 : fs.readSync(file, data, done, data.length - done, position + done);
+        if (length === 0) data.fill(0, done);
+        done = length === 0 ? data.length : done + length;
+      }
+      yield { block, data, hash: this.hash(data) };
+    }
+  }
+}

@@ -1,0 +1,72 @@
+// The changes that turn one tree into another, and their binary form.
+//
+// C1. The changes of one pass are in the order of their paths, and name each path once.
+// C2. Each follows a `put` of all its parent directories, which restores their times.
+
+import { unreachable } from '../../../src/lib/assert.ts';
+import { OrionError } from '../../../src/lib/errors.ts';
+import { decodeEntry, encodeEntry, type Entry, noBytes, shown } from './entry.ts';
+import { copierLimits } from './limits.ts';
+
+export type Change =
+  /** Sets the metadata, and the size of a file. With `isNew`, it first replaces whatever has that path. */
+  | { readonly kind: 'put'; readonly entry: Entry; readonly isNew: boolean }
+  /** Of the file that was put last. Empty `data` stands for zeros. */
+  | { readonly kind: 'block'; readonly block: number; readonly data: Buffer }
+  | { readonly kind: 'remove'; readonly path: string };
+
+const tags = { put: 1, putNew: 2, block: 3, remove: 4 } as const;
+
+export function encodeChange(change: Change): Buffer {
+  switch (change.kind) {
+    case 'put': {
+      const entry = encodeEntry({ ...change.entry, hashes: noBytes });
+      return Buffer.concat([Buffer.of(change.isNew ? tags.putNew : tags.put), entry]);
+    }
+    case 'block': {
+      const body = Buffer.allocUnsafe(5 + change.data.length);
+      body.writeUInt8(tags.block, 0);
+      body.writeUInt32LE(change.block, 1);
+      change.data.copy(body, 5);
+      return body;
+    }
+    case 'remove':
+      return Buffer.concat([Buffer.of(tags.remove), Buffer.from(change.path, 'latin1')]);
+    default:
+      return unreachable(change);
+  }
+}
+
+/** Throws MALFORMED, also for a path that could leave the tree. */
+export function decodeChange(body: Buffer): Change {
+  switch (body[0]) {
+    case tags.put:
+    case tags.putNew: {
+      const entry = decodeEntry(body.subarray(1));
+      if (entry.path !== '' || entry.kind !== 'directory') validate(entry.path);
+      if (entry.kind === 'link') validate(entry.target);
+      if (!isCopyable(entry.size)) throw new OrionError('MALFORMED', `invalid size of ${shown(entry.path)}`);
+      return { kind: 'put', entry, isNew: body[0] === tags.putNew };
+    }
+    case tags.block:
+      return { kind: 'block', block: body.readUInt32LE(1), data: body.subarray(5) };
+    case tags.remove:
+      return { kind: 'remove', path: validate(body.toString('latin1', 1)) };
+    default:
+      throw new OrionError('MALFORMED', 'unknown kind of change');
+  }
+}
+
+export const isCopyable = (size: number): boolean =>
+  Number.isInteger(size) && size >= 0 && size <= copierLimits.fileBytesMax;
+
+function validate(path: string): string {
+  const [root, ...names] = path.split('\0');
+  const isName = (name: string): boolean => !['', '.', '..'].includes(name) && !name.includes('/');
+  if (root === '' && names.length > 0 && names.every(isName)) return path;
+  throw new OrionError('MALFORMED', `invalid path ${shown(path)}`);
+}
+
+/** The disk space that `change` may take. */
+export const spaceOf = (change: Change): number =>
+  change.kind === 'block' ? change.data.length || copierLimits.blockBytes : 4_096;

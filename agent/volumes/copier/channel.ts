@@ -1,0 +1,166 @@
+// The connection from an owner to a holder, for one copy of a group.
+//
+//   owner                                holder
+//   hello                          ─▶
+//                                  ◀─    base, for each volume; with its index, unless the owner has the same
+//   pass, changes, end (any number) ─▶
+//   commit                         ─▶
+//                                  ◀─    done, or at any time refused
+//
+// Both sides send pings, since either may read its disk for a long time.
+
+import type { Duplex } from 'node:stream';
+import { z } from 'zod';
+import { messageOf, OrionError } from '../../../src/lib/errors.ts';
+import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
+import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
+import { FrameBuffer, FrameParser } from './frames.ts';
+import { copierLimits } from './limits.ts';
+
+export const keySchema = z.string().regex(/^[\da-f]{32}$/);
+
+const offerSchema = volumeEpochSchema.extend({ key: keySchema, digest: z.string().optional() });
+
+const messageSchema = z.discriminatedUnion('kind', [
+  z.object({ kind: z.literal('hello'), volumes: z.array(offerSchema).min(1).max(copierLimits.volumesMax) }),
+  z.object({ kind: z.literal('base'), digest: z.string(), generation: generationSchema.optional() }),
+  z.object({ kind: z.literal('pass'), uid: z.string() }),
+  z.object({ kind: z.literal('end'), digest: z.string() }),
+  z.object({
+    kind: z.literal('commit'),
+    volumes: z.array(z.object({ digest: z.string(), generation: generationSchema })),
+  }),
+  z.object({ kind: z.literal('done'), warnings: z.array(z.string()) }),
+  z.object({ kind: z.literal('refused'), reason: z.string() }),
+]);
+
+export type Offer = z.infer<typeof offerSchema>;
+type Message = z.infer<typeof messageSchema>;
+export type MessageOf<Kind extends Message['kind']> = Extract<Message, { kind: Kind }>;
+
+/** The first byte of a frame. */
+const tags = { ping: 0, message: 1, data: 2 } as const;
+
+export class Channel {
+  readonly #stream: Duplex;
+  readonly #chunks: AsyncIterator<Buffer>;
+  readonly #parser = new FrameParser();
+  readonly #unsent = new FrameBuffer();
+  readonly #pings: NodeJS.Timeout;
+  /** The calls that wait for the stream. */
+  readonly #waiting = new Set<(error: Error) => void>();
+  #failure: Error | undefined;
+
+  constructor(stream: Duplex) {
+    this.#stream = stream;
+    this.#chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
+    stream.on('error', (error) => this.close(error));
+    this.#pings = setInterval(() => {
+      if (stream.writableLength > 0 || !stream.writable) return;
+      this.#unsent.add(Buffer.of(tags.ping));
+      stream.write(this.#unsent.take());
+    }, copierLimits.pingMs).unref();
+  }
+
+  send(message: Message): Promise<void> {
+    this.#unsent.add(Buffer.concat([Buffer.of(tags.message), Buffer.from(JSON.stringify(message))]));
+    return this.#flush();
+  }
+
+  /** Sends a change or an index entry. */
+  async sendData(body: Buffer): Promise<void> {
+    this.#unsent.add(Buffer.concat([Buffer.of(tags.data), body]));
+    if (this.#unsent.isFull) await this.#flush();
+  }
+
+  async receive<Kind extends Message['kind']>(...kinds: Kind[]): Promise<MessageOf<Kind>> {
+    return expected(await this.#next(), kinds);
+  }
+
+  /** Passes on data up to the next `end`, and returns its digest. */
+  async receiveData(take: (body: Buffer) => Promise<void> | void): Promise<string> {
+    for (;;) {
+      const next = await this.#next();
+      if (!Buffer.isBuffer(next)) return expected(next, ['end']).digest;
+      await take(next);
+    }
+  }
+
+  /** Sends the last message. Closing with unread input would reset the connection, and could lose it. */
+  async finish(message: Message): Promise<void> {
+    const timer = setTimeout(() => this.close(), copierLimits.lingerMs);
+    try {
+      await Promise.all([this.send(message), this.#drain()]);
+    } catch {
+      // The owner has gone.
+    } finally {
+      clearTimeout(timer);
+      this.close();
+    }
+  }
+
+  /** Pending and later calls fail with the first `reason`. */
+  close(reason: Error = new Error('the connection was closed')): void {
+    this.#failure ??= reason;
+    clearInterval(this.#pings);
+    this.#stream.destroy();
+    for (const reject of this.#waiting) reject(this.#failure);
+  }
+
+  async #drain(): Promise<void> {
+    while ((await this.#await(this.#chunks.next(), copierLimits.lingerMs)).done !== true);
+  }
+
+  #flush(): Promise<void> {
+    const written = new Promise<void>((resolve, reject) => {
+      this.#stream.write(this.#unsent.take(), (error) => (error ? reject(error) : resolve()));
+    });
+    return this.#await(written, copierLimits.stallMs);
+  }
+
+  async #next(): Promise<Message | Buffer> {
+    for (;;) {
+      if (this.#failure !== undefined) throw this.#failure;
+      const body = this.#parser.next();
+      if (body === undefined) {
+        const chunk = await this.#await(this.#chunks.next(), copierLimits.silenceMs);
+        if (chunk.done === true) this.close();
+        else this.#parser.push(chunk.value);
+      } else if (body[0] === tags.data) return body.subarray(1);
+      else if (body[0] !== tags.ping) return parse(body.toString('utf8', 1));
+    }
+  }
+
+  #await<T>(pending: Promise<T>, maxMs: number): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => this.close(new Error(`no response for ${maxMs / 1_000} s`)), maxMs);
+      const settle = (): void => {
+        clearTimeout(timer);
+        this.#waiting.delete(fail);
+      };
+      const fail = (error: Error): void => {
+        settle();
+        reject(this.#failure ?? error);
+      };
+      this.#waiting.add(fail);
+      pending.then(resolve, fail).finally(settle).catch(fail);
+      if (this.#failure !== undefined) fail(this.#failure);
+    });
+  }
+}
+
+function parse(text: string): Message {
+  try {
+    return messageSchema.parse(JSON.parse(text));
+  } catch (error) {
+    throw new OrionError('MALFORMED', `invalid message: ${messageOf(error)}`);
+  }
+}
+
+function expected<Kind extends Message['kind']>(next: Message | Buffer, kinds: Kind[]): MessageOf<Kind> {
+  if (!Buffer.isBuffer(next)) {
+    if (next.kind === 'refused') throw new OrionError('CONFLICT', next.reason);
+    if ((kinds as string[]).includes(next.kind)) return next as MessageOf<Kind>;
+  }
+  throw new OrionError('MALFORMED', `expected the message ${kinds.join(' or ')}`);
+}

@@ -1,0 +1,215 @@
+// The copies that a node holds for other nodes. journal.ts has the layout.
+//
+// H1. A listed copy is one whole generation, and all copies of a transfer change together. Its directory is handed out only after
+//     its journal is applied.
+// H2. The files of a pinned copy do not change.
+
+import * as fs from 'node:fs';
+import { dirname } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { messageOf, OrionError } from '../../../src/lib/errors.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import { syncDirectory } from '../directories.ts';
+import { Access } from './access.ts';
+import { Channel } from './channel.ts';
+import { shown } from './entry.ts';
+import { summarize } from './index-file.ts';
+import { filesOf, readRecord } from './journal.ts';
+import { copierLimits } from './limits.ts';
+import { receiveGroup } from './receiver.ts';
+import { Shelf } from './shelf.ts';
+import { requireTool } from './tools.ts';
+import { findDifferences } from './verify.ts';
+import { Damage, rateLimit, Work } from './work.ts';
+
+export type StoredCopy = VolumeId & { readonly epoch: number };
+export type WholeCopy = VolumeId & { readonly generation: Generation };
+export type OpenCopy = WholeCopy & { readonly data: string };
+
+export interface CopiesOptions {
+  /** Private, and on the file system of the volumes. */
+  readonly directory: string;
+  readonly reserveBytes?: number | undefined;
+}
+
+export class Copies {
+  readonly #options: CopiesOptions;
+  readonly #shelf: Shelf;
+  readonly #access = new Access();
+  /** The copies that are being taken or removed. */
+  readonly #leaving = new Set<string>();
+
+  private constructor(options: CopiesOptions) {
+    this.#options = options;
+    this.#shelf = new Shelf(options.directory);
+  }
+
+  /** Finishes or drops interrupted updates. */
+  static async open(options: CopiesOptions): Promise<Copies> {
+    const copies = new Copies(options);
+    await copies.#shelf.load();
+    return copies;
+  }
+
+  list(): WholeCopy[] {
+    return [...this.#shelf.records.values()].flatMap(({ name, uid, whole }) =>
+      whole === undefined ? [] : { name, uid, generation: whole.generation },
+    );
+  }
+
+  /** Also those that are not whole. */
+  stored(): StoredCopy[] {
+    return [...this.#shelf.records.values()].map(({ name, uid, epoch }) => ({ name, uid, epoch }));
+  }
+
+  /**
+   * Takes one push, and closes `stream`. It aborts an earlier transfer of the same volumes. `admit` throws to refuse it, and is
+   * called again before the commit.
+   */
+  async receive(stream: Duplex, admit: (volumes: StoredCopy[]) => void): Promise<{ warnings: string[] }> {
+    const { directory, reserveBytes } = this.#options;
+    const channel = new Channel(stream);
+    const aborted = new AbortController();
+    const work = new Work(directory, { reserveBytes, signal: aborted.signal });
+    const abort = (): void => {
+      const reason = new OrionError('CONFLICT', 'the transfer was superseded');
+      aborted.abort(reason);
+      channel.close(reason);
+    };
+    try {
+      const { volumes } = await channel.receive('hello');
+      const uids = volumes.map(({ uid }) => uid);
+      if (new Set(uids).size < uids.length) throw new OrionError('MALFORMED', 'a volume is offered twice');
+      const check = (): void => {
+        aborted.signal.throwIfAborted();
+        admit(volumes.map(({ name, uid, epoch }) => ({ name, uid, epoch })));
+      };
+      check();
+      await this.#access.write(uids, { isUrgent: true, abort }, () => {
+        check();
+        const [shelf, access, journal] = [this.#shelf, this.#access, this.#shelf.newJournal()];
+        return receiveGroup(volumes, { directory, channel, journal, work, shelf, access, admit: check });
+      });
+    } catch (error) {
+      await channel.finish({ kind: 'refused', reason: messageOf(error) });
+      throw error;
+    }
+    await channel.finish({ kind: 'done', warnings: work.warnings });
+    return { warnings: work.warnings };
+  }
+
+  /** H2. Pushes that would change these copies are refused until `release`. Throws NOT_FOUND. */
+  async pin(uids: readonly string[]): Promise<{ copies: OpenCopy[]; release: () => void }> {
+    while (!this.#shelf.isSettled(uids)) await this.#shelf.settle(uids);
+    if (uids.some((uid) => this.#leaving.has(uid)))
+      throw new OrionError('NOT_FOUND', 'the copy is being removed');
+    return { copies: uids.map((uid) => this.#whole(uid)), release: this.#access.pin(uids) };
+  }
+
+  /** Lets `use` move `data` away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
+  take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
+    return this.#leave(uid, async () => {
+      await this.#shelf.settle([uid]);
+      await use(this.#whole(uid));
+      await this.#shelf.remove(uid);
+    });
+  }
+
+  /** Moves in the directory of a former owner. It is whole after the next push, which sends only the differences. */
+  adopt({ name, uid, epoch }: StoredCopy, data: string): Promise<void> {
+    return this.#leave(uid, async () => {
+      await this.#shelf.settle([uid]);
+      await this.#shelf.remove(uid);
+      // Its services may have left unwritten pages, and a commit syncs only what it changes.
+      await requireTool('sync', ['-f', data]);
+      this.#shelf.save({ name, uid, epoch });
+      const files = filesOf(this.#options.directory, uid);
+      fs.renameSync(data, files.data);
+      syncDirectory(files.home);
+      syncDirectory(dirname(data));
+    });
+  }
+
+  discard(uid: string): Promise<void> {
+    return this.#leave(uid, async () => {
+      // It must work on a full disk, too.
+      await this.#shelf.settle([uid]).catch(() => {});
+      await this.#shelf.remove(uid);
+    });
+  }
+
+  /**
+   * Reads a copy, and describes its damage if it has any. It is then not listed until the next push has repaired it. Pushes go on
+   * meanwhile, and wait only while the files that differed are read again.
+   */
+  async verify(
+    uid: string,
+    { signal, bytesPerSecond = Infinity }: { signal?: AbortSignal | undefined; bytesPerSecond?: number } = {},
+  ): Promise<string | undefined> {
+    const { data, index } = filesOf(this.#options.directory, uid);
+    const work = new Work(this.#options.directory, { signal });
+    const key = this.#shelf.records.get(uid)?.whole?.key;
+    if (key === undefined) return undefined;
+    const limit = rateLimit(bytesPerSecond, signal);
+    const suspects = await findDifferences({ data, index, key, only: undefined, limit, work }).catch(
+      () => undefined,
+    );
+    signal?.throwIfAborted();
+    const isComplete = suspects !== undefined && suspects.length < copierLimits.suspectsMax;
+    return this.#access.write([uid], { isUrgent: false }, async () => {
+      await this.#shelf.settle([uid]);
+      const whole = this.#shelf.records.get(uid)?.whole;
+      if (whole === undefined) return undefined;
+      try {
+        if ((await summarize(index, work)).digest !== whole.digest) throw new Damage('its index is damaged');
+        if (suspects?.length === 0) return undefined;
+        const only = isComplete ? new Set(suspects) : undefined;
+        const [path] = await findDifferences({
+          data,
+          index,
+          key: whole.key,
+          only,
+          limit: rateLimit(Infinity),
+          work,
+        });
+        if (path !== undefined) throw new Damage(`${shown(path)} differs from what was received`);
+        return undefined;
+      } catch (error) {
+        if (!(error instanceof Damage)) throw error;
+        this.#shelf.markDamaged(uid);
+        return error.message;
+      }
+    });
+  }
+
+  /** Aborts all transfers, and saves the times of unchanged copies. */
+  close(): Promise<void> {
+    const { directory } = this.#options;
+    return this.#access.write([...this.#shelf.records.keys()], { isUrgent: true }, async () => {
+      for (const record of this.#shelf.records.values()) {
+        const isSaved =
+          readRecord(directory, record.uid)?.whole?.generation.time === record.whole?.generation.time;
+        if (!isSaved && this.#shelf.isSettled([record.uid])) this.#shelf.save(record);
+      }
+    });
+  }
+
+  #whole(uid: string): OpenCopy {
+    const copy = this.list().find((listed) => listed.uid === uid);
+    if (copy === undefined) throw new OrionError('NOT_FOUND', 'this node has no whole copy of the volume');
+    return { ...copy, data: filesOf(this.#options.directory, uid).data };
+  }
+
+  #leave(uid: string, task: () => Promise<void>): Promise<void> {
+    return this.#access.write([uid], { isUrgent: true }, async () => {
+      this.#leaving.add(uid);
+      try {
+        await this.#access.released(uid);
+        await task();
+      } finally {
+        this.#leaving.delete(uid);
+      }
+    });
+  }
+}

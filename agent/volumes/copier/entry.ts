@@ -1,0 +1,111 @@
+// One name in a directory tree, and its binary form.
+//
+// A path has one character for each byte (latin1), since names need not be UTF-8. Each name is preceded by NUL, and the root is the
+// empty string. Paths thus sort in the order of a depth-first walk, and two trees are compared by merging two sorted streams.
+
+import { present } from '../../../src/lib/assert.ts';
+
+export const separator = '\0';
+
+/** `link` is a further name of a file that comes earlier. */
+const kinds = ['directory', 'file', 'symlink', 'link', 'fifo'] as const;
+
+export interface Entry {
+  readonly path: string;
+  readonly kind: (typeof kinds)[number];
+  readonly mode: number;
+  readonly uid: number;
+  readonly gid: number;
+  /** Node sets no finer times. */
+  readonly mtimeUs: number;
+  readonly size: number;
+  /** The text of a symlink, or the path of a link's file. */
+  readonly target: string;
+  /** With `ctimeNs`, shows the owner whether the entry has changed. Neither is part of a generation. */
+  readonly inode: bigint;
+  readonly ctimeNs: bigint;
+  /** In the form of attributes.ts. */
+  attributes: string;
+  /** Of each block. Empty while a file is not read yet. */
+  hashes: Buffer;
+}
+
+export const noBytes: Buffer = Buffer.alloc(0);
+
+export const isUnread = (entry: Entry): boolean => entry.size > 0 && entry.hashes.length === 0;
+
+export const parentOf = (path: string): string => path.slice(0, Math.max(0, path.lastIndexOf(separator)));
+
+export const isBelow = (path: string, directory: string): boolean =>
+  path[directory.length] === separator && path.startsWith(directory);
+
+/** From a path in a volume as users write it. */
+export const pathFrom = (text: string): string =>
+  Buffer.from(text)
+    .toString('latin1')
+    .split('/')
+    .filter((name) => name !== '' && name !== '.')
+    .map((name) => separator + name)
+    .join('');
+
+/** For messages. */
+export const shown = (path: string): string =>
+  JSON.stringify(Buffer.from(path.slice(1).replaceAll(separator, '/') || '.', 'latin1').toString());
+
+const hasSameStatus = (a: Entry, b: Entry): boolean =>
+  a.kind === b.kind &&
+  a.mode === b.mode &&
+  a.uid === b.uid &&
+  a.gid === b.gid &&
+  a.mtimeUs === b.mtimeUs &&
+  a.size === b.size &&
+  a.target === b.target;
+
+export const hasSameMetadata = (a: Entry, b: Entry): boolean =>
+  hasSameStatus(a, b) && a.attributes === b.attributes;
+
+export const hasSameStamp = (a: Entry, b: Entry): boolean =>
+  a.inode === b.inode && a.ctimeNs === b.ctimeNs && hasSameStatus(a, b);
+
+/** The inode and ctime, with which the binary form begins. */
+export const stampBytes = 16;
+const fixedBytes = 55;
+
+export function encodeEntry(entry: Entry): Buffer {
+  const text = entry.path + entry.target + entry.attributes;
+  const bytes = Buffer.allocUnsafe(fixedBytes + text.length + entry.hashes.length);
+  bytes.writeBigUInt64LE(BigInt.asUintN(64, entry.inode), 0);
+  bytes.writeBigInt64LE(entry.ctimeNs, 8);
+  bytes.writeUInt8(kinds.indexOf(entry.kind), 16);
+  bytes.writeUInt16LE(entry.mode, 17);
+  bytes.writeUInt32LE(entry.uid, 19);
+  bytes.writeUInt32LE(entry.gid, 23);
+  bytes.writeDoubleLE(entry.mtimeUs, 27);
+  bytes.writeDoubleLE(entry.size, 35);
+  bytes.writeUInt32LE(entry.path.length, 43);
+  bytes.writeUInt32LE(entry.target.length, 47);
+  bytes.writeUInt32LE(entry.attributes.length, 51);
+  bytes.write(text, fixedBytes, 'latin1');
+  entry.hashes.copy(bytes, fixedBytes + text.length);
+  return bytes;
+}
+
+export function decodeEntry(bytes: Buffer): Entry {
+  const pathEnd = fixedBytes + bytes.readUInt32LE(43);
+  const targetEnd = pathEnd + bytes.readUInt32LE(47);
+  const textEnd = targetEnd + bytes.readUInt32LE(51);
+  return {
+    path: bytes.toString('latin1', fixedBytes, pathEnd),
+    kind: present(kinds[bytes.readUInt8(16)], 'an entry has a known kind'),
+    mode: bytes.readUInt16LE(17),
+    uid: bytes.readUInt32LE(19),
+    gid: bytes.readUInt32LE(23),
+    mtimeUs: bytes.readDoubleLE(27),
+    size: bytes.readDoubleLE(35),
+    target: bytes.toString('latin1', pathEnd, targetEnd),
+    inode: bytes.readBigUInt64LE(0),
+    ctimeNs: bytes.readBigInt64LE(8),
+    attributes: bytes.toString('latin1', targetEnd, textEnd),
+    hashes: bytes.subarray(textEnd),
+  };
+}

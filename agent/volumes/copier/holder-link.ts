@@ -1,0 +1,121 @@
+// The owner's side of the connection to one holder. A failure ends only this link: its methods then do nothing.
+
+import * as fs from 'node:fs';
+import { dirname } from 'node:path';
+import type { Duplex } from 'node:stream';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import type { Destination } from './capture.ts';
+import { encodeChange } from './changes.ts';
+import { Channel, type MessageOf, type Offer } from './channel.ts';
+import { writeFrames } from './frames.ts';
+import { rateLimit, type Work } from './work.ts';
+
+export interface Holder {
+  readonly node: string;
+  connect(): Promise<Duplex>;
+}
+
+/** What a holder has of one volume. */
+interface Holding {
+  readonly base: NonNullable<Destination['base']>;
+  readonly generation: Generation | undefined;
+  sentBytes: number;
+}
+
+export interface LinkOptions {
+  readonly bytesPerSecond: number;
+  readonly work: Work;
+  readonly onFailure: () => void;
+}
+
+export class HolderLink {
+  readonly node: string;
+  /** By uid. */
+  readonly holdings = new Map<string, Holding>();
+  error: string | undefined;
+  readonly #holder: Holder;
+  readonly #options: LinkOptions;
+  readonly #closed = new AbortController();
+  readonly #limit: (bytes: number) => Promise<void>;
+  #channel: Channel | undefined;
+  #done: Promise<void> | undefined;
+
+  constructor(holder: Holder, options: LinkOptions) {
+    this.node = holder.node;
+    this.#holder = holder;
+    this.#options = options;
+    this.#limit = rateLimit(options.bytesPerSecond, this.#closed.signal);
+  }
+
+  /** `own` is the file of the owner's index, and `theirs` the place for the holder's if that differs. */
+  async open(volumes: readonly { offer: Offer; own: string; theirs: string }[]): Promise<void> {
+    try {
+      this.#channel = new Channel(await this.#holder.connect());
+      if (this.#closed.signal.aborted) this.#channel.close();
+    } catch (error) {
+      this.#fail(error);
+    }
+    await this.#try(async (channel) => {
+      await channel.send({ kind: 'hello', volumes: volumes.map(({ offer }) => offer) });
+      for (const { offer, own, theirs } of volumes) {
+        const { digest, generation } = await channel.receive('base');
+        const file = digest === offer.digest ? own : theirs;
+        if (file === theirs) {
+          fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
+          await writeFrames(file, this.#options.work, (add) => channel.receiveData(add));
+        }
+        this.holdings.set(offer.uid, { base: { file, digest }, generation, sentBytes: 0 });
+      }
+    });
+    // Waiting from now on, it notices a refusal or a silent holder at once.
+    this.#done = this.#try(async (channel) => {
+      for (const warning of (await channel.receive('done')).warnings)
+        this.#options.work.warn(`${this.node}: ${warning}`);
+    });
+  }
+
+  destinationOf(uid: string): Destination | undefined {
+    const holding = this.holdings.get(uid);
+    if (holding === undefined || this.error !== undefined) return undefined;
+    return {
+      base: holding.base,
+      take: async (pass) => {
+        let isBegun = false;
+        const summary = await pass((change) =>
+          this.#try(async (channel) => {
+            const body = encodeChange(change);
+            if (!isBegun) await channel.send({ kind: 'pass', uid });
+            isBegun = true;
+            holding.sentBytes += body.length;
+            await this.#limit(body.length);
+            await channel.sendData(body);
+          }),
+        );
+        if (isBegun) await this.#try((channel) => channel.send({ kind: 'end', digest: summary.digest }));
+        return summary;
+      },
+    };
+  }
+
+  async commit(volumes: MessageOf<'commit'>['volumes']): Promise<void> {
+    await this.#try((channel) => channel.send({ kind: 'commit', volumes }));
+    await this.#done;
+  }
+
+  close(): void {
+    this.#closed.abort();
+    this.#channel?.close();
+  }
+
+  async #try(step: (channel: Channel) => Promise<void>): Promise<void> {
+    if (this.#channel === undefined || this.error !== undefined) return;
+    await step(this.#channel).catch((error: unknown) => this.#fail(error));
+  }
+
+  #fail(error: unknown): void {
+    this.error ??= messageOf(error);
+    this.close();
+    this.#options.onFailure();
+  }
+}

@@ -1,0 +1,76 @@
+// An index: the entries of a tree in the order of their paths, in a file. It is only ever streamed, so memory does not grow with the tree.
+// Its digest covers all that a copy must reproduce. Trees with equal digests under one key are equal.
+
+import { createHash } from 'node:crypto';
+import { decodeEntry, encodeEntry, type Entry, stampBytes } from './entry.ts';
+import { readFrames, writeFrames } from './frames.ts';
+import type { Work } from './work.ts';
+
+export interface Summary {
+  readonly digest: string;
+  /** Of its files. */
+  readonly sizeBytes: number;
+}
+
+/** Without `path`, it only computes the summary. */
+export async function writeIndex(
+  path: string | undefined,
+  work: Work,
+  fill: (add: (entry: Entry) => void) => Promise<void>,
+): Promise<Summary> {
+  const hash = createHash('sha256');
+  let sizeBytes = 0;
+  const write = (addFrame?: (body: Buffer) => void): Promise<void> =>
+    fill((entry) => {
+      const body = encodeEntry(entry);
+      hash.update(body.subarray(stampBytes));
+      sizeBytes += entry.size;
+      addFrame?.(body);
+    });
+  await (path === undefined ? write() : writeFrames(path, work, write));
+  return { digest: hash.digest('hex'), sizeBytes };
+}
+
+export const summarize = (path: string, work: Work): Promise<Summary> =>
+  writeIndex(undefined, work, async (add) => {
+    for (const body of readFrames(path)) {
+      add(decodeEntry(body));
+      if (work.isDue) await work.breathe();
+    }
+  });
+
+/** Reads an index once, in order. Must be closed. */
+export class IndexReader {
+  readonly #frames: Generator<Buffer, void> | undefined;
+  #next: Entry | undefined;
+
+  /** Without `path`, the index is empty. */
+  constructor(path: string | undefined) {
+    this.#frames = path === undefined ? undefined : readFrames(path);
+  }
+
+  /** Takes the next entry if it comes before `path`. Every entry comes before `undefined`. */
+  takeBefore(path: string | undefined): Entry | undefined {
+    const next = this.peek();
+    if (next === undefined || (path !== undefined && next.path >= path)) return undefined;
+    this.#next = undefined;
+    return next;
+  }
+
+  /** Takes the entry of `path`, and drops those before it. */
+  take(path: string): Entry | undefined {
+    while (this.takeBefore(path) !== undefined);
+    return this.peek()?.path === path ? this.takeBefore(undefined) : undefined;
+  }
+
+  close(): void {
+    this.#frames?.return();
+  }
+
+  peek(): Entry | undefined {
+    if (this.#next !== undefined) return this.#next;
+    const frame = this.#frames?.next();
+    if (frame?.done === false) this.#next = decodeEntry(frame.value);
+    return this.#next;
+  }
+}

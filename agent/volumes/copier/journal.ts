@@ -1,0 +1,125 @@
+// The files of a holder, and the journal that updates the copies of a group atomically.
+//
+//   UID/copy.json            the record; with `whole` if the copy is a whole generation
+//   UID/index, UID/data/     the index and the files
+//   .journal.ID/UID.N        the changes of pass N
+//   .journal.ID/UID.index    the index after all passes
+//   .journal.ID/commit.json  the new records
+//
+// J1. No whole copy changes before commit.json is durable, which is after all other files of the journal. From then on the journal is
+//     applied, again after a crash, before anything reads its copies.
+// J2. A pass is removed once it is durably applied, so that it is never applied on top of a later one.
+
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { z } from 'zod';
+import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
+import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { removeAll, syncDirectory } from '../directories.ts';
+import { dataName } from '../paths.ts';
+import { applyPass } from './applier.ts';
+import { decodeChange } from './changes.ts';
+import { keySchema } from './channel.ts';
+import { readFrames, syncFile } from './frames.ts';
+import { Damage, Work } from './work.ts';
+
+const recordSchema = volumeEpochSchema.extend({
+  whole: z.object({ generation: generationSchema, key: keySchema, digest: z.string() }).optional(),
+});
+
+const commitSchema = z.array(z.object({ record: recordSchema, passes: z.int() }));
+
+export type CopyRecord = z.infer<typeof recordSchema>;
+export type Commit = z.infer<typeof commitSchema>;
+
+export const journalPrefix = '.journal.';
+
+export function filesOf(
+  directory: string,
+  uid: string,
+): Record<'home' | 'record' | 'index' | 'data', string> {
+  const home = join(directory, uid);
+  return { home, record: join(home, 'copy.json'), index: join(home, 'index'), data: join(home, dataName) };
+}
+
+export const readRecord = (directory: string, uid: string): CopyRecord | undefined =>
+  readWhole(filesOf(directory, uid).record, recordSchema);
+
+export const writeRecord = (directory: string, record: CopyRecord): void =>
+  writeWhole(filesOf(directory, record.uid).record, record);
+
+export class Journal {
+  readonly path: string;
+
+  constructor(path: string) {
+    this.path = path;
+  }
+
+  create(): void {
+    fs.mkdirSync(this.path, { recursive: true, mode: 0o700 });
+  }
+
+  passFile(uid: string, pass: number): string {
+    return join(this.path, `${uid}.${pass}`);
+  }
+
+  indexFile(uid: string): string {
+    return join(this.path, `${uid}.index`);
+  }
+
+  async sync(): Promise<void> {
+    this.create();
+    for (const name of fs.readdirSync(this.path)) await syncFile(join(this.path, name));
+    await syncFile(this.path);
+    await syncFile(dirname(this.path));
+  }
+
+  /** J1. Follows {@link sync}. */
+  commit(commit: Commit): void {
+    writeWhole(join(this.path, 'commit.json'), commit);
+  }
+
+  readCommit(): Commit | undefined {
+    return readWhole(join(this.path, 'commit.json'), commitSchema);
+  }
+
+  /** Returns the records. A copy that turns out to be damaged is no longer whole. Can be called again if it fails. */
+  async apply(commit: Commit, warn: (message: string) => void): Promise<CopyRecord[]> {
+    const directory = dirname(this.path);
+    const work = new Work(directory, {});
+    const records: CopyRecord[] = [];
+    for (const { record, passes } of commit) {
+      const { data, index } = filesOf(directory, record.uid);
+      // It was discarded meanwhile.
+      if (!fs.existsSync(data)) continue;
+      let applied = record;
+      try {
+        for (let pass = 0; pass < passes; pass++) await this.#applyPass(record.uid, pass, work);
+        if (fs.existsSync(this.indexFile(record.uid))) fs.renameSync(this.indexFile(record.uid), index);
+      } catch (error) {
+        if (!(error instanceof Damage)) throw error;
+        work.warn(error.message);
+        applied = { ...record, whole: undefined };
+      }
+      writeRecord(directory, applied);
+      records.push(applied);
+    }
+    // First, since rm might remove a pass that has failed before it.
+    fs.rmSync(join(this.path, 'commit.json'), { force: true });
+    syncDirectory(this.path);
+    await removeAll(this.path);
+    work.warnings.forEach(warn);
+    return records;
+  }
+
+  async #applyPass(uid: string, pass: number, work: Work): Promise<void> {
+    const file = this.passFile(uid, pass);
+    if (!fs.existsSync(file)) return;
+    await applyPass(filesOf(dirname(this.path), uid).data, work, async (apply) => {
+      for (const body of readFrames(file)) await apply(decodeChange(body));
+    });
+    fs.unlinkSync(file);
+    await syncFile(this.path);
+  }
+}

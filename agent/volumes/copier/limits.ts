@@ -1,0 +1,44 @@
+// The bounds of the copy engine.
+
+import { KiB, MiB } from '../../../src/lib/limits.ts';
+
+export const copierLimits = {
+  /** The unit of hashing and transfer. Part of the index format. */
+  blockBytes: 64 * KiB,
+  /** The hashes of a file are in one frame, and in memory: 256 KiB for each GiB. */
+  fileBytesMax: 1_024 * 1_024 * MiB,
+  frameBytesMax: 272 * MiB,
+  pathBytesMax: 32 * KiB,
+  /** Each level takes a file descriptor. */
+  depthMax: 256,
+  volumesMax: 256,
+  /** The entries that a scan keeps in memory. */
+  batchEntries: 1_024,
+  /** The files of one call of getfattr. */
+  attributeFilesMax: 256,
+  /** How long synchronous work keeps the event loop. */
+  sliceMs: 10,
+  /** A younger time stamp proves nothing: clocks are coarse, and a write sets it before it copies its data. */
+  settleMs: 2_000,
+  /** Drafts repeat while they shrink and send more than `draftBytesMin`, so that little is left for the pause. */
+  draftsMax: 5,
+  draftBytesMin: 32 * MiB,
+  /** With more changed files, one sync of the file system is cheaper than one for each. */
+  fileSyncsMax: 128,
+  /** The default reserve is the smaller of these. */
+  reserveBytes: 1_024 * MiB,
+  reserveShare: 0.1,
+  /** How much is written between two checks of the free space. */
+  reserveStepBytes: MiB,
+  warningsMax: 8,
+  pingMs: 5_000,
+  silenceMs: 60_000,
+  /** How long a holder that still answers may accept no data. */
+  stallMs: 300_000,
+  /** How long a holder waits for the owner to read its last message. */
+  lingerMs: 5_000,
+  /** How often a holder saves the time of an unchanged copy. */
+  saveTimeMs: 3_600_000,
+  /** With more differences, a verification reads the whole copy again. */
+  suspectsMax: 10_000,
+} as const;

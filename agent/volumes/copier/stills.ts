@@ -1,0 +1,140 @@
+// The three ways to preserve a paused volume, so that its changes can be sent after the pause. All write only to the scratch directory.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
+import { decodeChange, encodeChange } from './changes.ts';
+import { decodeEntry, encodeEntry, type Entry, isUnread, shown } from './entry.ts';
+import { readFrames, writeFrames } from './frames.ts';
+import type { Summary } from './index-file.ts';
+import { inputOf, type PassOptions, runPass } from './pass.ts';
+import { type Scan, scanEntries } from './scan.ts';
+import { createSnapshot, dropSnapshot, isSubvolume } from './subvolumes.ts';
+import { handlePath, Tree } from './tree.ts';
+import type { Work } from './work.ts';
+
+export type StillMethod = Exclude<CopyMethod, 'quiet'>;
+
+export interface StillOptions extends Omit<PassOptions, 'targets'> {
+  readonly data: string;
+  readonly scan: Omit<Scan, 'tree'>;
+  /** A path in the scratch directory that does not exist yet. */
+  readonly place: string;
+}
+
+/** Runs after the pause. Each target must have the previous index. */
+export type Delivery = (targets: PassOptions['targets']) => Promise<Summary>;
+
+/** The file system has refused a snapshot or a reflink, as btrfs does for files without copy-on-write. */
+export class CloneRefused extends Error {}
+
+export const stills: Record<StillMethod, (options: StillOptions) => Promise<Delivery>> = {
+  snapshot: takeSnapshot,
+  reflink: cloneChangedFiles,
+  pause: spoolChangedBlocks,
+};
+
+/** The cheapest method that the file system of `directories` and `scratch` has. */
+export async function chooseStill(
+  directories: readonly string[],
+  scratch: string,
+  work: Work,
+): Promise<StillMethod> {
+  if (!hasReflinks(scratch)) return 'pause';
+  if (!directories.every(isSubvolume)) return 'reflink';
+  // A snapshot would show them as empty directories.
+  for (const directory of directories) if (await hasMounts(directory, work)) return 'reflink';
+  return 'snapshot';
+}
+
+function hasReflinks(scratch: string): boolean {
+  const probe = join(scratch, 'probe');
+  fs.writeFileSync(probe, 'probe');
+  try {
+    fs.copyFileSync(probe, `${probe}.clone`, fs.constants.COPYFILE_FICLONE_FORCE);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+const hasMounts = (directory: string, work: Work): Promise<boolean> =>
+  Tree.with(directory, async (tree) => {
+    for (const _ of tree.walk(new Set(), work)) if (work.isDue) await work.breathe();
+    return tree.hasMounts;
+  });
+
+/** A snapshot keeps inode numbers and times, so the previous index applies to it. */
+async function takeSnapshot(options: StillOptions): Promise<Delivery> {
+  const { data, place, scan } = options;
+  await createSnapshot(data, place).catch((error: unknown) => {
+    throw new CloneRefused(messageOf(error));
+  });
+  return (targets) =>
+    Tree.with(place, (tree) => runPass(inputOf({ ...scan, tree }), { ...options, targets })).finally(() =>
+      dropSnapshot(place),
+    );
+}
+
+async function cloneChangedFiles(options: StillOptions): Promise<Delivery> {
+  const { data, place, scan, work } = options;
+  const listing = join(place, 'entries');
+  let [cloned, opened] = [0, 0];
+  fs.mkdirSync(place);
+  await Tree.with(data, (tree) =>
+    writeFrames(listing, work, async (add) => {
+      for await (const batch of scanEntries({ ...scan, tree })) {
+        for (const entry of batch) {
+          if (isUnread(entry)) clone(tree, entry, join(place, String(cloned++)));
+          add(encodeEntry(entry));
+          if (work.isDue) await work.breathe();
+        }
+      }
+    }),
+  );
+  function* batches(): Generator<Entry[]> {
+    for (const body of readFrames(listing)) yield [decodeEntry(body)];
+  }
+  // The pass opens exactly the unread files, in order.
+  const open = (): number => fs.openSync(join(place, String(opened++)), 'r');
+  return (targets) => runPass({ batches: batches(), open }, { ...options, targets });
+}
+
+function clone(tree: Tree, { path }: Entry, to: string): void {
+  const file = openPaused(tree, path);
+  try {
+    fs.copyFileSync(handlePath(file), to, fs.constants.COPYFILE_FICLONE_FORCE);
+  } catch (error) {
+    throw new CloneRefused(messageOf(error));
+  } finally {
+    fs.closeSync(file);
+  }
+}
+
+async function spoolChangedBlocks(options: StillOptions): Promise<Delivery> {
+  const { data, place, scan, work } = options;
+  const summary = await Tree.with(data, (tree) =>
+    writeFrames(place, work, (add) =>
+      runPass(
+        { batches: scanEntries({ ...scan, tree }), open: ({ path }) => openPaused(tree, path) },
+        { ...options, targets: [{ base: scan.previous?.file, send: (change) => add(encodeChange(change)) }] },
+      ),
+    ),
+  );
+  return async (targets) => {
+    for (const body of readFrames(place)) {
+      for (const target of targets) await target.send(decodeChange(body));
+      await work.breathe();
+    }
+    return summary;
+  };
+}
+
+function openPaused(tree: Tree, path: string): number {
+  const file = tree.openFile(path);
+  if (file !== undefined) return file;
+  throw new Error(
+    `${shown(path)} vanished while the services were paused: another program writes to the volume`,
+  );
+}

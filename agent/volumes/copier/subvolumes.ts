@@ -1,0 +1,31 @@
+// btrfs subvolumes, which can be snapshotted. Without root or btrfs-progs, a volume is a plain directory. rm removes both.
+
+import * as fs from 'node:fs';
+import { dirname } from 'node:path';
+import { requireTool, runTool } from './tools.ts';
+
+const btrfsType = 0x9123683e;
+const subvolumeInode = 256;
+
+const isOnBtrfs = (path: string): boolean =>
+  process.getuid?.() === 0 && fs.statfsSync(path).type >>> 0 === btrfsType;
+
+export const isSubvolume = (path: string): boolean =>
+  isOnBtrfs(path) && fs.statSync(path).ino === subvolumeInode;
+
+/** Creates the directory for the files of a volume. */
+export async function createDataDirectory(path: string): Promise<void> {
+  const created = isOnBtrfs(dirname(path))
+    ? await runTool('btrfs', ['subvolume', 'create', path])
+    : undefined;
+  if (created === undefined || created.error !== undefined) fs.mkdirSync(path, 0o755);
+}
+
+/** It is writable, so that rm can remove one that a crash has left. */
+export const createSnapshot = (from: string, to: string): Promise<void> =>
+  requireTool('btrfs', ['subvolume', 'snapshot', from, to]);
+
+/** Much faster than rm, which does the work if this fails. */
+export async function dropSnapshot(path: string): Promise<void> {
+  if (fs.existsSync(path)) await runTool('btrfs', ['subvolume', 'delete', path]);
+}

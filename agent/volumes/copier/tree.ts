@@ -1,0 +1,197 @@
+// Access to a directory tree that a service may change at any moment.
+//
+// T1. No symbolic link below the root is followed. Each directory is opened relative to its open parent. Node has no openat, so paths
+//     lead through /proc/self/fd.
+// T2. Only regular files are opened for reading, since opening a FIFO blocks, and opening a device can have effects.
+
+import * as fs from 'node:fs';
+import { OrionError } from '../../../src/lib/errors.ts';
+import { isErrno } from '../../files.ts';
+import { type Entry, isBelow, noBytes, parentOf, separator, shown } from './entry.ts';
+import { copierLimits } from './limits.ts';
+import type { Work } from './work.ts';
+
+const { O_DIRECTORY, O_NOFOLLOW, S_IFMT, S_IFDIR, S_IFREG, S_IFLNK, S_IFIFO, S_IFSOCK } = fs.constants;
+
+/** O_PATH, which Node does not name: a handle that only identifies a file. */
+const pathOnly = 0o10000000;
+
+const kindsByType = new Map<number, Entry['kind']>([
+  [S_IFDIR, 'directory'],
+  [S_IFREG, 'file'],
+  [S_IFLNK, 'symlink'],
+  [S_IFIFO, 'fifo'],
+]);
+
+export const handlePath = (handle: number): string => `/proc/self/fd/${handle}`;
+
+export class Tree {
+  readonly #root: string;
+  readonly #rootHandle: number;
+  /** The directories that lead to the last path. */
+  readonly #open: { readonly path: string; readonly handle: number }[] = [];
+  /** Whether a walk has met another file system, or a nested subvolume. */
+  hasMounts = false;
+
+  private constructor(root: string) {
+    if (process.platform !== 'linux') throw new OrionError('INVALID', 'copies of volumes need Linux');
+    this.#root = root;
+    this.#rootHandle = fs.openSync(root, pathOnly | O_DIRECTORY);
+  }
+
+  static async with<T>(root: string, use: (tree: Tree) => Promise<T>): Promise<T> {
+    const tree = new Tree(root);
+    try {
+      return await use(tree);
+    } finally {
+      for (const { handle } of tree.#open) fs.closeSync(handle);
+      fs.closeSync(tree.#rootHandle);
+    }
+  }
+
+  /** T1. A name of `path` for calls that do not follow its last part. Valid until the next call. */
+  at(path: string): Buffer {
+    const name = path === '' ? '.' : path.slice(path.lastIndexOf(separator) + 1);
+    return Buffer.from(`${handlePath(this.#enter(parentOf(path)))}/${name}`, 'latin1');
+  }
+
+  /** A handle that the caller closes. Undefined if `path` is gone. */
+  handleOf(path: string): number | undefined {
+    return this.#unlessGone(path, () => fs.openSync(this.at(path), pathOnly | O_NOFOLLOW));
+  }
+
+  /** T2. Undefined if `path` is no file any more. */
+  openFile(path: string): number | undefined {
+    const handle = this.handleOf(path);
+    if (handle === undefined) return undefined;
+    try {
+      if (!fs.fstatSync(handle).isFile()) return undefined;
+      return this.#unlessGone(path, () => fs.openSync(handlePath(handle), 'r'));
+    } finally {
+      fs.closeSync(handle);
+    }
+  }
+
+  /** In descending order. */
+  namesIn(path: string): string[] {
+    const names = this.#unlessGone(path, () => fs.readdirSync(handlePath(this.#enter(path)), 'latin1'));
+    return (names ?? []).sort((a, b) => (a < b ? 1 : -1));
+  }
+
+  /** All entries in the order of their paths, without attributes and hashes. Sockets are left out: they mean nothing without their process. */
+  *walk(excluded: ReadonlySet<string>, work: Work): Generator<Entry, void> {
+    const device = fs.fstatSync(this.#rootHandle, { bigint: true }).dev;
+    const links = new HardLinks();
+    const levels: { readonly path: string; readonly names: string[] }[] = [];
+    for (let path: string | undefined = ''; path !== undefined; path = nextPath(levels)) {
+      if (path !== '' && excluded.has(path)) continue;
+      const found = this.#inspect(path);
+      if (found === undefined) continue;
+      const { stats, target } = found;
+      if (stats.dev !== device) this.hasMounts = true;
+      const type = Number(stats.mode) & S_IFMT;
+      const kind = kindsByType.get(type);
+      if (kind === undefined) {
+        if (type !== S_IFSOCK) work.warn(`the device file ${shown(path)} is not copied`);
+        continue;
+      }
+      if (levels.length > copierLimits.depthMax || path.length > copierLimits.pathBytesMax)
+        throw new OrionError('TOO_LARGE', `${shown(path.slice(0, 200))}… is nested too deeply; exclude it`);
+      const first = kind === 'file' ? links.firstPathOf(path, stats) : undefined;
+      yield first === undefined ? entryOf(path, kind, stats, target) : linkEntry(path, first);
+      if (kind === 'directory') levels.push({ path, names: this.namesIn(path) });
+    }
+  }
+
+  #inspect(path: string): { readonly stats: fs.BigIntStats; readonly target: string } | undefined {
+    return this.#unlessGone(path, () => {
+      const name = this.at(path);
+      const stats = fs.lstatSync(name, { bigint: true });
+      const isSymlink = (Number(stats.mode) & S_IFMT) === S_IFLNK;
+      return { stats, target: isSymlink ? fs.readlinkSync(name, 'latin1') : '' };
+    });
+  }
+
+  #enter(directory: string): number {
+    for (;;) {
+      const { path, handle } = this.#open.at(-1) ?? { path: '', handle: this.#rootHandle };
+      if (path === directory) return handle;
+      if (isBelow(directory, path)) {
+        const end = directory.indexOf(separator, path.length + 1);
+        const child = end === -1 ? directory : directory.slice(0, end);
+        const name = Buffer.from(`${handlePath(handle)}/${child.slice(path.length + 1)}`, 'latin1');
+        this.#open.push({ path: child, handle: fs.openSync(name, pathOnly | O_DIRECTORY | O_NOFOLLOW) });
+      } else {
+        this.#open.pop();
+        fs.closeSync(handle);
+      }
+    }
+  }
+
+  #unlessGone<T>(path: string, read: () => T): T | undefined {
+    try {
+      return read();
+    } catch (error) {
+      // EINVAL: it is no symlink any more.
+      if (isErrno(error, 'ENOENT', 'ENOTDIR', 'ELOOP', 'EINVAL')) return undefined;
+      if (!isErrno(error, 'EACCES')) throw error;
+      throw new OrionError(
+        'FORBIDDEN',
+        `the agent may not read ${shown(path)} in ${this.#root}; run it as root, or exclude that path`,
+      );
+    }
+  }
+}
+
+function nextPath(levels: { readonly path: string; readonly names: string[] }[]): string | undefined {
+  for (let level = levels.at(-1); level !== undefined; level = levels.at(-1)) {
+    const name = level.names.pop();
+    if (name !== undefined) return level.path + separator + name;
+    levels.pop();
+  }
+  return undefined;
+}
+
+/** Remembers a file with several names until all of them were seen. */
+class HardLinks {
+  readonly #files = new Map<bigint, { readonly path: string; left: number }>();
+
+  firstPathOf(path: string, { dev, ino, nlink }: fs.BigIntStats): string | undefined {
+    if (nlink < 2n) return undefined;
+    const id = (dev << 64n) + ino;
+    const file = this.#files.get(id);
+    if (file === undefined) this.#files.set(id, { path, left: Number(nlink) - 1 });
+    else if (--file.left === 0) this.#files.delete(id);
+    return file?.path;
+  }
+}
+
+const entryOf = (path: string, kind: Entry['kind'], stats: fs.BigIntStats, target: string): Entry => ({
+  path,
+  kind,
+  mode: Number(stats.mode) & 0o7777,
+  uid: Number(stats.uid),
+  gid: Number(stats.gid),
+  mtimeUs: Number(stats.mtimeNs / 1_000n),
+  size: kind === 'file' ? Number(stats.size) : 0,
+  target,
+  inode: BigInt.asUintN(64, stats.ino),
+  ctimeNs: stats.ctimeNs,
+  attributes: '',
+  hashes: noBytes,
+});
+
+const linkEntry = (path: string, target: string): Entry => ({
+  path,
+  kind: 'link',
+  mode: 0,
+  uid: 0,
+  gid: 0,
+  mtimeUs: 0,
+  size: 0,
+  target,
+  inode: 0n,
+  ctimeNs: 0n,
+  attributes: '',
+  hashes: noBytes,
+});

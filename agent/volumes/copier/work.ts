@@ -1,0 +1,105 @@
+// What the steps of one copy share: cancellation, a turn for the event loop, the disk reserve and warnings.
+//
+// The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool. So each loop calls `breathe`.
+
+import * as fs from 'node:fs';
+import { setImmediate, setTimeout } from 'node:timers/promises';
+import { OrionError } from '../../../src/lib/errors.ts';
+import { MiB } from '../../../src/lib/limits.ts';
+import { copierLimits } from './limits.ts';
+
+export interface CopyOptions {
+  readonly signal?: AbortSignal | undefined;
+  /** With the bytes read so far. A file that changes is read more than once. */
+  readonly onProgress?: ((doneBytes: number) => void) | undefined;
+  /** The free space that copies leave to the Raft log and the services. Default: 1 GiB, or 10 % of a smaller disk. */
+  readonly reserveBytes?: number | undefined;
+}
+
+/** A file of the engine, or a copy, is not as it was written. */
+export class Damage extends Error {}
+
+export class Work {
+  readonly #directory: string;
+  readonly #options: CopyOptions;
+  readonly #warnings = new Set<string>();
+  #sliceEndMs = 0;
+  #deadline: { readonly atMs: number; readonly error: Error } | undefined;
+  #readBytes = 0;
+  #grantedBytes = 0;
+
+  /** `directory` is on the file system that the work writes to. */
+  constructor(directory: string, options: CopyOptions) {
+    this.#directory = directory;
+    this.#options = options;
+  }
+
+  get warnings(): string[] {
+    return [...this.#warnings];
+  }
+
+  warn(message: string): void {
+    if (this.#warnings.size < copierLimits.warningsMax) this.#warnings.add(message);
+  }
+
+  /** Lets hot loops skip the cost of `await`. */
+  get isDue(): boolean {
+    return performance.now() >= this.#sliceEndMs;
+  }
+
+  /** Throws if the work must end. */
+  async breathe(): Promise<void> {
+    if (!this.isDue) return;
+    await setImmediate();
+    this.#options.signal?.throwIfAborted();
+    if (this.#deadline !== undefined && performance.now() > this.#deadline.atMs) throw this.#deadline.error;
+    this.#options.onProgress?.(this.#readBytes);
+    this.#sliceEndMs = performance.now() + copierLimits.sliceMs;
+  }
+
+  /** Makes `task` fail with `error` after `maxMs`. */
+  async within<T>(maxMs: number, error: Error, task: () => Promise<T>): Promise<T> {
+    this.#deadline = { atMs: performance.now() + maxMs, error };
+    try {
+      return await task();
+    } finally {
+      this.#deadline = undefined;
+    }
+  }
+
+  countRead(bytes: number): void {
+    this.#readBytes += bytes;
+  }
+
+  /** Called before each write. Throws DISK_FULL. */
+  claim(bytes: number): void {
+    if (bytes > this.#grantedBytes) {
+      this.#grantedBytes = Math.max(bytes, copierLimits.reserveStepBytes);
+      this.requireSpace(this.#grantedBytes);
+    }
+    this.#grantedBytes -= bytes;
+  }
+
+  /** Throws DISK_FULL unless `bytes` fit next to the reserve. */
+  requireSpace(bytes: number): void {
+    const { bavail, blocks, bsize } = fs.statfsSync(this.#directory);
+    const reserve =
+      this.#options.reserveBytes ??
+      Math.min(copierLimits.reserveBytes, blocks * bsize * copierLimits.reserveShare);
+    if (bavail * bsize - bytes >= reserve) return;
+    throw new OrionError(
+      'DISK_FULL',
+      `not enough space in ${this.#directory}: copies leave ${Math.ceil(reserve / MiB)} MiB free; free some space`,
+    );
+  }
+}
+
+/** Returns a function that waits until `bytes` more are within the rate. */
+export function rateLimit(bytesPerSecond: number, signal?: AbortSignal): (bytes: number) => Promise<void> {
+  let dueMs = 0;
+  return async (bytes) => {
+    const nowMs = performance.now();
+    dueMs = Math.max(dueMs, nowMs - copierLimits.sliceMs) + (bytes / bytesPerSecond) * 1_000;
+    if (dueMs - nowMs > copierLimits.sliceMs) await setTimeout(dueMs - nowMs, undefined, { signal });
+  };
+}
