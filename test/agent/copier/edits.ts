@@ -1,0 +1,124 @@
+// Random edits of a directory tree. They share a few names, so that they replace, link and nest each other's results.
+
+import { spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import fc from 'fast-check';
+import { isErrno } from '../../../agent/files.ts';
+import { isRoot, overwrite } from './rig.ts';
+
+/** One character for each byte. `a.b` and `a b` sort between `a` and `a/b`. */
+const names = ['a', 'a.b', 'a b', '-x\n\\*', '\xff\xfe', '\xc3\xa9'];
+
+const path = fc.array(fc.constantFrom(...names, 'a', 'a'), { minLength: 1, maxLength: 3 });
+const position = fc.constantFrom(0, 1, 65_535, 65_536, 65_537, 131_072, 200_000, 1_000_000);
+/** Picks one of the existing entries. */
+const pick = fc.nat(100);
+
+const edit = fc.oneof(
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant('create'), path, size: position, byte: fc.nat(2) }) },
+  { weight: 4, arbitrary: fc.record({ kind: fc.constant('write'), pick, position, size: position, byte: fc.nat(2) }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('truncate'), pick, size: position }) },
+  { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('link', 'rename'), pick, path }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('mkdir', 'symlink', 'fifo'), path }) },
+  { weight: 2, arbitrary: fc.record({ kind: fc.constant('remove'), pick }) },
+  fc.record({ kind: fc.constant('chmod'), pick, mode: fc.nat(0o7777) }),
+  fc.record({ kind: fc.constant('chown'), pick, id: fc.constantFrom(0, 999, 4_000_000_000) }),
+  fc.record({ kind: fc.constant('touch'), pick, seconds: fc.constantFrom(-86_400, 0, 1e9 + 0.999_999, 4e9) }),
+  {
+    weight: 3,
+    arbitrary: fc.record({
+      kind: fc.constant('run'),
+      pick,
+      command: fc.constantFrom(
+        ['setfattr', '-n', 'user.one', '-v', '0x00ff0a'],
+        ['setfattr', '-n', 'user.one', '-v', 'other'],
+        ['setfattr', '-n', String.raw`user.odd\075\012\377`],
+        ['setfattr', '-x', String.raw`user.odd\075\012\377`],
+        ['setfattr', '-x', 'user.one'],
+        ['setfacl', '-m', 'u:1234:rw'],
+        ['setfacl', '-d', '-m', 'g:77:rx'],
+        ['setfacl', '-b'],
+      ),
+    }),
+  },
+);
+
+export type Edit = typeof edit extends fc.Arbitrary<infer Value> ? Value : never;
+
+export const edits = (maxLength: number): fc.Arbitrary<Edit[]> => fc.array(edit, { maxLength, size: 'max' });
+
+const bytes = (text: string): Buffer => Buffer.from(text, 'latin1');
+
+function entriesBelow(directory: string): string[] {
+  return fs
+    .readdirSync(bytes(directory), 'latin1')
+    .toSorted()
+    .map((name) => `${directory}/${name}`)
+    .flatMap((entry) => (fs.lstatSync(bytes(entry)).isDirectory() ? [entry].concat(entriesBelow(entry)) : entry));
+}
+
+/** Removes whatever is in the way of `parts`. */
+function clear(root: string, parts: readonly string[]): Buffer {
+  let current = root;
+  for (const part of parts) {
+    if (fs.lstatSync(bytes(current), { throwIfNoEntry: false })?.isDirectory() !== true) {
+      fs.rmSync(bytes(current), { force: true });
+      fs.mkdirSync(bytes(current));
+    }
+    current += `/${part}`;
+  }
+  fs.rmSync(bytes(current), { recursive: true, force: true });
+  return bytes(current);
+}
+
+export function applyEdit(root: string, change: Edit): void {
+  const candidates = entriesBelow(root).filter((entry) => {
+    const stats = fs.lstatSync(bytes(entry));
+    if (['write', 'truncate', 'link'].includes(change.kind)) return stats.isFile();
+    return ['chmod', 'run'].includes(change.kind) ? stats.isFile() || stats.isDirectory() : true;
+  });
+  const picked = 'pick' in change ? candidates[change.pick % candidates.length] : root;
+  if (picked === undefined) return;
+  try {
+    perform(root, bytes(picked), change);
+  } catch (error) {
+    // It was in its own way.
+    if (!isErrno(error, 'ENOENT', 'ENOTDIR', 'EINVAL', 'EPERM')) throw error;
+  }
+}
+
+function perform(root: string, picked: Buffer, change: Edit): unknown {
+  switch (change.kind) {
+    case 'create':
+      return fs.writeFileSync(clear(root, change.path), Buffer.alloc(change.size, change.byte));
+    case 'write':
+      return overwrite(picked, change.position, Buffer.alloc(change.size, change.byte));
+    case 'truncate':
+      return fs.truncateSync(picked, change.size);
+    case 'link':
+      return fs.linkSync(picked, clear(root, change.path));
+    case 'rename':
+      return fs.renameSync(picked, clear(root, change.path));
+    case 'mkdir':
+      return fs.mkdirSync(clear(root, change.path));
+    case 'symlink':
+      return fs.symlinkSync(bytes(`missing/${change.path.join('/')}`), clear(root, change.path));
+    case 'fifo':
+      spawnSync('mkfifo', [`${root}/fifo`]);
+      return fs.renameSync(`${root}/fifo`, clear(root, change.path));
+    case 'remove':
+      return fs.rmSync(picked, { recursive: true });
+    case 'chmod':
+      return fs.chmodSync(picked, isRoot ? change.mode : change.mode | 0o700);
+    case 'chown':
+      return fs.lchownSync(picked, change.id, change.id);
+    case 'touch':
+      return fs.lutimesSync(picked, String(change.seconds), String(change.seconds));
+    case 'run': {
+      const [program, ...args] = change.command;
+      const file = fs.openSync(picked, 'r');
+      spawnSync(program, [...args, '/proc/self/fd/3'], { stdio: ['ignore', 'ignore', 'ignore', file] });
+      return fs.closeSync(file);
+    }
+  }
+}

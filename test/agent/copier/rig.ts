@@ -1,0 +1,181 @@
+// An owner and its holders in one process, connected by pipes, with rsync as the judge of their copies.
+
+import { execFileSync, spawnSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { Duplex } from 'node:stream';
+import { Copies } from '../../../agent/volumes/copier/copies.ts';
+import type { Holder } from '../../../agent/volumes/copier/holder-link.ts';
+import { type Push, type Pushed, Sender, type SentVolume } from '../../../agent/volumes/copier/sender.ts';
+import type { Pause, Writers } from '../../../agent/volumes/copier/writers.ts';
+import { removeAll } from '../../../agent/volumes/directories.ts';
+
+export const isRoot = process.getuid?.() === 0;
+
+export const hasTools = (...tools: string[]): boolean =>
+  tools.every((tool) => spawnSync('sh', ['-c', 'command -v "$0"', tool]).status === 0);
+
+export const canCompare = hasTools('rsync', 'getfattr', 'setfacl');
+
+/** What rsync would change to make `copy` equal to `original`. */
+export function differences(original: string, copy: string, ...options: string[]): string[] {
+  const flags = ['-aHAX', '--numeric-ids', '--dry-run', '--checksum', '--delete', '--itemize-changes'];
+  const output = execFileSync('rsync', [...flags, ...options, `${original}/`, `${copy}/`], { encoding: 'utf8' });
+  return output.split('\n').filter((line) => line !== '');
+}
+
+export function duplicate(from: string, to: string): string {
+  execFileSync('cp', ['-a', from, to]);
+  return to;
+}
+
+/** Plays the services of a group. */
+export class FakeWriters implements Writers {
+  mapped = new Set<bigint>();
+  isPaused = false;
+  pauses = 0;
+  isWhole = true;
+  /** Called before each pass that is not in a pause. */
+  whileRunning: () => void = () => {};
+  onPause: () => void = () => {};
+  onResume: () => void = () => {};
+
+  mappedInodes(): Promise<ReadonlySet<bigint>> {
+    if (!this.isPaused) this.whileRunning();
+    return Promise.resolve(new Set(this.mapped));
+  }
+
+  pause(): Promise<Pause> {
+    const startMs = performance.now();
+    this.isPaused = true;
+    this.pauses++;
+    this.onPause();
+    return Promise.resolve({
+      resume: () => {
+        const milliseconds = performance.now() - startMs;
+        this.isPaused = false;
+        this.onResume();
+        return Promise.resolve({ isWhole: this.isWhole, milliseconds });
+      },
+    });
+  }
+}
+
+/** `tap` sees each chunk from the first to the second, and may change it. */
+export function pipePair(tap: (chunk: Buffer) => Buffer | undefined): [Duplex, Duplex] {
+  const waiting: ((() => void) | undefined)[] = [];
+  const end = (side: number): Duplex =>
+    new Duplex({
+      read: () => {
+        const resume = waiting[side];
+        waiting[side] = undefined;
+        resume?.();
+      },
+      write: (chunk: Buffer, _, done) => {
+        const passed = side === 0 ? tap(chunk) : chunk;
+        if (passed === undefined) done(new Error('the network is cut'));
+        else if (ends[1 - side]?.push(passed) === true) done();
+        else waiting[1 - side] = done;
+      },
+      destroy: (error, done) => {
+        ends[1 - side]?.push(null);
+        done(error);
+      },
+    });
+  const ends: [Duplex, Duplex] = [end(0), end(1)];
+  return ends;
+}
+
+export class TestHolder implements Holder {
+  readonly node: string;
+  readonly directory: string;
+  copies: Copies;
+  tap: (chunk: Buffer) => Buffer | undefined = (chunk) => chunk;
+  admit: () => void = () => {};
+  /** Settles when its side of the last transfer has ended. */
+  received: Promise<unknown> = Promise.resolve();
+
+  constructor(node: string, directory: string, copies: Copies) {
+    this.node = node;
+    this.directory = directory;
+    this.copies = copies;
+  }
+
+  connect(): Promise<Duplex> {
+    const [ours, theirs] = pipePair((chunk) => this.tap(chunk));
+    this.received = this.copies.receive(theirs, () => this.admit()).catch(() => {});
+    return Promise.resolve(ours);
+  }
+
+  /** As after kill -9. */
+  async restart(reserveBytes = 0): Promise<void> {
+    this.copies = await Copies.open({ directory: this.directory, reserveBytes });
+  }
+
+  dataOf({ uid }: SentVolume): string {
+    return join(this.directory, uid, 'data');
+  }
+
+  numbers(): number[] {
+    return this.copies.list().map(({ generation }) => generation.number);
+  }
+}
+
+export class Rig {
+  readonly root: string;
+  readonly writers = new FakeWriters();
+  sender: Sender;
+  #names = 0;
+
+  constructor(parent = tmpdir()) {
+    this.root = fs.mkdtempSync(join(parent, 'orion-copier-'));
+    this.sender = this.newSender();
+  }
+
+  newSender(reserveBytes = 0): Sender {
+    return new Sender({ directory: join(this.root, 'sending'), reserveBytes });
+  }
+
+  /** A path that does not exist yet. */
+  place(): string {
+    return join(this.root, `place-${this.#names++}`);
+  }
+
+  volume(name: string, files: Readonly<Record<string, string | Buffer>> = {}): SentVolume {
+    const data = this.place();
+    fs.mkdirSync(data);
+    for (const [path, content] of Object.entries(files)) {
+      fs.mkdirSync(join(data, path, '..'), { recursive: true });
+      fs.writeFileSync(join(data, path), content);
+    }
+    return { name, uid: `${name}-uid`, epoch: 1, data, exclude: [] };
+  }
+
+  async holder(node = 'holder', directory = this.place()): Promise<TestHolder> {
+    return new TestHolder(node, directory, await Copies.open({ directory, reserveBytes: 0 }));
+  }
+
+  async push(volumes: readonly SentVolume[], holders: readonly TestHolder[], more: Partial<Push> = {}): Promise<Pushed> {
+    const defaults = { writers: this.writers, pauseMs: 600_000, bytesPerSecond: Infinity };
+    try {
+      return await this.sender.push({ volumes, holders, ...defaults, ...more });
+    } finally {
+      for (const holder of holders) await holder.received;
+    }
+  }
+
+  remove(): Promise<void> {
+    return removeAll(this.root);
+  }
+}
+
+export function overwrite(path: fs.PathLike, position: number, content: string | Buffer): void {
+  const file = fs.openSync(path, 'r+');
+  fs.writeSync(file, Buffer.from(content), 0, content.length, position);
+  fs.closeSync(file);
+}
+
+/** Each name with its inode, size and ctime, to show that nothing was written. */
+export const stampsOf = (directory: string): string =>
+  execFileSync('find', [directory, '-printf', String.raw`%p %i %s %C@\n`], { encoding: 'utf8' });
