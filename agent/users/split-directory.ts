@@ -44,7 +44,7 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
     // Running Node services load the recorder for each new thread.
     if (!isDirectory(entry)) takeTree(entry, basename(entry) === 'lag-recorder.cjs' ? 0o644 : 0o600);
   }
-  for (const name of ['access', 'image-volumes', 'mount-points']) {
+  for (const name of ['access', 'image-volumes', 'mount-points', 'pauses']) {
     for (const entry of take(join(path, name), { mode: 0o700 }))
       if (!isDirectory(entry)) takeTree(entry, 0o600);
   }
