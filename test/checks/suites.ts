@@ -128,6 +128,7 @@ export const suites: readonly Suite[] = [
   ]),
   tests('dashboard', ['web/', 'src/views/', 'test/web/'], filesIn('web', 'dashboard session')),
   withVariable('ROLLOUTS=5', tests('hosts-rollouts', 'never', filesIn('hosts', 'rollouts'))),
+  { ...withVariable('COPIES=200', tests('copies-200', 'never', ['test/pausing/copies.test.ts'])), files: [] },
   withVariable('CHANGES=1', tests('hosts-changes', 'never', filesIn('hosts', 'changes'))),
   tests(
     'api',

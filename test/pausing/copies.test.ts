@@ -1,0 +1,119 @@
+// Copies of databases under load: an agent runs and pauses them, the copier sends them to a holder, and each copy is opened and
+// checked. COPIES sets their number.
+
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { rmSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { Copies } from '../../agent/volumes/copier/copies.ts';
+import { Sender } from '../../agent/volumes/copier/sender.ts';
+import type { Writers } from '../../agent/volumes/copier/writers.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { temporaryDirectory } from '../agent/rig.ts';
+import { until } from '../e2e/until.ts';
+import { startBareAgent } from './bare-agent.ts';
+import { type Database, hasPostgres, mappedFile, postgres, sqlite } from './databases.ts';
+import { replica } from './rig.ts';
+
+const total = Number(process.env['COPIES'] ?? 12);
+const volume = { name: 'db', uid: 'uid-db', epoch: 1 };
+
+/** Little memory and frequent checkpoints, so that PostgreSQL writes to all of its files all the time. */
+const restless = '-c shared_buffers=1MB -c min_wal_size=8MB -c max_wal_size=8MB -c log_checkpoints=off';
+
+const databases = [
+  {
+    name: 'PostgreSQL',
+    count: total / 2,
+    isMissing: !hasPostgres,
+    make: (directory: string) => postgres(directory, { scale: 1, clients: 2, settings: restless }),
+  },
+  {
+    name: 'SQLite',
+    count: total / 4,
+    make: (directory: string) => sqlite(directory, { megabytes: 8, isMapped: false }),
+  },
+  {
+    name: 'SQLite with mmap',
+    count: total / 4,
+    make: (directory: string) => sqlite(directory, { megabytes: 8, isMapped: true }),
+  },
+  { name: 'a file that is written through mmap', count: total / 4, make: mappedFile },
+];
+
+interface Copying {
+  readonly writers: Writers;
+  /** Makes the next generation, and returns what is wrong with it. */
+  next(writers: Writers): Promise<string | undefined>;
+}
+
+async function startCopying(make: (directory: string) => Database): Promise<Copying> {
+  const directory = temporaryDirectory();
+  const at = (name: string): string => join(directory, name);
+  const database = make(directory);
+  const agent = await startBareAgent(at('agent'));
+  onTestFinished(() => agent.stop());
+  const stop = { signal: 'SIGINT', graceSeconds: 1 } as const;
+  await agent.assign([replica('db', '', { command: database.command, stop })]);
+  if (database.load !== undefined) onTestFinished(database.load());
+
+  const copies = await Copies.open({ directory: at('copies'), reserveBytes: 0 });
+  const holder = createServer((socket) => void copies.receive(socket, () => {}).catch(() => {})); // `push` reports it.
+  await once(holder.listen(at('holder')), 'listening');
+  onTestFinished(async () => {
+    holder.close();
+    await copies.close();
+  });
+  const sender = new Sender({ directory: at('sending'), reserveBytes: 0 });
+  let copied = 0;
+  return {
+    writers: agent.pausing.writersOf([volume.name]),
+    async next(writers) {
+      const committed = await until('it has committed more', async () => {
+        const count = await database.committed();
+        return count > copied && count;
+      });
+      copied = committed;
+      await sender.push({
+        volumes: [{ ...volume, data: at('agent/volumes/db/data'), exclude: [] }],
+        holders: [{ node: 'node-2', connect: async () => connect(at('holder')) }],
+        writers,
+        pauseMs: 120_000,
+        bytesPerSecond: 2 ** 40,
+      });
+      rmSync(at('opened'), { recursive: true, force: true });
+      const pinned = await copies.pin([volume.uid]);
+      await promisify(execFile)('cp', ['-a', pinned.copies[0]?.data ?? '', at('opened')]);
+      pinned.release();
+      return database
+        .check(at('opened'))
+        .then(
+          (count) => (count >= committed ? undefined : `it has ${count} of ${committed} commits`),
+          messageOf,
+        );
+    },
+  };
+}
+
+describe.each(databases)('$name', ({ count, isMissing, make }) => {
+  test.skipIf(isMissing)(
+    `each of ${count} copies under load is consistent and current, unlike one without a pause`,
+    async () => {
+      const { writers, next } = await startCopying(make);
+      const problems = [];
+      for (let made = 0; made < count; made += 1) problems.push(await next(writers));
+      expect(problems.filter((problem) => problem !== undefined)).toEqual([]);
+
+      const notPausing: Writers = {
+        ...writers,
+        pause: async () => ({ resume: async () => ({ isWhole: true, milliseconds: 0 }) }),
+      };
+      expect(await until('a copy without a pause is inconsistent', () => next(notPausing))).not.toMatch(
+        /commits$/,
+      );
+    },
+  );
+});
