@@ -23,6 +23,7 @@ import { stealMeter } from './steal.ts';
 import { benchStorage } from './storage.ts';
 import { benchTuiHeap } from './tui-heap.ts';
 import { benchTui } from './tui.ts';
+import { benchVolumes } from './volumes/volumes.ts';
 import { benchWake } from './wake.ts';
 import { benchWatch } from './watch.ts';
 import { benchWear } from './wear.ts';
@@ -73,6 +74,7 @@ const benches: Readonly<
   storage: { usage: 'storage [ENTRIES]', run: () => benchStorage(count(1_000_000)) },
   tui: { usage: 'tui [SECONDS]', run: () => benchTui(count(20)) },
   'tui-heap': { usage: 'tui-heap [THOUSANDS]', run: () => benchTuiHeap(count(2_000)) },
+  volumes: { usage: 'volumes [COPIES] [PART...]', run: () => benchVolumes(count(5), process.argv.slice(4)) },
   wake: { usage: 'wake [PAIRS] [START DELAY MS]', run: () => benchWake(count(10), count(0, 4)) },
   watch: { usage: 'watch', run: benchWatch },
   wear: { usage: 'wear [IDLE MINUTES]', run: () => benchWear(count(5)) },
