@@ -19,7 +19,7 @@ const long = [
   'test/{apps,bitflip,compose,contract,crash,fuzz,hosts,pausing,web}/**/*.test.ts',
   'test/raft/*-chaos.test.ts',
   'test/sim/{exhaustive,mutations,sim}.test.ts',
-  'test/sim/whole/{mutations,schedules,survival,whole}.test.ts',
+  'test/sim/whole/{mutations,schedules,survival,volumes,whole}.test.ts',
   'test/storage/state-{crash,damage}.test.ts',
 ];
 

@@ -124,7 +124,7 @@ export const suites: readonly Suite[] = [
   tests('simulators', wholePeer, [
     ...filesIn('raft', 'members-chaos mending-chaos snapshot-chaos'),
     ...filesIn('sim', 'exhaustive mutations sim'),
-    ...filesIn('sim/whole', 'mutations schedules survival whole'),
+    ...filesIn('sim/whole', 'mutations schedules survival volumes whole'),
   ]),
   tests('dashboard', ['web/', 'src/views/', 'test/web/'], filesIn('web', 'dashboard session')),
   withVariable('ROLLOUTS=5', tests('hosts-rollouts', 'never', filesIn('hosts', 'rollouts'))),
@@ -185,5 +185,6 @@ export const suites: readonly Suite[] = [
     [...storage, 'test/crash/'],
     'crash/main.js --scripts 2 --cuts 100 --seed $ORION_TEST_SEED',
   ),
+  search('sim-volumes', 'never', 'sim/whole/volumes/main.js --seeds 324 --from 109'),
   search('sim-whole', wholePeer, 'sim/whole/main.js --seeds 20 --from $ORION_TEST_SEED'),
 ];

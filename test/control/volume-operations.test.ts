@@ -292,7 +292,7 @@ test('a drain backs off after a failure, tries another node, and is complete whe
   expect([world.where(), world.drain()]).toEqual([['db@n3'], 'Empty: no replica is left']);
 });
 
-test('a drain prefers a holder, says what blocks it, and its move ends when it is cancelled', async () => {
+test('a drain says what blocks it, and its move ends when it is cancelled', async () => {
   const world = await OperationWorld.with();
   for (const name of ['n2', 'n3']) world.run({ kind: 'node.schedule', name, schedulable: false });
   world.run({ kind: 'node.drain', name: 'n1' });

@@ -57,7 +57,7 @@ export async function simulateWhole(mutation: Mutation): Promise<(seed: number) 
   return (seed) => runWhole(seed);
 }
 
-async function rebuildWith(mutation: Mutation, entry: string): Promise<unknown> {
+export async function rebuildWith(mutation: Mutation, entry: string): Promise<unknown> {
   let patched = false;
   const rebuilt = await rebuild(entry, (path, source) => {
     if (path !== mutation.file) return source;

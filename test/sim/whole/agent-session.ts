@@ -36,6 +36,7 @@ export interface AgentSessionOptions {
   readonly onAssignments: (message: Extract<AgentDown, { type: 'assignments' }>) => string | undefined;
   /** The leader knows that the machine shuts down. */
   readonly onShutdown: () => void;
+  readonly onOther: (message: AgentDown) => void;
   /** The leader has what was sent at this moment. */
   readonly onHeard: (sentMs: number) => void;
 }
@@ -152,7 +153,7 @@ export class AgentSession {
       case 'shutdown':
         return this.#options.onShutdown();
       default:
-        return; // nobody asks for logs or figures
+        return this.#options.onOther(message);
     }
   }
 

@@ -11,10 +11,15 @@ import { DesiredSet } from '../../../agent/session/desired.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
 import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
-import { agentProtocolVersion, type AgentUp } from '../../../src/protocol/agent/agent.ts';
+import {
+  agentProtocolVersion,
+  type AgentDown,
+  type AgentUp,
+  type Assigned,
+} from '../../../src/protocol/agent/agent.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { AgentSession, type Dial, nowhere } from './agent-session.ts';
-import type { SimBox } from './box.ts';
+import type { Program, SimBox } from './box.ts';
 import type { SimLinks } from './links.ts';
 import type { Situations } from './situations.ts';
 import { SimSupervisor } from './supervisor.ts';
@@ -24,7 +29,22 @@ import { Wire } from './wire.ts';
 const wallStartMs = 1_700_000_000_000;
 const capabilities = parseCapabilities(announcedCapabilities);
 
+/** The part of an agent that keeps volumes. It outlives the agent, like a disk. */
+export interface AgentVolumes {
+  start(agent: {
+    readonly send: (message: AgentUp) => void;
+    readonly assigned: () => readonly Assigned[];
+  }): void;
+  stop(): void;
+  onWelcome(): void;
+  onMessage(message: AgentDown): void;
+  /** False while a replica has to wait for its volumes. */
+  mayStart(assigned: Assigned): boolean;
+  onStart(program: Program): void;
+}
+
 export interface SimAgentOptions {
+  readonly volumes: AgentVolumes | undefined;
   readonly box: SimBox;
   readonly time: VirtualTime;
   readonly prng: Prng;
@@ -85,7 +105,7 @@ export class SimAgent {
 
   start(): void {
     if (this.#run !== undefined) return;
-    const { time, prng, note } = this.#options;
+    const { time, prng, note, volumes } = this.#options;
     this.#starts += 1;
     note('agent', this.box.name, this.#starts);
     const supervisor = new SimSupervisor(
@@ -93,6 +113,7 @@ export class SimAgent {
         box: this.box,
         time,
         prng,
+        volumes,
         nextSequence: createSequence(this.#starts),
         onStatus: (status) => this.#run?.session.send(status),
         wallTime: () => new Date(wallStartMs + Math.floor(time.now)).toISOString(),
@@ -110,7 +131,9 @@ export class SimAgent {
       onWelcome: () => {
         if (this.#isLeaving) session.send({ type: 'shutdown' });
         for (const status of supervisor.statuses) session.send(status);
+        volumes?.onWelcome();
       },
+      onOther: (message) => volumes?.onMessage(message),
       onAssignments: (message) => {
         const refusal = this.#desired.accept(message);
         if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#desired.unsaved ?? []);
@@ -120,6 +143,7 @@ export class SimAgent {
       onHeard: (sentMs) => (this.box.heardMs = Math.max(this.box.heardMs, sentMs)),
     });
     this.#run = { session, supervisor };
+    volumes?.start({ send: (message) => session.send(message), assigned: () => this.#desired.unsaved ?? [] });
   }
 
   /** Its process ends; what runs on the box goes on (A1). */
@@ -178,6 +202,7 @@ export class SimAgent {
     this.#remembered = run.session.peers;
     this.#run = undefined;
     this.#isLeaving = false;
+    this.#options.volumes?.stop();
     run.supervisor.close();
     run.session.stop(how);
   }

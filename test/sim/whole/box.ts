@@ -23,7 +23,7 @@ const guardMs = 250;
 
 export interface Program {
   readonly handle: Handle;
-  readonly assigned: Assigned;
+  assigned: Assigned;
   /** Passes its check. */
   isReady: boolean;
   /** Has passed it once. */
@@ -81,6 +81,14 @@ export class SimBox {
     if (assigned.onIsolation === 'stop') this.#guard(program);
     this.#onStart(this, program);
     return program;
+  }
+
+  /** A program that runs gets `onIsolation: stop`. */
+  isolate({ assignmentId, onIsolation }: Assigned): void {
+    const program = this.programs.get(assignmentId);
+    if (program === undefined || onIsolation !== 'stop' || program.assigned.onIsolation === 'stop') return;
+    program.assigned = { ...program.assigned, onIsolation };
+    this.#guard(program);
   }
 
   signal({ assignmentId }: Assigned, { pid }: Handle, signal: NodeJS.Signals): void {

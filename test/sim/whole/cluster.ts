@@ -10,7 +10,7 @@ import { calmNetwork } from '../faults.ts';
 import { Violation } from '../observation.ts';
 import type { Trace } from '../trace.ts';
 import { VirtualTime } from '../virtual-time.ts';
-import { SimAgent } from './agent.ts';
+import { type AgentVolumes, SimAgent } from './agent.ts';
 import { SimBox } from './box.ts';
 import { WholeClient } from './client.ts';
 import { Copies } from './copies.ts';
@@ -42,6 +42,7 @@ export interface WholeClusterOptions {
   readonly parts: WholeParts;
   /** Hears each entry, from every peer that applies it. */
   readonly onChanges?: (changes: readonly RowChange[]) => void;
+  readonly volumesOf?: (box: SimBox, time: VirtualTime) => AgentVolumes;
 }
 
 export class WholeCluster {
@@ -95,7 +96,17 @@ export class WholeCluster {
     this.#copies = new Copies(boxes);
     const { peers, links, situations, note, onBroken } = this;
     this.agents = boxes.map(
-      (box) => new SimAgent({ box, time, prng: fork(), peers, links, situations, note }),
+      (box) =>
+        new SimAgent({
+          box,
+          time,
+          prng: fork(),
+          peers,
+          links,
+          situations,
+          note,
+          volumes: options.volumesOf?.(box, time),
+        }),
     );
     const nodes = boxes.map(({ name }) => name);
     this.user = new User({ time, prng: fork(), peers, nodes, situations, note, onBroken });

@@ -1,8 +1,13 @@
 // The controllers of one process, tied to its peer as the composition root ties them: at work while it may control.
 
 import { limits } from '../../../src/lib/limits.ts';
+import type { CommandBody } from '../../../src/model/command.ts';
 import { Control } from '../../../src/server/control/control.ts';
+import { runWhileLeading } from '../../../src/server/control/leader-loop.ts';
 import { LevelRaise } from '../../../src/server/control/level-raise.ts';
+import { VolumeController } from '../../../src/server/control/volumes/controller.ts';
+import { OperationController } from '../../../src/server/control/volumes/operation-controller.ts';
+import type { VolumeStates } from '../../../src/server/control/volumes/states.ts';
 import type { Peer } from '../../../src/server/peer/peer.ts';
 import { Decisions } from './decisions.ts';
 import type { SimProcess } from './process.ts';
@@ -57,4 +62,39 @@ export function runControllers(options: {
   };
   tick();
   return control;
+}
+
+export function runVolumeControllers(options: {
+  readonly peer: Peer;
+  readonly process: SimProcess;
+  readonly states: VolumeStates;
+  readonly onError: (error: unknown) => void;
+  readonly note: (what: string, ...fields: (string | number | undefined)[]) => void;
+}): void {
+  const { peer, process, states, onError, note } = options;
+  const common = {
+    view: peer.view,
+    states,
+    propose: (term: number, body: CommandBody) => {
+      note('decides', JSON.stringify(body));
+      return peer.proposeAsLeader(term, body);
+    },
+    nowMs: () => process.clock.monotonicMs(),
+    onError,
+  };
+  const controllers = [
+    new VolumeController({ ...common, freeBytesOf: () => undefined }),
+    new OperationController(common),
+  ];
+  runWhileLeading(peer, controllers, (tick) => {
+    let cancel: () => void;
+    const later = (): void => {
+      cancel = process.clock.after(limits.controlTickMs, () => {
+        later();
+        tick();
+      });
+    };
+    later();
+    return () => cancel();
+  });
 }

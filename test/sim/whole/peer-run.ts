@@ -19,7 +19,7 @@ import { emptyStateHash } from '../../../src/server/state/state-hash.ts';
 import { createCommandCodec } from '../../../src/server/storage/codec.ts';
 import type { Disk } from '../../../src/server/storage/disk.ts';
 import { noPlaces } from '../../peer/no-places.ts';
-import { runControllers } from './controllers.ts';
+import { runControllers, runVolumeControllers } from './controllers.ts';
 import type { Drive } from './drive.ts';
 import { hashNumber } from './judge.ts';
 import type { SimProcess } from './process.ts';
@@ -137,6 +137,8 @@ export class Run {
     this.seenRuns = seenRuns;
     this.control = this.#runControllers(peer);
     this.gateway = this.#runGateway(peer, this.control);
+    const { note, onBroken: onError } = this.#options;
+    runVolumeControllers({ peer, process, states: this.gateway.volumes.states, onError, note });
     await peer.start();
   }
 

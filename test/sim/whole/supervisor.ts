@@ -19,6 +19,7 @@ import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { drawFrom } from '../faults.ts';
 import type { VirtualTime } from '../virtual-time.ts';
+import type { AgentVolumes } from './agent.ts';
 import type { Program, SimBox } from './box.ts';
 
 const launchMs = { from: 5, to: 60 };
@@ -38,6 +39,7 @@ export interface SupervisorOptions {
   readonly box: SimBox;
   readonly time: VirtualTime;
   readonly prng: Prng;
+  readonly volumes: AgentVolumes | undefined;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
   /** ISO 8601. */
@@ -105,6 +107,7 @@ export class SimSupervisor {
       const unit = this.#units.get(assigned.assignmentId) ?? this.#add(newReplica(assigned));
       unit.forgotten = false;
       unit.desired = assigned.desired;
+      if (assigned.workload.volumes !== undefined) this.#update(unit, assigned);
       this.#want(unit, this.#isServing(unit));
     }
     this.#gate.open();
@@ -139,6 +142,12 @@ export class SimSupervisor {
     this.#input(unit, { kind: 'restored', process, startedAt, exit });
     this.#want(unit);
     if (process === undefined) this.#input(unit, { kind: 'groupGone' }); // of one that was being stopped
+  }
+
+  /** Its claims, its hold and `onIsolation` may change. */
+  #update(unit: Unit, assigned: Assigned): void {
+    unit.replica = { ...unit.replica, assigned };
+    this.#options.box.isolate(assigned);
   }
 
   #add(replica: Replica): Unit {
@@ -185,15 +194,19 @@ export class SimSupervisor {
   }
 
   #launch(unit: Unit): void {
-    const { box, prng, time, wallTime } = this.#options;
+    const { box, prng, time, wallTime, volumes } = this.#options;
     time.after(drawFrom(prng, launchMs), () => {
       if (this.#isClosed) return;
       if (unit.replica.wanted !== 'running') {
         const message = 'it is not wanted any more';
         return this.#input(unit, { kind: 'launchFailed', reason: 'STOPPED', message });
       }
-      const { handle: process } = box.start(unit.replica.assigned);
-      this.#input(unit, { kind: 'launched', process, startedAt: wallTime() });
+      const { assigned } = unit.replica;
+      if (assigned.held === true && unit.status.preparation === undefined) this.#report(unit, 'done'); // V9
+      if (assigned.held === true || volumes?.mayStart(assigned) === false) return this.#launch(unit);
+      const program = box.start(assigned);
+      volumes?.onStart(program);
+      this.#input(unit, { kind: 'launched', process: program.handle, startedAt: wallTime() });
     });
   }
 
@@ -240,7 +253,7 @@ export class SimSupervisor {
     });
   }
 
-  #report(unit: Unit): void {
+  #report(unit: Unit, preparation?: 'done'): void {
     const { box, nextSequence, onStatus } = this.#options;
     const { replica } = unit;
     const program = box.programs.get(replica.assigned.assignmentId);
@@ -251,6 +264,7 @@ export class SimSupervisor {
     };
     const ports = program === undefined ? {} : { http: firstPort + program.handle.pid };
     unit.status = withIsolation(statusOf(replica, ports, nextSequence(), health), replica, unit.desired);
+    if (preparation !== undefined) unit.status = { ...unit.status, preparation };
     onStatus(unit.status);
   }
 }

@@ -58,6 +58,11 @@ export class User {
     this.#finish();
   }
 
+  /** They ask for nothing any more. */
+  leave(): void {
+    this.#isStopped = true;
+  }
+
   #think(): void {
     const { time, prng } = this.#options;
     time.after(drawFrom(prng, this.#thinkMs), () => {

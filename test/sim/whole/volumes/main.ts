@@ -1,0 +1,34 @@
+// Runs seeds of the volume simulation, and prints how often each fault struck in each phase.
+//   npm run sim:volumes -- --seeds 1080 --from 1
+//   npm run sim:volumes -- --seed 17             one run, with its trace
+
+import { parseArgs } from 'node:util';
+import { faults, phases, runVolumes, type Strike } from './run.ts';
+
+const write = (line: string): boolean => process.stdout.write(`${line}\n`);
+
+const { values } = parseArgs({
+  options: { seed: { type: 'string' }, seeds: { type: 'string' }, from: { type: 'string' } },
+});
+const first = Number(values.seed ?? values.from ?? 1);
+const count = values.seed === undefined ? Number(values.seeds ?? faults.length * phases.length) : 1;
+const struck: Strike[] = [];
+const commits = { move: 0, failover: 0 };
+for (let seed = first; seed < first + count; seed += 1) {
+  const result = await runVolumes(seed, values.seed === undefined ? undefined : write);
+  if (result.struck !== undefined) struck.push(result.struck);
+  commits.move += result.commits.move;
+  commits.failover += result.commits.failover;
+  if (result.failure === undefined) continue;
+  write(`seed ${seed} (${result.struck?.fault}, ${result.struck?.phase}) failed ${result.failure}`);
+  process.exitCode = 1;
+}
+write(phases.join(' '));
+for (const fault of faults) {
+  const hits = phases.map((phase) => {
+    const { length } = struck.filter((one) => one.fault === fault && one.phase === phase);
+    return String(length).padStart(phase.length);
+  });
+  write(`${hits.join(' ')}  ${fault}`);
+}
+write(`${count} runs; volumes were moved ${commits.move} times, and failed over ${commits.failover} times`);
