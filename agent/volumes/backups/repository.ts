@@ -132,7 +132,7 @@ export async function writeSnapshot(
     deadline.end();
   }
   if (seen.made === undefined) throw new Error('restic reported no snapshot');
-  return { ...seen.made, time, isSuccessor, isNewRepository: earlier === undefined };
+  return { ...seen.made, target: order.repository.target, time, isSuccessor, isNewRepository: earlier === undefined };
 }
 
 /** R1, R2. Returns why it failed. Nothing is removed after the size has collapsed. */

@@ -1,21 +1,30 @@
 // Off-site backups of volumes by restic. Agents run it (agent/volumes/backups/).
 
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
-import { deletion } from '../../server/api/spec/object-writes.ts';
+import { messageOf } from '../../lib/errors.ts';
+import { randomId } from '../../lib/hash.ts';
 import type { Feature } from '../../server/feature.ts';
+import { BackupController } from './controller.ts';
+import { backupMetrics } from './metrics.ts';
+import { backupOrdersFor, stableDelivery } from './orders.ts';
+import { backupRoutes, backupSpec } from './routes.ts';
 
 export const backupFeature = {
-  routes: {
-    spec: [
-      deletion(
-        'BackupTarget',
-        {
-          summary: 'Delete a backup target',
-          description: 'Refused while a volume uses it. Its backups stay where they are.',
-        },
-        { access: 'admin' },
-      ),
-    ],
-    serve: (app, context) => deleteRoute(app, context, 'BackupTarget', 'backupTarget.delete'),
+  routes: { spec: backupSpec, serve: backupRoutes },
+  start: ({ peer, dispatcher, onEvent, clock, log }) => {
+    const { view } = peer;
+    const facts = { view, states: dispatcher.volumes.states, deliver: stableDelivery(view, dispatcher.deliver) };
+    dispatcher.volumes.addOrders((node) => {
+      const restic = backupOrdersFor(facts, node);
+      return restic === undefined ? {} : { restic };
+    });
+    const controller = new BackupController({
+      ...facts,
+      propose: (term, body) => peer.proposeAsLeader(term, body),
+      wallMs: () => clock.wallMs(),
+      newId: randomId,
+      onEvent,
+      onError: (error) => log({ error: messageOf(error) }, 'failed to schedule or record a backup'),
+    });
+    return { controllers: [controller], metrics: backupMetrics(view) };
   },
 } satisfies Feature;

@@ -1,7 +1,25 @@
 // The bounds of backups.
 
+const minuteMs = 60_000;
+const hourMs = 60 * minuteMs;
+const dayMs = 24 * hourMs;
+
 export const backupLimits = {
   targetsMax: 100,
   /** A password or the credentials of a target. Every order carries them. */
   secretBytesMax: 16_384,
+  /** How often the leader looks at the schedules. */
+  lookMs: 1_000,
+  /** A failed run waits as long as it is overdue, within these bounds, so the waits double. */
+  retryMsMin: 30_000,
+  retryMsMax: { backup: hourMs, test: dayMs },
+  /** The alarm waits for one period of the schedule, within these bounds. */
+  graceMsMin: 30_000,
+  graceMsMax: 6 * hourMs,
+  /** For the copy that a backup starts from. Afterwards the owner makes the backup. */
+  copyMs: 10 * minuteMs,
+  /** How long a collapse of the size suspends retention. */
+  collapseMs: 7 * dayMs,
+  /** How long a new volume may be the empty successor of a lost one. */
+  youngMs: 30 * dayMs,
 } as const;

@@ -6,11 +6,13 @@
 // B3. The secrets of a target, and a target that a volume names, cannot be deleted. Deleting a target never deletes a backup.
 
 import { z } from 'zod';
-import type { Preconditions } from '../../model/command.ts';
+import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { VolumeId } from '../../model/services/volume-schema.ts';
+import type { ScheduleState } from '../../model/volumes/status-schema.ts';
 import { backupLimits } from './limits.ts';
 
 const repositoryForm = /^(\/|(s3|sftp|rest|rclone):[^-]|(b2|azure|gs|swift):[^:]+:)[^\0\n\r]*$/;
@@ -49,10 +51,15 @@ const targetsSchema = namedList(
   'Where restic keeps the backups of volumes. Changing one needs the role admin. --prune never deletes them.',
 );
 
-export type BackupCommand = { readonly kind: 'backupTarget.delete'; readonly name: string } & Preconditions;
+export type BackupCommand =
+  | ({ readonly kind: 'backupTarget.delete'; readonly name: string } & Preconditions)
+  /** Gives backup tasks the node that runs restic. */
+  | (Fenced & { readonly kind: 'backup.place'; readonly ids: readonly string[]; readonly node: string })
+  /** Replaces `status.schedules` of a volume. The leader computes them, because time zone rules of peers may differ. */
+  | (Fenced & VolumeId & { readonly kind: 'backup.schedule'; readonly schedules: { readonly backup?: ScheduleState; readonly test?: ScheduleState } });
 
 export const backupModel = {
-  commands: commandSet<BackupCommand>({ 'backupTarget.delete': 3 }),
+  commands: commandSet<BackupCommand>({ 'backupTarget.delete': 3, 'backup.place': 3, 'backup.schedule': 3 }),
   objects: { BackupTarget: targetSchema },
   sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },
 } satisfies FeatureModel;

@@ -24,7 +24,7 @@ export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask
   const obstacle =
     obstacleOnNode(overlay, task.node) ??
     obstacleInVolumes(volumes, kind) ??
-    (kind === 'copy' ? obstacleToCopy(volume, holdersOf(group)) : undefined);
+    (kind === 'copy' ? obstacleToCopy(volume, holdersOf(group)) : obstacleToBackup(volume));
   if (obstacle !== undefined) return refused('CONFLICT', `No ${kind} of "${name}" can start: ${obstacle}.`);
   for (const one of volumes)
     overlay.put('volume', { ...one, status: { ...one.status, tasks: [...(one.status.tasks ?? []), task] } });
@@ -45,6 +45,9 @@ function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind'])
   );
   return busy[0] && `a ${busy[0].kind} is in progress; retry when it has ended`;
 }
+
+const obstacleToBackup = ({ spec }: Volume): string | undefined =>
+  spec.backup === undefined ? 'add `backup: { to: TARGET }` to it in spec.volumes of its manifest' : undefined;
 
 function obstacleToCopy({ spec }: Volume, holders: readonly string[]): string | undefined {
   if (policyOf(spec).copies === 0) return 'it has `copies: 0`';

@@ -1,6 +1,7 @@
 // Facts about backups and their targets. Loads without zod.
 
-import type { BackupTarget } from '../objects.ts';
+import type { BackupTarget, Volume } from '../objects.ts';
+import type { VolumeTask } from './status-schema.ts';
 
 /** The names of its secrets. */
 export const secretsOfTarget = ({ spec }: BackupTarget): readonly string[] =>
@@ -23,3 +24,41 @@ export function doubtAboutNewest(
 /** Whether a backup is so much smaller than an earlier one that data may have been lost. Small volumes vary widely. */
 export const hasCollapsed = (beforeBytes: number, afterBytes: number): boolean =>
   afterBytes * 2 < beforeBytes && (beforeBytes >= 65_536 || afterBytes === 0);
+
+/** The id of the copy that precedes a backup. */
+export const copyIdOf = ({ id }: VolumeTask): string => `${id}.copy`;
+
+type Status = Pick<Volume['status'], 'backup' | 'test' | 'schedules' | 'results'>;
+
+/** `reason` is that of its event. */
+export interface BackupWarning {
+  readonly reason: string;
+  readonly message: string;
+}
+
+export function overdueWarning(status: Status, kind: 'backup' | 'test'): BackupWarning {
+  const [reason, noun] = kind === 'backup' ? ['BackupOverdue', 'backup'] : ['RestoreTestOverdue', 'restore test'];
+  const last = status[kind]?.time;
+  const error = status.results?.find((one) => one.kind === kind)?.error;
+  const age = last === undefined ? `no ${noun} has succeeded yet` : `its last ${noun} is from ${last}`;
+  return { reason, message: `${age}, and one is overdue${error === undefined ? '' : `: ${error}`}` };
+}
+
+/** What is wrong with the backups of a volume. */
+export function backupWarnings(status: Status): readonly BackupWarning[] {
+  const { collapse, sizeBytes = 0, isSuccessor, retentionError } = status.backup ?? {};
+  const warnings = (['backup', 'test'] as const)
+    .filter((kind) => status.schedules?.[kind]?.isOverdue === true)
+    .map((kind) => overdueWarning(status, kind));
+  if (collapse !== undefined) {
+    const message = `its backup shrank from ${collapse.fromBytes} to ${sizeBytes} bytes: check its data; no backup is removed for 7 days`;
+    warnings.push({ reason: 'BackupCollapsed', message });
+  }
+  if (isSuccessor === true) {
+    const message = 'it was created empty, but its repository has backups of an earlier volume of its name: see `orion volume history`';
+    warnings.push({ reason: 'EarlierBackups', message });
+  }
+  if (retentionError !== undefined)
+    warnings.push({ reason: 'RetentionFailed', message: `old backups were not removed: ${retentionError}` });
+  return warnings;
+}

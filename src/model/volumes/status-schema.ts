@@ -77,6 +77,7 @@ export const taskSchema = z.strictObject({
   kind: taskKindSchema.describe('What it does.'),
   node: z.string().describe('The node that does it.'),
   since: time.describe('When it was requested.'),
+  isPlaced: z.literal(true).optional().describe('Of a backup: `node` is final. Absent: it waits for a copy.'),
 });
 
 export const resultSchema = z.strictObject({
@@ -113,6 +114,12 @@ export const keptSchema = z.strictObject({
   path: z.string().max(4_096).describe('Its directory.'),
 });
 
+const scheduleStateSchema = z.strictObject({
+  schedule: z.string().describe('The cron expression.'),
+  since: time.describe('The last success, or when the schedule was set. The next tick after it is due.'),
+  isOverdue: z.boolean().describe('The alarm: that tick is more than one period ago, or more than 6 hours.'),
+});
+
 /** In the log. */
 export const storedStatusShape = {
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
@@ -136,6 +143,13 @@ export const storedStatusShape = {
       time: time.describe('The moment that its data shows.'),
       snapshot: z.string().describe("restic's id of the snapshot."),
       sizeBytes: z.number().min(0).describe('The size of its files.'),
+      target: z.string().describe('The backup target that has it.'),
+      collapse: z
+        .strictObject({ fromBytes: z.number().describe('The size before.'), time: time.describe('When it began.') })
+        .optional()
+        .describe('Backups are less than half as large as before. Retention is suspended for 7 days.'),
+      isSuccessor: z.literal(true).optional().describe('The volume is new, and the repository has backups of an earlier one of its name.'),
+      retentionError: z.string().optional().describe('Why old backups were not removed.'),
     })
     .optional()
     .describe('The last successful backup.'),
@@ -143,6 +157,13 @@ export const storedStatusShape = {
     .strictObject({ time: time.describe('When it ended.') })
     .optional()
     .describe('The last successful restore test.'),
+  schedules: z
+    .strictObject({
+      backup: scheduleStateSchema.optional().describe('Of its backups.'),
+      test: scheduleStateSchema.optional().describe('Of its restore tests.'),
+    })
+    .optional()
+    .describe('Whether scheduled work succeeds in time.'),
 };
 
 /** Added to reads by the leader, from the reports of agents. Not in watches. */
@@ -164,6 +185,7 @@ export type DataSource = z.infer<typeof dataSourceSchema>;
 export type VolumeOperation = z.infer<typeof operationSchema>;
 export type VolumeTask = z.infer<typeof taskSchema>;
 export type VolumeResult = z.infer<typeof resultSchema>;
+export type ScheduleState = z.infer<typeof scheduleStateSchema>;
 export type Progress = z.infer<typeof progressSchema>;
 export type CopyMethod = z.infer<typeof copyMethodSchema>;
 export type Kept = z.infer<typeof keptSchema>;

@@ -4,17 +4,21 @@ import { z } from 'zod';
 import { volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
 
+/** An agent ends its backups when it has had no contact with a leader for this long. */
+export const backupFenceMs = 120_000;
+
 const namedSecretSchema = deliveredSecretSchema.extend({ name: z.string() });
 
 /** The repository of one volume name. */
 const repositorySchema = z.strictObject({
+  target: z.string(),
   location: z.string(),
   password: namedSecretSchema,
   credentials: namedSecretSchema.optional(),
 });
 
 const backupOrderSchema = z.strictObject({
-  /** Of the task. Volumes with the same id are backed up from one point in time. */
+  /** Of the task. */
   id: z.string(),
   volume: volumeIdSchema,
   repository: repositorySchema,
@@ -57,6 +61,7 @@ export const snapshotsMax = 4_096;
 export const backupOutcomeSchema = z.strictObject({
   ...snapshotSchema.omit({ uid: true }).shape,
   sizeBytes: z.number().min(0),
+  target: z.string().max(253),
   isNewRepository: z.boolean(),
   /** Why old backups were not removed. */
   retentionError: z.string().max(4_096).optional(),

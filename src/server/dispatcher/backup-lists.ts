@@ -102,5 +102,5 @@ export function sealedRepository(
   const password = sealed(spec.password);
   const credentials = spec.credentials === undefined ? undefined : sealed(spec.credentials);
   if (password === undefined || credentials?.name !== spec.credentials) return undefined;
-  return { location: repositoryOf(target, volume), password, ...(credentials && { credentials }) };
+  return { target: name, location: repositoryOf(target, volume), password, ...(credentials && { credentials }) };
 }

@@ -86,6 +86,7 @@ export class Dispatcher implements LogSource, SessionHost {
   readonly controlPlane: ControlPlane;
   readonly clock: Clock;
   readonly log: Log;
+  readonly deliver: Deliver | undefined;
   readonly withSecrets: WithSecrets;
   /** G6. */
   readonly pacer: Pacer;
@@ -128,6 +129,7 @@ export class Dispatcher implements LogSource, SessionHost {
     this.log = options.log;
     this.pacer = new Pacer(options.clock, dispatcherLimits.agentTurnMs);
     const { deliver } = options;
+    this.deliver = deliver;
     this.withSecrets = deliver === undefined ? (_node, assigned) => assigned : secretDelivery(deliver);
     this.#network = [
       new NetworkFeed({ ...options, pacer: this.pacer }),

@@ -3,6 +3,7 @@
 // D2. A former owner gives up its directory only while the new owner serves the volume. Until then, it has no claim to start on.
 
 import type { Volume } from '../../../model/objects.ts';
+import { copyIdOf } from '../../../model/volumes/backups.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
@@ -54,7 +55,13 @@ function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder 
   const targets = volumes.flatMap(({ status: { operation } }) =>
     operation?.kind === 'move' ? operation.to : [],
   );
-  const tasks = volumes.flatMap(({ status }) => status.tasks ?? []).filter(({ kind }) => kind === 'copy');
+  const copyTasks = volumes
+    .flatMap(({ status }) => status.tasks ?? [])
+    .flatMap((task) => {
+      if (task.kind === 'copy') return task.id;
+      const startsFromCopy = task.kind === 'backup' && task.isPlaced !== true && holdersOf(group).length > 0;
+      return startsFromCopy ? copyIdOf(task) : [];
+    });
   const fence = volumes[0]?.status.fence?.id;
   return {
     owner,
@@ -68,7 +75,7 @@ function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder 
     pauseSeconds: strictest('pauseSeconds'),
     megabytesPerSecond: strictest('megabytesPerSecond'),
     ...(fence !== undefined && { fence }),
-    copyTasks: [...new Set(tasks.map(({ id }) => id))],
+    copyTasks: [...new Set(copyTasks)],
   };
 }
 

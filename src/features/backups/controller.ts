@@ -1,0 +1,150 @@
+// Starts scheduled backups and restore tests, chooses the node of each backup, records the results, and raises the alarms.
+// It keeps no state that a new leader would miss.
+//
+// C1. A backup has the data of a moment after its request. So the owner first makes a copy, and a holder backs that up. Without a
+//     holder, or if the copy fails, the owner backs up a local generation.
+// C2. The backups of a group that are requested together are placed together, and so show one point in time.
+
+import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { Event, Volume } from '../../model/objects.ts';
+import { backupWarnings, copyIdOf, hasCollapsed } from '../../model/volumes/backups.ts';
+import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
+import type { VolumeTask } from '../../model/volumes/status-schema.ts';
+import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';
+import { LeaderLoop } from '../../server/control/leader-loop.ts';
+import { hasCurrentCopy, isCopied, isServed } from '../../server/control/volumes/copies.ts';
+import { groupsIn } from '../../server/control/volumes/groups.ts';
+import type { VolumeStates } from '../../server/control/volumes/states.ts';
+import { same } from '../../server/state/same.ts';
+import { backupLimits } from './limits.ts';
+import { type BackupFacts, backupOrderOf, collapseOf, testOrderOf } from './orders.ts';
+import { isDue, scheduledKinds, scheduleStateOf } from './schedules.ts';
+
+export interface BackupControllerOptions extends BackupFacts {
+  readonly states: VolumeStates;
+  readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
+  readonly wallMs: () => number;
+  readonly newId: () => string;
+  readonly onEvent: (event: Event['spec']) => void;
+  readonly onError: (error: unknown) => void;
+}
+
+type Step = () => Promise<unknown>;
+type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
+
+export class BackupController extends LeaderLoop {
+  readonly #options: BackupControllerOptions;
+  #lookedMs = 0;
+
+  constructor(options: BackupControllerOptions) {
+    super(options.onError);
+    this.#options = options;
+  }
+
+  protected next(term: number): Step | undefined {
+    const { view, wallMs } = this.#options;
+    const nowMs = wallMs();
+    const isLooking = Math.abs(nowMs - this.#lookedMs) >= backupLimits.lookMs;
+    if (isLooking) this.#lookedMs = nowMs;
+    const isConcerned = ({ spec, status }: Volume): boolean =>
+      status.tasks !== undefined || (isLooking && (spec.backup ?? status.schedules) !== undefined);
+    if (![...view.table('volume').values()].some(isConcerned)) return undefined;
+    const steps = groupsIn(view).flatMap((group) => {
+      const endings = group.volumes.flatMap((volume) => this.#endings(term, volume));
+      if (endings.length > 0) return endings;
+      const scheduled = isLooking ? group.volumes.flatMap((volume) => this.#scheduled(group, volume, term)) : [];
+      const commands = scheduled.length > 0 ? scheduled : this.#placement(group, term);
+      return commands.map((body) => () => this.#options.propose(term, body));
+    });
+    if (steps.length === 0) return undefined;
+    return async () => {
+      for (const step of steps) await this.attempt(step);
+    };
+  }
+
+  #scheduled(group: VolumeGroup, volume: Volume, term: number): CommandBody[] {
+    const { states, wallMs, newId } = this.#options;
+    const { metadata: { name, uid }, spec, status } = volume;
+    const nowMs = wallMs();
+    const schedules = Object.fromEntries(
+      scheduledKinds.flatMap((kind) => {
+        const state = scheduleStateOf(volume, kind, nowMs);
+        return state === undefined ? [] : [[kind, state] as const];
+      }),
+    );
+    if (!same(schedules, status.schedules ?? {})) return [{ kind: 'backup.schedule', fence: { term }, name, uid, schedules }];
+    if (!isServed(group, states) || group.volumes.some((one) => one.status.operation !== undefined)) return [];
+    return scheduledKinds
+      .filter((kind) => status.tasks?.some((one) => one.kind === kind) !== true && isDue(volume, kind, nowMs))
+      .filter((kind) => kind === 'backup' || status.backup?.target === spec.backup?.to)
+      .map((task) => ({ kind: 'volume.startTask', name, id: newId(), task }));
+  }
+
+  /** C1, C2. */
+  #placement(group: VolumeGroup, term: number): CommandBody[] {
+    const { states, wallMs } = this.#options;
+    const waiting = group.volumes.flatMap((volume) => {
+      const task = volume.status.tasks?.find(({ kind, isPlaced }) => kind === 'backup' && isPlaced !== true);
+      return task === undefined ? [] : [{ volume, task }];
+    });
+    const results = states.current.get(group.node)?.results;
+    if (waiting.length === 0 || results === undefined) return [];
+    const place = (node: string): CommandBody[] => [
+      { kind: 'backup.place', fence: { term }, ids: waiting.map(({ task }) => task.id), node },
+    ];
+    const holder = holdersOf(group).find((node) => hasCurrentCopy(group, node, states));
+    const copies = waiting.map(({ task }) => results.find(({ id }) => id === copyIdOf(task)));
+    const hasFailed =
+      copies.some((copy) => copy?.error !== undefined) ||
+      waiting.some(({ volume, task }) => !isCopied(volume) || wallMs() - Date.parse(task.since) > backupLimits.copyMs);
+    if (holder === undefined || hasFailed) return place(group.node);
+    return copies.includes(undefined) ? [] : place(holder);
+  }
+
+  #endings(term: number, volume: Volume): Step[] {
+    return (volume.status.tasks ?? []).flatMap((task) => {
+      const ending = task.kind === 'copy' ? undefined : this.#endingOf(volume, task);
+      return ending === undefined ? [] : [() => this.#end(term, volume, task, ending)];
+    });
+  }
+
+  #endingOf(volume: Volume, task: VolumeTask): Ending | undefined {
+    const result = this.#options.states.current.get(task.node)?.results.find(({ id }) => id === task.id);
+    if (result !== undefined)
+      return result.error === undefined ? { backup: result.backup } : { error: `on ${task.node}, ${result.error}` };
+    const order = (task.kind === 'test' ? testOrderOf : backupOrderOf)(this.#options, volume, task);
+    return typeof order === 'string' ? { error: order } : undefined;
+  }
+
+  async #end(term: number, volume: Volume, task: VolumeTask, ending: Ending): Promise<void> {
+    const { propose, onEvent } = this.#options;
+    const { name, uid } = volume.metadata;
+    const warn = (reason: string, message: string): void =>
+      onEvent({ regarding: { kind: 'Volume', name, uid }, type: 'Warning', reason, message, source: 'agent' });
+    const command = { kind: 'volume.endTask', fence: { term }, id: task.id } as const;
+    if ('error' in ending) {
+      await propose(term, { ...command, error: ending.error });
+      return warn(task.kind === 'test' ? 'RestoreTestFailed' : 'BackupFailed', ending.error);
+    }
+    const backup = ending.backup && recordOf(volume, task, ending.backup);
+    await propose(term, { ...command, ...(backup && { backup }) });
+    if (backup === undefined) return;
+    for (const { reason, message } of backupWarnings({ backup })) warn(reason, message);
+    if (ending.backup?.isNewRepository === true && volume.status.backup?.target === backup.target)
+      warn('RepositoryRecreated', `its repository at "${backup.target}" was missing on ${task.node} and was created again, without the earlier backups`);
+  }
+}
+
+function recordOf(volume: Volume, { since }: VolumeTask, outcome: BackupOutcome): NonNullable<Volume['status']['backup']> {
+  const { time, snapshot, sizeBytes, isSuccessor, retentionError } = outcome;
+  const collapse = collapseOf(volume, since) ?? { fromBytes: volume.status.backup?.sizeBytes ?? 0, time: since };
+  return {
+    time,
+    snapshot,
+    sizeBytes,
+    target: outcome.target,
+    ...(hasCollapsed(collapse.fromBytes, sizeBytes) && { collapse }),
+    ...(isSuccessor && { isSuccessor }),
+    ...(retentionError !== undefined && { retentionError }),
+  };
+}

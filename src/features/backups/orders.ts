@@ -1,0 +1,148 @@
+// Derives each node's orders for restic from the tasks and operations of volumes.
+//
+// O1. A node gets the secrets of a target only while it has work there.
+// O2. A volume has one backup task, so its repository has one writer. An earlier writer that has lost the leader ends its restic
+//     within `backupFenceMs`. Until then, and while a restore or a test reads the repository, no lock and no backup is removed.
+
+import type { Service, Volume } from '../../model/objects.ts';
+import { workloadWith } from '../../model/services/references.ts';
+import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import type { VolumeTask } from '../../model/volumes/status-schema.ts';
+import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
+import { backupFenceMs, type BackupOrder, type BackupOrders, type TestOrder } from '../../protocol/agent/backup-orders.ts';
+import type { VolumeStates } from '../../server/control/volumes/states.ts';
+import { assignedSet } from '../../server/dispatcher/assigned.ts';
+import { sealedRepository } from '../../server/dispatcher/backup-lists.ts';
+import { type Deliver, secretDelivery } from '../../server/dispatcher/secrets.ts';
+import type { View } from '../../server/state/view.ts';
+import { backupLimits } from './limits.ts';
+
+export interface BackupFacts {
+  readonly view: View;
+  readonly states: Pick<VolumeStates, 'current' | 'silentMs'>;
+  readonly deliver: Deliver;
+}
+
+const defaultKeep = { daily: 7, weekly: 4, monthly: 6 };
+const sealedMax = 1_000;
+
+/** Undefined if the node has none. */
+export function backupOrdersFor(facts: BackupFacts, node: string): BackupOrders | undefined {
+  const orders: BackupOrders = { backups: [], tests: [], repositories: {} };
+  for (const volume of facts.view.table('volume').values()) {
+    const { tasks = [], operation } = volume.status;
+    for (const task of tasks) {
+      if (task.node !== node) continue;
+      const backup = task.isPlaced === true ? backupOrderOf(facts, volume, task) : undefined;
+      const test = task.kind === 'test' ? testOrderOf(facts, volume, task) : undefined;
+      if (typeof backup === 'object') orders.backups.push(backup);
+      if (typeof test === 'object') orders.tests.push(test);
+    }
+    if (operation?.to !== node || operation.source?.kind !== 'backup') continue;
+    const repository = sealedRepository(facts, { ...operation.source, node });
+    if (repository !== undefined) orders.repositories[volume.metadata.uid] = repository;
+  }
+  return Object.values(orders).some((part) => Object.keys(part).length > 0) ? orders : undefined;
+}
+
+/** Or why there can be none. */
+export function backupOrderOf(facts: BackupFacts, volume: Volume, { id, node, since }: VolumeTask): BackupOrder | string {
+  const { metadata, spec, status } = volume;
+  const { name, uid } = metadata;
+  if (spec.backup === undefined) return 'its manifest has no `backup`';
+  const repository = sealedRepository(facts, { node, target: spec.backup.to, volume: name });
+  if (repository === undefined) return unsealed(spec.backup.to, node);
+  const { daily = 0, weekly = 0, monthly = 0 } = spec.backup.keep ?? defaultKeep;
+  const wasFilled = status.results?.some(({ kind, error }) => (kind === 'restore' || kind === 'import') && error === undefined);
+  return {
+    id,
+    volume: { name, uid },
+    repository,
+    ...(isOnlyUser(facts, name) && { keep: { daily, weekly, monthly } }),
+    expectedBytes: collapseOf(volume, since)?.fromBytes ?? status.backup?.sizeBytes ?? 0,
+    isYoung: wasFilled !== true && Date.parse(since) - Date.parse(metadata.createdAt) < backupLimits.youngMs,
+  };
+}
+
+/** The collapse of its size that still counts at `time`. */
+export function collapseOf({ status }: Volume, time: string): NonNullable<Volume['status']['backup']>['collapse'] {
+  const collapse = status.backup?.collapse;
+  return collapse !== undefined && Date.parse(time) - Date.parse(collapse.time) < backupLimits.collapseMs ? collapse : undefined;
+}
+
+/** O2. The margin is for restic to end. */
+function isOnlyUser({ view, states }: BackupFacts, name: string): boolean {
+  const isUnfenced = [...view.nodes.values()].some(
+    ({ metadata: { name: node }, status }) =>
+      status.capabilities?.includes('copies') === true && !states.current.has(node) && states.silentMs(node) < backupFenceMs * 1.5,
+  );
+  const isRead = [...view.table('volume').values()].some((volume) => {
+    const { operation, tasks = [] } = volume.status;
+    if (operation?.source?.kind === 'backup' && operation.source.volume === name) return true;
+    return tasks.some(({ kind }) => kind === 'test') && volumeNamesOf(testedService(view, volume)?.spec ?? {}).includes(name);
+  });
+  return !isUnfenced && !isRead;
+}
+
+/** Or why there can be none. */
+export function testOrderOf(facts: BackupFacts, volume: Volume, { id, node }: VolumeTask): TestOrder | string {
+  const { view, deliver } = facts;
+  const { name, uid } = volume.metadata;
+  const { backup } = volume.spec;
+  if (backup === undefined) return 'its manifest has no `backup`';
+  if (volume.status.backup?.target !== backup.to) return `it has no backup yet: run \`orion volume backup ${name}\``;
+  const service = testedService(view, volume);
+  if (service === undefined) return 'no service mounts it, so there is nothing to start';
+  const sources: TestOrder['sources'] = [];
+  for (const mounted of volumeNamesOf(service.spec)) {
+    const last = view.table('volume').get(mounted)?.status.backup;
+    if (last === undefined) continue;
+    const repository = sealedRepository(facts, { node, target: last.target, volume: mounted });
+    if (repository === undefined) return unsealed(last.target, node);
+    sources.push({ name: mounted, repository, snapshot: last.snapshot });
+  }
+  const command = backup.test?.command;
+  return {
+    id,
+    volume: { name, uid },
+    service: secretDelivery(deliver)(node, replicaOf(view, service)),
+    ...(command !== undefined && { command }),
+    sources,
+  };
+}
+
+const unsealed = (target: string, node: string): string =>
+  `the backup target "${target}" is missing, or its secrets cannot be sent to ${node}: apply it, or set them again`;
+
+/** The first by name that writes to the volume, else the first that reads it. */
+function testedService(view: View, { metadata, status }: Volume): Service | undefined {
+  const users = status.usedBy.flatMap((name) => view.services.get(name) ?? []);
+  return users.find(({ spec }) => writesVolume(spec, metadata.name)) ?? users[0];
+}
+
+/** A replica that runs has the pinned image and the revision that wrote the data. */
+function replicaOf(view: View, { metadata: { name }, spec, status }: Service): Assigned {
+  const running = view.assignmentsOfService(name).filter((one) => one.status.state === 'running');
+  const replica = assignedSet(running).find(({ desired }) => desired === 'running');
+  if (replica !== undefined) return replica;
+  const workload = workloadWith(
+    spec,
+    (setting) => view.settings.get(setting)?.spec.data,
+    view.level,
+    (secret) => view.table('secret').get(secret)?.spec,
+  );
+  const { health } = spec;
+  return { assignmentId: name, service: name, index: 0, revision: status.revision, desired: 'running', workload, ...(health && { health }) };
+}
+
+/** Sealing gives another text each time, but orders are sent whenever their text changes. */
+export function stableDelivery(view: Pick<View, 'security'>, deliver: Deliver | undefined): Deliver {
+  const sealed = new Map<string, DeliveredSecret>();
+  return (node, name) => {
+    const key = `${view.security.credential('agent', node)?.box} ${name} ${view.security.secret(name)?.version}`;
+    const secret = sealed.get(key) ?? deliver?.(node, name);
+    if (sealed.size >= sealedMax) sealed.clear();
+    if (secret !== undefined) sealed.set(key, secret);
+    return secret;
+  };
+}

@@ -1,0 +1,62 @@
+// When backups and restore tests are due, and when they are overdue. Pure.
+//
+// S1. A run is due if the schedule has a tick since the last success. So any number of missed ticks is made up by one run.
+// S2. The alarm depends only on the time since the last success, whatever prevents one. Before the first success, that time counts
+//     from when the schedule was set.
+
+import { ticksBetween } from '../../model/jobs/schedule.ts';
+import { plainExpression, zoneIn } from '../../model/jobs/cron-forms.ts';
+import type { Volume } from '../../model/objects.ts';
+import type { ScheduleState } from '../../model/volumes/status-schema.ts';
+import { backupLimits } from './limits.ts';
+
+export const scheduledKinds = ['backup', 'test'] as const;
+export type ScheduledKind = (typeof scheduledKinds)[number];
+
+const defaultSchedule = '0 3 * * *';
+
+/** What `status.schedules` should have for `kind` at `nowMs`. Undefined if nothing is scheduled. */
+export function scheduleStateOf({ spec, status }: Volume, kind: ScheduledKind, nowMs: number): ScheduleState | undefined {
+  const { backup } = spec;
+  const schedule = kind === 'test' ? backup?.test?.schedule : backup && (backup.schedule ?? defaultSchedule);
+  if (schedule === undefined || status.phase !== 'ready') return undefined;
+  const stored = status.schedules?.[kind];
+  const result = status.results?.find((one) => one.kind === kind);
+  const known = stored?.schedule === schedule ? stored.since : new Date(nowMs).toISOString();
+  const since = result !== undefined && result.error === undefined && result.time > known ? result.time : known;
+  const dueMs = tickAfter(schedule, Date.parse(since));
+  const graceMs = within(tickAfter(schedule, dueMs) - dueMs, backupLimits.graceMsMin, backupLimits.graceMsMax);
+  // Only a success ends the alarm, not a new schedule.
+  const wasOverdue = stored?.isOverdue === true && (result === undefined || result.error !== undefined || result.time <= stored.since);
+  return { schedule, since, isOverdue: wasOverdue || nowMs > dueMs + graceMs };
+}
+
+/** S1. After a failure, the retry or the next tick starts a run, whichever is first. */
+export function isDue({ status }: Volume, kind: ScheduledKind, nowMs: number): boolean {
+  const state = status.schedules?.[kind];
+  if (state === undefined) return false;
+  const dueMs = tickAfter(state.schedule, Date.parse(state.since));
+  const endedMs = Date.parse(status.results?.find((one) => one.kind === kind)?.time ?? state.since);
+  if (endedMs < dueMs) return nowMs >= dueMs;
+  const waitMs = within(endedMs - dueMs, backupLimits.retryMsMin, backupLimits.retryMsMax[kind]);
+  return nowMs >= Math.min(endedMs + waitMs, tickAfter(state.schedule, endedMs));
+}
+
+const within = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max);
+
+/** Each look asks for the same ticks again, and croner takes a millisecond for one. */
+const knownTicks = new Map<string, number>();
+const knownTicksMax = 10_000;
+
+function tickAfter(written: string, fromMs: number): number {
+  if (fromMs === Infinity) return Infinity;
+  const key = `${fromMs} ${written}`;
+  const known = knownTicks.get(key);
+  if (known !== undefined) return known;
+  const timeZone = zoneIn(written);
+  const schedule = { schedule: [plainExpression(written)], ...(timeZone !== undefined && { timeZone }) };
+  const [tick = Infinity] = ticksBetween(schedule, { fromMs, toMs: Infinity }, 1);
+  if (knownTicks.size >= knownTicksMax) knownTicks.clear();
+  knownTicks.set(key, tick);
+  return tick;
+}
