@@ -26,6 +26,7 @@ import type { Machine } from '../fingerprint/machine.ts';
 import type { Answer } from '../hooks/command.ts';
 import type { ServiceNames } from '../network/names/service-names.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
+import type { Isolated, IsolateOptions } from './isolated.ts';
 import type { Cgroups } from './process/cgroups.ts';
 import type { EventLoops } from './process/event-loops.ts';
 
@@ -244,6 +245,8 @@ export interface Runtime {
    * missing.
    */
   attach(options: AttachOptions): Promise<Attached>;
+  /** Starts a workload on other volumes, apart from everything else (isolated.ts). Rejects with the reason if it cannot. */
+  isolate(options: IsolateOptions): Promise<Isolated>;
   /** Whether `path` is a directory, as the workload sees it. Relative paths start at the workload's directory. */
   isFolder(assigned: Assigned, path: string): Promise<boolean>;
   /** Packs `path` as a tar stream whose names all begin with its last component. Rejects if it does not exist. */

@@ -68,6 +68,11 @@ export class Masking {
     return { ...end, words, output };
   }
 
+  /** Masks a text that may have the output of a program of `assigned`. */
+  async message(message: string, assigned: Assigned): Promise<string> {
+    return assigned.workload.usedSecrets === undefined ? message : this.#message(message, assigned);
+  }
+
   /** Resolves when the statuses so far were sent. */
   async flush(): Promise<void> {
     while (this.#waiting.size > 0) await this.#turn.then(() => new Promise(setImmediate));

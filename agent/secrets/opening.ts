@@ -119,6 +119,12 @@ export class SecretOpening {
     fs.rmSync(this.#requestOf(assigned.assignmentId), { force: true });
   }
 
+  /** Removes the request and the files of a start that has made no links on the node. */
+  forget(assignmentId: string): void {
+    removeTree(this.filesOf(assignmentId));
+    fs.rmSync(this.#requestOf(assignmentId), { force: true });
+  }
+
   /** S2. Returns the path of the request, or undefined without secrets. May throw. */
   writeRequest({ assignmentId, workload, secrets = {} }: Assigned): string | undefined {
     const { usedSecrets, path } = workload;

@@ -14,6 +14,7 @@ export const helperPrograms = {
   lagRecorder: 'agent/runtimes/process/lag-recorder.cjs',
   nameLookup: 'src/platform/resolver/lookup-main.js',
   notifier: 'src/features/plugins/notify/main.js',
+  portProbe: 'agent/volumes/backups/probe-main.js',
   proxy: 'src/proxy/main.js',
   proxyCourier: 'src/proxy/courier-main.js',
   restic: 'agent/volumes/backups/restic-main.js',

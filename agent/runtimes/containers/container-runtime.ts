@@ -23,6 +23,8 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { isErrno } from '../../files.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
 import { createDirectory } from '../../mounts/directories.ts';
+import { withVolumePaths } from '../../volumes/paths.ts';
+import type { Isolated, IsolateOptions } from '../isolated.ts';
 import { endGuard, startGuard } from '../process/lease-guard.ts';
 import { bootId, findStarted, hasProc, isAlive, markOf } from '../process/process-table.ts';
 import { usageOf } from '../process/process-usage.ts';
@@ -51,12 +53,13 @@ import { Containers } from './containers.ts';
 import { EngineChoice } from './engine-choice.ts';
 import { killerOf } from './engine-kill.ts';
 import { Engine } from './engine.ts';
-import { attachInContainer, runInContainer } from './exec.ts';
+import { attachInContainer, outputOf, runInContainer } from './exec.ts';
+import { imageCheckOf } from './image-defaults.ts';
 import type { ImageCopy } from './image-files.ts';
 import { ImageVolumes } from './image-volumes.ts';
 import { Images } from './images.ts';
 import { InnerFiles } from './inner-files.ts';
-import { LiveContainer } from './live-container.ts';
+import { type ContainerState, LiveContainer } from './live-container.ts';
 import { LogCopy } from './log-copy.ts';
 import { PulledImages } from './pulled-images.ts';
 
@@ -311,6 +314,45 @@ export class ContainerRuntime implements Runtime {
       { engine: this.#engine, container: this.#containerOf(assigned) ?? '', argv },
       terminal,
     );
+  }
+
+  async isolate({ assigned: plain, directory, ports, signal }: IsolateOptions): Promise<Isolated> {
+    const assigned = withVolumePaths(directory, plain);
+    const quietly = { note: (): void => {}, onProgress: (): void => {} };
+    const failure = await this.#images.obtain(
+      { assigned, isWanted: () => !signal.aborted, ...quietly },
+      undefined,
+    );
+    if (failure !== undefined) throw new Error(failure);
+    signal.throwIfAborted();
+    for (const { source } of assigned.workload.mounts ?? [])
+      if (!fs.existsSync(source)) await this.createMountSource(assigned, source);
+    const { container, facts, remove } = await this.#containers.runIsolated(assigned, ports);
+    const engine = this.#engine;
+    const stateOf = async (): Promise<ContainerState['State']> =>
+      (await engine.ask<ContainerState>({ path: `/containers/${container}/json` })).State;
+    const endOf = async (): Promise<BesideEnd | undefined> => {
+      const { Running, ExitCode } = await stateOf();
+      if (Running) return undefined;
+      const logs = await engine.open({ path: `/containers/${container}/logs?stdout=1&stderr=1&tail=20` });
+      return {
+        words: `exited with code ${ExitCode}`,
+        hasSucceeded: ExitCode === 0,
+        output: await outputOf(logs),
+      };
+    };
+    try {
+      return {
+        pid: (await stateOf()).Pid,
+        check: imageCheckOf(assigned.workload, facts)?.check,
+        run: (argv, onEnd) => runInContainer({ engine, container, argv }, onEnd),
+        endOf,
+        stop: remove,
+      };
+    } catch (error) {
+      await remove();
+      throw error;
+    }
   }
 
   isFolder(assigned: Assigned, path: string): Promise<boolean> {

@@ -360,6 +360,47 @@ export class Containers {
     }
   }
 
+  /** Creates and starts the container of an isolated start. It has the label of a hook's, so the next agent removes it (C5). */
+  async runIsolated(
+    assigned: Assigned,
+    ports: Readonly<Record<string, number>>,
+  ): Promise<{
+    readonly container: string;
+    readonly facts: ImageFacts;
+    readonly remove: () => Promise<void>;
+  }> {
+    const { agentId, nodeId, secrets, machine } = this.#options;
+    const { assignmentId: place } = assigned;
+    const remove = async (): Promise<void> => {
+      await this.remove(this.#nameOf(assigned, place));
+      this.removeFiles(place);
+      secrets.forget(place);
+    };
+    await remove();
+    try {
+      const facts = await this.#images.resolve(assigned, undefined);
+      const { [assignmentVariable]: _assignment, ...variables } = variablesOf(
+        { assigned, ports, agentId, nodeId, machine },
+        {},
+      );
+      // The volumes of its image are anonymous, not those of the live replica.
+      const base = { facts, volumes: {} };
+      const { container } = await this.#create({
+        assigned,
+        ports,
+        base,
+        variables,
+        place,
+        command: this.#id,
+      });
+      await this.#start(container, undefined);
+      return { container, facts, remove };
+    } catch (error) {
+      await remove().catch(() => {}); // C5
+      throw explain(error, assigned);
+    }
+  }
+
   /** `place` names the container and the directories of its files. */
   async #create(options: {
     readonly assigned: Assigned;

@@ -73,7 +73,7 @@ export function runInContainer(options: ExecOptions, onEnd: (end: BesideEnd) => 
 const failed = (words: string): BesideEnd => ({ words, hasSucceeded: false, output: '' });
 
 /** The tail of its output. */
-async function outputOf(stream: Duplex): Promise<string> {
+export async function outputOf(stream: AsyncIterable<unknown>): Promise<string> {
   const frames = new Frames();
   let written: Buffer = Buffer.alloc(0);
   for await (const piece of stream) {

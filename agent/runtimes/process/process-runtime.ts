@@ -2,19 +2,23 @@
 // a replica (process-table.ts). The handle is the identity of the program's main process, and the run file is the shim's.
 
 import * as fs from 'node:fs';
+import { join } from 'node:path';
 import type { Readable } from 'node:stream';
 import type { Workload } from '../../../src/model/objects.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { createDirectoryAs } from '../../mounts/directories.ts';
+import { createDirectory, createDirectoryAs } from '../../mounts/directories.ts';
+import type { OpeningMode } from '../../secrets/opening.ts';
 import { attachProgram } from '../../tunnels/program.ts';
 import { attachTerminal } from '../../tunnels/terminal.ts';
 import { createFileFor } from '../../users/ownership.ts';
 import { invocationAs } from '../../users/unprivileged.ts';
 import { performAs, resultAs } from '../../users/user-files.ts';
 import type { SystemUser } from '../../users/users.ts';
+import { dataName, volumesDirectoryOf, withVolumePaths } from '../../volumes/paths.ts';
 import { type Entries, programs } from '../entries.ts';
+import type { Isolated, IsolateOptions } from '../isolated.ts';
 import type {
   AttachOptions,
   Attached,
@@ -46,6 +50,7 @@ import { exactMemoryOf, usageOf } from './process-usage.ts';
 import { endOfRun, environmentOf, inputFileOf, launch, secretNamesOf } from './process.ts';
 import { runProgram } from './program.ts';
 import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program.ts';
+import { openSandbox } from './sandbox.ts';
 import { beginRecording, isRecorded, readSent, recording } from './sent-messages.ts';
 import { beginRun, pipePathOf, readRun, type Run, userFileOf } from './shim.ts';
 
@@ -200,6 +205,51 @@ export class ProcessRuntime implements Runtime {
       : attachTerminal(program, options.terminal);
   }
 
+  /** In the sandbox, its volumes are at the paths of the live ones. */
+  async isolate({ assigned: plain, directory: scratch, ports }: IsolateOptions): Promise<Isolated> {
+    const { directory, secrets } = this.#options;
+    const assigned = withVolumePaths(directory, plain);
+    const { workload } = assigned;
+    const source = volumesDirectoryOf(scratch);
+    for (const { volume, subPath = '' } of workload.volumes ?? []) {
+      const data = join(source, volume, dataName);
+      if (fs.existsSync(data)) continue;
+      for (const path of [data, join(data, subPath)]) createDirectory(path, this.#user);
+    }
+    const sandbox = await openSandbox({
+      base: fs.mkdtempSync(join(scratch, 'sandbox-')),
+      shared: { source, target: fs.realpathSync(volumesDirectoryOf(directory)) },
+      own: { path: secrets.filesOf(assigned.assignmentId), uid: this.#user?.uid ?? 0 },
+      paths: [directory, workload.path, this.#user?.home ?? '/root', ...this.#argvOf(workload)],
+    });
+    const stop = (): Promise<void> => sandbox.close().finally(() => secrets.forget(assigned.assignmentId));
+    const run = (
+      argv: readonly string[],
+      mode: OpeningMode,
+      onEnd: (end: BesideEnd) => void,
+    ): (() => void) => {
+      const { opening, cwd, environment } = this.#besideOf({ assigned, ports, argv }, mode);
+      return runProgram(
+        { argv: [...sandbox.prefix(cwd), ...opening, ...argv], cwd: '/', environment },
+        onEnd,
+      );
+    };
+    let end: BesideEnd | undefined;
+    try {
+      run(this.#argvOf(workload), 'start', (ended) => (end = ended));
+    } catch (error) {
+      await stop();
+      throw error;
+    }
+    return {
+      pid: sandbox.pid,
+      check: undefined,
+      run: (argv, onEnd) => run(argv, 'again', onEnd),
+      endOf: () => Promise.resolve(end),
+      stop,
+    };
+  }
+
   async isFolder({ workload }: Assigned, path: string): Promise<boolean> {
     return (await resultAs(this.#user, { kind: 'isFolder', directory: workload.path, path })) === 'true';
   }
@@ -212,7 +262,7 @@ export class ProcessRuntime implements Runtime {
     await resultAs(this.#user, { kind: 'copyIn', directory: workload.path, path }, tar);
   }
 
-  #besideOf(options: BesideOptions): RepeatedProgramOptions {
+  #besideOf(options: BesideOptions, mode: OpeningMode = 'again'): RepeatedProgramOptions {
     const { agentId, nodeId, machine, secrets } = this.#options;
     const { workload } = options.assigned;
     const { prefix, cwd, environment } = invocationAs(this.#user, {
@@ -220,7 +270,7 @@ export class ProcessRuntime implements Runtime {
       environment: environmentOf({ ...options, agentId, nodeId, machine }),
       secretNames: secretNamesOf(workload),
     });
-    const opening = [...secrets.prefix(options.assigned, 'again'), ...prefix];
+    const opening = [...secrets.prefix(options.assigned, mode), ...prefix];
     return { argv: options.argv, opening, cwd, environment };
   }
 

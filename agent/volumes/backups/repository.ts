@@ -13,6 +13,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
 import { hasCollapsed } from '../../../src/model/volumes/backups.ts';
 import type { BackupOrder, BackupOutcome, Snapshot } from '../../../src/protocol/agent/backup-orders.ts';
+import { freeBytesIn } from '../../sources/disk-space.ts';
 import { isDirectory, removeAll } from '../directories.ts';
 import type { Work } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
@@ -27,8 +28,6 @@ const listMs = 25_000;
 /** A backup that has read nothing for this long is given up. */
 const stalledMs = 30 * 60_000;
 const retentionMs = 6 * 3_600_000;
-/** What a restore leaves free, for the live volumes and the Raft log. */
-const reserveBytes = 256 * 2 ** 20;
 
 const listSchema = z
   .array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).nullish() }))
@@ -132,7 +131,13 @@ export async function writeSnapshot(
     deadline.end();
   }
   if (seen.made === undefined) throw new Error('restic reported no snapshot');
-  return { ...seen.made, target: order.repository.target, time, isSuccessor, isNewRepository: earlier === undefined };
+  return {
+    ...seen.made,
+    target: order.repository.target,
+    time,
+    isSuccessor,
+    isNewRepository: earlier === undefined,
+  };
 }
 
 /** R1, R2. Returns why it failed. Nothing is removed after the size has collapsed. */
@@ -170,12 +175,12 @@ export async function restoreSnapshot(
     signal,
     onLine: (line) => options.add(line.trim().split(' ')[0] ?? ''),
   });
-  const { bavail, bsize } = fs.statfsSync(dirname(data));
-  if (totalBytes > 0 && bavail * bsize < totalBytes + Math.min(reserveBytes, totalBytes))
+  const directory = dirname(data);
+  if ((await freeBytesIn(directory)) < totalBytes)
     throw new Error(
-      `the backup needs ${mebibytes(totalBytes)} and a reserve, but the disk has ${mebibytes(bavail * bsize)} free`,
+      `the backup needs ${mebibytes(totalBytes)}, and the disk lacks that besides its reserve: free some space`,
     );
-  const target = fs.mkdtempSync(join(dirname(data), 'restic-'));
+  const target = fs.mkdtempSync(join(directory, 'restic-'));
   const deadline = deadlineOf(signal, stalledMs, 'the restore has made no progress for 30 minutes');
   let written = 0;
   const onWritten = (bytes: number): void => {

@@ -17,7 +17,9 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
   const generated = new Set(
     manifests.flatMap(({ sections }) => sections?.secrets ?? []).map(({ name }) => name),
   );
-  const listed = new Set(manifests.flatMap(({ sections }) => sections?.backupTargets ?? []).map(({ name }) => name));
+  const listed = new Set(
+    manifests.flatMap(({ sections }) => sections?.backupTargets ?? []).map(({ name }) => name),
+  );
   for (const [number, { owner, sections }] of manifests.entries()) {
     for (const [at, { name, ...spec }] of (sections?.backupTargets ?? []).entries()) {
       const path = `${rootOf(manifests, number)}spec.backupTargets[${at}]`;
@@ -40,7 +42,12 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
       if (!changes.has(name)) changes.set(name, { kind: 'BackupTarget', name, action });
     }
     for (const [at, { backup }] of (sections?.volumes ?? []).entries()) {
-      if (backup === undefined || listed.has(backup.to) || overlay.get('backupTarget', backup.to) !== undefined) continue;
+      if (
+        backup === undefined ||
+        listed.has(backup.to) ||
+        overlay.get('backupTarget', backup.to) !== undefined
+      )
+        continue;
       const message = `there is no backup target "${backup.to}": add it to spec.backupTargets`;
       issues.push({ path: `${rootOf(manifests, number)}spec.volumes[${at}].backup.to`, message });
     }

@@ -31,14 +31,22 @@ function placeBackups(overlay: Overlay, { ids, node }: CommandOf<'backup.place'>
   return { kind: 'done' };
 }
 
-function recordSchedules(overlay: Overlay, { name, uid, schedules }: CommandOf<'backup.schedule'>): CommandResult {
+function recordSchedules(
+  overlay: Overlay,
+  { name, uid, schedules }: CommandOf<'backup.schedule'>,
+): CommandResult {
   const volume = overlay.get('volume', name);
   if (volume?.metadata.uid !== uid) return stale(`the volume ${name} was deleted meanwhile`);
-  const status = withField(volume.status, 'schedules', Object.keys(schedules).length > 0 ? schedules : undefined);
+  const status = withField(
+    volume.status,
+    'schedules',
+    Object.keys(schedules).length > 0 ? schedules : undefined,
+  );
   overlay.put('volume', { ...volume, status });
   for (const kind of ['backup', 'test'] as const) {
     const isOverdue = schedules[kind]?.isOverdue;
-    if (isOverdue === undefined || isOverdue === (volume.status.schedules?.[kind]?.isOverdue ?? false)) continue;
+    if (isOverdue === undefined || isOverdue === (volume.status.schedules?.[kind]?.isOverdue ?? false))
+      continue;
     const recovered =
       kind === 'backup'
         ? { reason: 'BackupRecovered', message: 'a backup has succeeded again' }

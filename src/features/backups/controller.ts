@@ -52,7 +52,9 @@ export class BackupController extends LeaderLoop {
     const steps = groupsIn(view).flatMap((group) => {
       const endings = group.volumes.flatMap((volume) => this.#endings(term, volume));
       if (endings.length > 0) return endings;
-      const scheduled = isLooking ? group.volumes.flatMap((volume) => this.#scheduled(group, volume, term)) : [];
+      const scheduled = isLooking
+        ? group.volumes.flatMap((volume) => this.#scheduled(group, volume, term))
+        : [];
       const commands = scheduled.length > 0 ? scheduled : this.#placement(group, term);
       return commands.map((body) => () => this.#options.propose(term, body));
     });
@@ -64,7 +66,11 @@ export class BackupController extends LeaderLoop {
 
   #scheduled(group: VolumeGroup, volume: Volume, term: number): CommandBody[] {
     const { states, wallMs, newId } = this.#options;
-    const { metadata: { name, uid }, spec, status } = volume;
+    const {
+      metadata: { name, uid },
+      spec,
+      status,
+    } = volume;
     const nowMs = wallMs();
     const schedules = Object.fromEntries(
       scheduledKinds.flatMap((kind) => {
@@ -72,8 +78,10 @@ export class BackupController extends LeaderLoop {
         return state === undefined ? [] : [[kind, state] as const];
       }),
     );
-    if (!same(schedules, status.schedules ?? {})) return [{ kind: 'backup.schedule', fence: { term }, name, uid, schedules }];
-    if (!isServed(group, states) || group.volumes.some((one) => one.status.operation !== undefined)) return [];
+    if (!same(schedules, status.schedules ?? {}))
+      return [{ kind: 'backup.schedule', fence: { term }, name, uid, schedules }];
+    if (!isServed(group, states) || group.volumes.some((one) => one.status.operation !== undefined))
+      return [];
     return scheduledKinds
       .filter((kind) => status.tasks?.some((one) => one.kind === kind) !== true && isDue(volume, kind, nowMs))
       .filter((kind) => kind === 'backup' || status.backup?.target === spec.backup?.to)
@@ -96,7 +104,9 @@ export class BackupController extends LeaderLoop {
     const copies = waiting.map(({ task }) => results.find(({ id }) => id === copyIdOf(task)));
     const hasFailed =
       copies.some((copy) => copy?.error !== undefined) ||
-      waiting.some(({ volume, task }) => !isCopied(volume) || wallMs() - Date.parse(task.since) > backupLimits.copyMs);
+      waiting.some(
+        ({ volume, task }) => !isCopied(volume) || wallMs() - Date.parse(task.since) > backupLimits.copyMs,
+      );
     if (holder === undefined || hasFailed) return place(group.node);
     return copies.includes(undefined) ? [] : place(holder);
   }
@@ -111,7 +121,9 @@ export class BackupController extends LeaderLoop {
   #endingOf(volume: Volume, task: VolumeTask): Ending | undefined {
     const result = this.#options.states.current.get(task.node)?.results.find(({ id }) => id === task.id);
     if (result !== undefined)
-      return result.error === undefined ? { backup: result.backup } : { error: `on ${task.node}, ${result.error}` };
+      return result.error === undefined
+        ? { backup: result.backup }
+        : { error: `on ${task.node}, ${result.error}` };
     const order = (task.kind === 'test' ? testOrderOf : backupOrderOf)(this.#options, volume, task);
     return typeof order === 'string' ? { error: order } : undefined;
   }
@@ -120,7 +132,13 @@ export class BackupController extends LeaderLoop {
     const { propose, onEvent } = this.#options;
     const { name, uid } = volume.metadata;
     const warn = (reason: string, message: string): void =>
-      onEvent({ regarding: { kind: 'Volume', name, uid }, type: 'Warning', reason, message, source: 'agent' });
+      onEvent({
+        regarding: { kind: 'Volume', name, uid },
+        type: 'Warning',
+        reason,
+        message,
+        source: 'agent',
+      });
     const command = { kind: 'volume.endTask', fence: { term }, id: task.id } as const;
     if ('error' in ending) {
       await propose(term, { ...command, error: ending.error });
@@ -131,13 +149,23 @@ export class BackupController extends LeaderLoop {
     if (backup === undefined) return;
     for (const { reason, message } of backupWarnings({ backup })) warn(reason, message);
     if (ending.backup?.isNewRepository === true && volume.status.backup?.target === backup.target)
-      warn('RepositoryRecreated', `its repository at "${backup.target}" was missing on ${task.node} and was created again, without the earlier backups`);
+      warn(
+        'RepositoryRecreated',
+        `its repository at "${backup.target}" was missing on ${task.node} and was created again, without the earlier backups`,
+      );
   }
 }
 
-function recordOf(volume: Volume, { since }: VolumeTask, outcome: BackupOutcome): NonNullable<Volume['status']['backup']> {
+function recordOf(
+  volume: Volume,
+  { since }: VolumeTask,
+  outcome: BackupOutcome,
+): NonNullable<Volume['status']['backup']> {
   const { time, snapshot, sizeBytes, isSuccessor, retentionError } = outcome;
-  const collapse = collapseOf(volume, since) ?? { fromBytes: volume.status.backup?.sizeBytes ?? 0, time: since };
+  const collapse = collapseOf(volume, since) ?? {
+    fromBytes: volume.status.backup?.sizeBytes ?? 0,
+    time: since,
+  };
   return {
     time,
     snapshot,

@@ -12,7 +12,11 @@ export const backupFeature = {
   routes: { spec: backupSpec, serve: backupRoutes },
   start: ({ peer, dispatcher, onEvent, clock, log }) => {
     const { view } = peer;
-    const facts = { view, states: dispatcher.volumes.states, deliver: stableDelivery(view, dispatcher.deliver) };
+    const facts = {
+      view,
+      states: dispatcher.volumes.states,
+      deliver: stableDelivery(view, dispatcher.deliver),
+    };
     dispatcher.volumes.addOrders((node) => {
       const restic = backupOrdersFor(facts, node);
       return restic === undefined ? {} : { restic };

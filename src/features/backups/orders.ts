@@ -9,7 +9,12 @@ import { workloadWith } from '../../model/services/references.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
-import { backupFenceMs, type BackupOrder, type BackupOrders, type TestOrder } from '../../protocol/agent/backup-orders.ts';
+import {
+  backupFenceMs,
+  type BackupOrder,
+  type BackupOrders,
+  type TestOrder,
+} from '../../protocol/agent/backup-orders.ts';
 import type { VolumeStates } from '../../server/control/volumes/states.ts';
 import { assignedSet } from '../../server/dispatcher/assigned.ts';
 import { sealedRepository } from '../../server/dispatcher/backup-lists.ts';
@@ -46,14 +51,20 @@ export function backupOrdersFor(facts: BackupFacts, node: string): BackupOrders 
 }
 
 /** Or why there can be none. */
-export function backupOrderOf(facts: BackupFacts, volume: Volume, { id, node, since }: VolumeTask): BackupOrder | string {
+export function backupOrderOf(
+  facts: BackupFacts,
+  volume: Volume,
+  { id, node, since }: VolumeTask,
+): BackupOrder | string {
   const { metadata, spec, status } = volume;
   const { name, uid } = metadata;
   if (spec.backup === undefined) return 'its manifest has no `backup`';
   const repository = sealedRepository(facts, { node, target: spec.backup.to, volume: name });
   if (repository === undefined) return unsealed(spec.backup.to, node);
   const { daily = 0, weekly = 0, monthly = 0 } = spec.backup.keep ?? defaultKeep;
-  const wasFilled = status.results?.some(({ kind, error }) => (kind === 'restore' || kind === 'import') && error === undefined);
+  const wasFilled = status.results?.some(
+    ({ kind, error }) => (kind === 'restore' || kind === 'import') && error === undefined,
+  );
   return {
     id,
     volume: { name, uid },
@@ -65,32 +76,47 @@ export function backupOrderOf(facts: BackupFacts, volume: Volume, { id, node, si
 }
 
 /** The collapse of its size that still counts at `time`. */
-export function collapseOf({ status }: Volume, time: string): NonNullable<Volume['status']['backup']>['collapse'] {
+export function collapseOf(
+  { status }: Volume,
+  time: string,
+): NonNullable<Volume['status']['backup']>['collapse'] {
   const collapse = status.backup?.collapse;
-  return collapse !== undefined && Date.parse(time) - Date.parse(collapse.time) < backupLimits.collapseMs ? collapse : undefined;
+  return collapse !== undefined && Date.parse(time) - Date.parse(collapse.time) < backupLimits.collapseMs
+    ? collapse
+    : undefined;
 }
 
 /** O2. The margin is for restic to end. */
 function isOnlyUser({ view, states }: BackupFacts, name: string): boolean {
   const isUnfenced = [...view.nodes.values()].some(
     ({ metadata: { name: node }, status }) =>
-      status.capabilities?.includes('copies') === true && !states.current.has(node) && states.silentMs(node) < backupFenceMs * 1.5,
+      status.capabilities?.includes('copies') === true &&
+      !states.current.has(node) &&
+      states.silentMs(node) < backupFenceMs * 1.5,
   );
   const isRead = [...view.table('volume').values()].some((volume) => {
     const { operation, tasks = [] } = volume.status;
     if (operation?.source?.kind === 'backup' && operation.source.volume === name) return true;
-    return tasks.some(({ kind }) => kind === 'test') && volumeNamesOf(testedService(view, volume)?.spec ?? {}).includes(name);
+    return (
+      tasks.some(({ kind }) => kind === 'test') &&
+      volumeNamesOf(testedService(view, volume)?.spec ?? {}).includes(name)
+    );
   });
   return !isUnfenced && !isRead;
 }
 
 /** Or why there can be none. */
-export function testOrderOf(facts: BackupFacts, volume: Volume, { id, node }: VolumeTask): TestOrder | string {
+export function testOrderOf(
+  facts: BackupFacts,
+  volume: Volume,
+  { id, node }: VolumeTask,
+): TestOrder | string {
   const { view, deliver } = facts;
   const { name, uid } = volume.metadata;
   const { backup } = volume.spec;
   if (backup === undefined) return 'its manifest has no `backup`';
-  if (volume.status.backup?.target !== backup.to) return `it has no backup yet: run \`orion volume backup ${name}\``;
+  if (volume.status.backup?.target !== backup.to)
+    return `it has no backup yet: run \`orion volume backup ${name}\``;
   const service = testedService(view, volume);
   if (service === undefined) return 'no service mounts it, so there is nothing to start';
   const sources: TestOrder['sources'] = [];
@@ -132,7 +158,15 @@ function replicaOf(view: View, { metadata: { name }, spec, status }: Service): A
     (secret) => view.table('secret').get(secret)?.spec,
   );
   const { health } = spec;
-  return { assignmentId: name, service: name, index: 0, revision: status.revision, desired: 'running', workload, ...(health && { health }) };
+  return {
+    assignmentId: name,
+    service: name,
+    index: 0,
+    revision: status.revision,
+    desired: 'running',
+    workload,
+    ...(health && { health }),
+  };
 }
 
 /** Sealing gives another text each time, but orders are sent whenever their text changes. */

@@ -24,10 +24,17 @@ const taskRoute = (kind: ScheduledKind, summary: string, description: string): R
 
 export const backupSpec: readonly Route[] = [
   taskRoute('backup', 'Back up a volume now', 'The backup has all that was written before the request.'),
-  taskRoute('test', 'Test the last backup of a volume', 'Starts its service on the restored data, in isolation, and checks it.'),
+  taskRoute(
+    'test',
+    'Test the last backup of a volume',
+    'Starts its service on the restored data, in isolation, and checks it.',
+  ),
   deletion(
     'BackupTarget',
-    { summary: 'Delete a backup target', description: 'Refused while a volume uses it. Its backups stay where they are.' },
+    {
+      summary: 'Delete a backup target',
+      description: 'Refused while a volume uses it. Its backups stay where they are.',
+    },
     { access: 'admin' },
   ),
 ];
@@ -38,7 +45,10 @@ export function backupRoutes(app: FastifyInstance, context: ApiContext): void {
     app.post<{ Params: { name: string } }>(`/api/volumes/:name/${task}`, async (request, reply) => {
       queryOf(request, []);
       const id = originOf(request).operation;
-      accepted((await submit(context, request, { kind: 'volume.startTask', name: request.params.name, id, task })).result);
+      accepted(
+        (await submit(context, request, { kind: 'volume.startTask', name: request.params.name, id, task }))
+          .result,
+      );
       return sendJson(reply, 202, { id });
     });
   }

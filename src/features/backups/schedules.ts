@@ -4,8 +4,8 @@
 // S2. The alarm depends only on the time since the last success, whatever prevents one. Before the first success, that time counts
 //     from when the schedule was set.
 
-import { ticksBetween } from '../../model/jobs/schedule.ts';
 import { plainExpression, zoneIn } from '../../model/jobs/cron-forms.ts';
+import { ticksBetween } from '../../model/jobs/schedule.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { ScheduleState } from '../../model/volumes/status-schema.ts';
 import { backupLimits } from './limits.ts';
@@ -16,18 +16,29 @@ export type ScheduledKind = (typeof scheduledKinds)[number];
 const defaultSchedule = '0 3 * * *';
 
 /** What `status.schedules` should have for `kind` at `nowMs`. Undefined if nothing is scheduled. */
-export function scheduleStateOf({ spec, status }: Volume, kind: ScheduledKind, nowMs: number): ScheduleState | undefined {
+export function scheduleStateOf(
+  { spec, status }: Volume,
+  kind: ScheduledKind,
+  nowMs: number,
+): ScheduleState | undefined {
   const { backup } = spec;
   const schedule = kind === 'test' ? backup?.test?.schedule : backup && (backup.schedule ?? defaultSchedule);
   if (schedule === undefined || status.phase !== 'ready') return undefined;
   const stored = status.schedules?.[kind];
   const result = status.results?.find((one) => one.kind === kind);
   const known = stored?.schedule === schedule ? stored.since : new Date(nowMs).toISOString();
-  const since = result !== undefined && result.error === undefined && result.time > known ? result.time : known;
+  const since =
+    result !== undefined && result.error === undefined && result.time > known ? result.time : known;
   const dueMs = tickAfter(schedule, Date.parse(since));
-  const graceMs = within(tickAfter(schedule, dueMs) - dueMs, backupLimits.graceMsMin, backupLimits.graceMsMax);
+  const graceMs = within(
+    tickAfter(schedule, dueMs) - dueMs,
+    backupLimits.graceMsMin,
+    backupLimits.graceMsMax,
+  );
   // Only a success ends the alarm, not a new schedule.
-  const wasOverdue = stored?.isOverdue === true && (result === undefined || result.error !== undefined || result.time <= stored.since);
+  const wasOverdue =
+    stored?.isOverdue === true &&
+    (result === undefined || result.error !== undefined || result.time <= stored.since);
   return { schedule, since, isOverdue: wasOverdue || nowMs > dueMs + graceMs };
 }
 

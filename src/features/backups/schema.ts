@@ -56,7 +56,11 @@ export type BackupCommand =
   /** Gives backup tasks the node that runs restic. */
   | (Fenced & { readonly kind: 'backup.place'; readonly ids: readonly string[]; readonly node: string })
   /** Replaces `status.schedules` of a volume. The leader computes them, because time zone rules of peers may differ. */
-  | (Fenced & VolumeId & { readonly kind: 'backup.schedule'; readonly schedules: { readonly backup?: ScheduleState; readonly test?: ScheduleState } });
+  | (Fenced &
+      VolumeId & {
+        readonly kind: 'backup.schedule';
+        readonly schedules: { readonly backup?: ScheduleState; readonly test?: ScheduleState };
+      });
 
 export const backupModel = {
   commands: commandSet<BackupCommand>({ 'backupTarget.delete': 3, 'backup.place': 3, 'backup.schedule': 3 }),

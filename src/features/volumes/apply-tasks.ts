@@ -47,7 +47,9 @@ function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind'])
 }
 
 const obstacleToBackup = ({ spec }: Volume): string | undefined =>
-  spec.backup === undefined ? 'add `backup: { to: TARGET }` to it in spec.volumes of its manifest' : undefined;
+  spec.backup === undefined
+    ? 'add `backup: { to: TARGET }` to it in spec.volumes of its manifest'
+    : undefined;
 
 function obstacleToCopy({ spec }: Volume, holders: readonly string[]): string | undefined {
   if (policyOf(spec).copies === 0) return 'it has `copies: 0`';

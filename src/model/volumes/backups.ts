@@ -37,7 +37,8 @@ export interface BackupWarning {
 }
 
 export function overdueWarning(status: Status, kind: 'backup' | 'test'): BackupWarning {
-  const [reason, noun] = kind === 'backup' ? ['BackupOverdue', 'backup'] : ['RestoreTestOverdue', 'restore test'];
+  const [reason, noun] =
+    kind === 'backup' ? ['BackupOverdue', 'backup'] : ['RestoreTestOverdue', 'restore test'];
   const last = status[kind]?.time;
   const error = status.results?.find((one) => one.kind === kind)?.error;
   const age = last === undefined ? `no ${noun} has succeeded yet` : `its last ${noun} is from ${last}`;
@@ -55,7 +56,8 @@ export function backupWarnings(status: Status): readonly BackupWarning[] {
     warnings.push({ reason: 'BackupCollapsed', message });
   }
   if (isSuccessor === true) {
-    const message = 'it was created empty, but its repository has backups of an earlier volume of its name: see `orion volume history`';
+    const message =
+      'it was created empty, but its repository has backups of an earlier volume of its name: see `orion volume history`';
     warnings.push({ reason: 'EarlierBackups', message });
   }
   if (retentionError !== undefined)

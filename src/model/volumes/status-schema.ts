@@ -145,10 +145,16 @@ export const storedStatusShape = {
       sizeBytes: z.number().min(0).describe('The size of its files.'),
       target: z.string().describe('The backup target that has it.'),
       collapse: z
-        .strictObject({ fromBytes: z.number().describe('The size before.'), time: time.describe('When it began.') })
+        .strictObject({
+          fromBytes: z.number().describe('The size before.'),
+          time: time.describe('When it began.'),
+        })
         .optional()
         .describe('Backups are less than half as large as before. Retention is suspended for 7 days.'),
-      isSuccessor: z.literal(true).optional().describe('The volume is new, and the repository has backups of an earlier one of its name.'),
+      isSuccessor: z
+        .literal(true)
+        .optional()
+        .describe('The volume is new, and the repository has backups of an earlier one of its name.'),
       retentionError: z.string().optional().describe('Why old backups were not removed.'),
     })
     .optional()

@@ -102,5 +102,10 @@ export function sealedRepository(
   const password = sealed(spec.password);
   const credentials = spec.credentials === undefined ? undefined : sealed(spec.credentials);
   if (password === undefined || credentials?.name !== spec.credentials) return undefined;
-  return { target: name, location: repositoryOf(target, volume), password, ...(credentials && { credentials }) };
+  return {
+    target: name,
+    location: repositoryOf(target, volume),
+    password,
+    ...(credentials && { credentials }),
+  };
 }

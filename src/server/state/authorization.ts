@@ -20,6 +20,7 @@ import { secretsOf } from '../../model/security/secret-references.ts';
 import { joinedServicesOf } from '../../model/services/container-options.ts';
 import { settingsOf } from '../../model/services/references.ts';
 import { volumeNamesOf } from '../../model/services/volumes.ts';
+import { secretsOfTarget } from '../../model/volumes/backups.ts';
 import { featureNeedsAdmin } from './apply/registry.ts';
 import { refused } from './apply/validate.ts';
 import { same } from './same.ts';
@@ -51,7 +52,8 @@ export function protectionOf(view: View, owner: Owner | undefined): string | und
   const privilege =
     ownPrivilegeOf(view, owner) ??
     joinedPrivilegeOf(view, owner, programsOf(view, owner)) ??
-    volumePrivilegeOf(view, programsOf(view, owner));
+    volumePrivilegeOf(view, programsOf(view, owner)) ??
+    backupPrivilegeOf(view, owner);
   return privilege && needsAdmin(owner, privilege);
 }
 
@@ -105,6 +107,18 @@ function volumePrivilegeOf(view: View, programs: readonly Program[]): string | u
   }
   return undefined;
 }
+
+/** The secrets of a backup target open and change the backups of privileged services (B2 of src/features/backups/schema.ts). */
+function backupPrivilegeOf(view: View, { spec }: Owner): string | undefined {
+  const target = [...secretsOf(spec)]
+    .map((secret) => targetUsing(view, secret))
+    .find((one) => one !== undefined);
+  return target && `uses a secret of the backup target "${target}"`;
+}
+
+const targetUsing = (view: View, secret: string): string | undefined =>
+  [...view.table('backupTarget').values()].find((one) => secretsOfTarget(one).includes(secret))?.metadata
+    .name;
 
 /** `name`: a service name or `job/NAME`. */
 function ownerNamed(view: View, name: string): Owner | undefined {
@@ -161,6 +175,9 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
 
 function reasonForChange(view: View, { before, after }: RowChange): string | undefined {
   const row = after ?? before;
+  const target = row?.kind === 'Secret' ? targetUsing(view, row.metadata.name) : undefined;
+  if (target !== undefined || row?.kind === 'BackupTarget')
+    return `The backup target "${target ?? row?.metadata.name}" and its secrets control restic, which runs as root. This needs the role admin.`;
   if (row?.kind === 'Setting' || row?.kind === 'Secret') {
     // Services that use it get a new revision, so they are already among the changes.
     const users = [...view.table('job').values()].filter((job) => uses(job, row.kind, row.metadata.name));
@@ -187,7 +204,8 @@ function reasonForSpec(view: View, next: Owner, old: Owner | undefined): string 
   const privilege =
     privilegeOf(next.spec, { directories: directoriesIn(view), inherited }) ??
     joinedPrivilegeOf(view, next, [next.spec]) ??
-    volumePrivilegeOf(view, [next.spec]);
+    volumePrivilegeOf(view, [next.spec]) ??
+    backupPrivilegeOf(view, next);
   return privilege && needsAdmin(next, privilege);
 }
 

@@ -1,0 +1,209 @@
+// Carries out the leader's orders for restic: backups, restore tests, and the staging of restores.
+//
+// A1. Backups run one group at a time, and so do tests. Work whose order is gone is aborted, and has ended before the next begins.
+// A2. Only the order of a leader starts work, and backups end when no leader has been heard for `backupFenceMs`. So the leader knows
+//     when an earlier writer of a repository is gone.
+// A3. restic reads a generation whose uid is that of the order. It is held only while restic reads it.
+
+import { present } from '../../../src/lib/assert.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import {
+  backupFenceMs,
+  type BackupOrder,
+  type BackupOrders,
+  type BackupOutcome,
+  type TestOrder,
+} from '../../../src/protocol/agent/backup-orders.ts';
+import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type { ExtensionState, Staging, VolumeExtension, VolumeHost, Work } from '../orders/extension.ts';
+import { applyRetention, prepareRepository, restoreSnapshot, writeSnapshot } from './repository.ts';
+import { resticFor } from './restic.ts';
+import { type TestParts, testRestore } from './restore-test.ts';
+
+export interface BackupsOptions extends TestParts {
+  readonly host: Pick<VolumeHost, 'layout' | 'orders' | 'withGenerations' | 'onChange'>;
+  readonly log: Log;
+}
+
+interface Task {
+  readonly id: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly abort: AbortController;
+  progress: VolumeState['progress'][number];
+  result?: VolumeState['results'][number];
+}
+
+const errorCharsMax = 4_096;
+
+export class Backups implements VolumeExtension {
+  readonly #options: BackupsOptions;
+  /** By id, until their orders are gone. */
+  readonly #tasks = new Map<string, Task>();
+  #orders: BackupOrders | undefined;
+  /** A1: the last work of each kind. Neither rejects. */
+  #backups = Promise.resolve();
+  #tests = Promise.resolve();
+  readonly #silence = setTimeout(() => this.#onSilence(), backupFenceMs).unref();
+
+  constructor(options: BackupsOptions) {
+    this.#options = options;
+  }
+
+  onOrders({ restic, groups }: VolumeOrders): void {
+    this.#orders = restic;
+    const { backups = [], tests = [] } = restic ?? {};
+    for (const { id, abort } of this.#tasks.values()) {
+      if ([...backups, ...tests].some((order) => order.id === id)) continue;
+      abort.abort(new Error('the leader has ended it'));
+      this.#tasks.delete(id);
+    }
+    for (const { volumes } of groups) {
+      const batch = backups.filter(
+        ({ id, volume }) => !this.#tasks.has(id) && volumes.some(({ uid }) => uid === volume.uid),
+      );
+      const members = batch.map((order) => ({ order, task: this.#add(order, 'waiting for another backup') }));
+      if (members.length > 0) this.#backups = this.#backups.then(() => this.#backUp(members));
+    }
+    for (const order of tests.filter(({ id }) => !this.#tasks.has(id))) {
+      const task = this.#add(order, 'waiting for another restore test');
+      this.#tests = this.#tests.then(() => this.#test(order, task));
+    }
+  }
+
+  /** A2. */
+  onLeaderContact(): void {
+    this.#silence.refresh();
+  }
+
+  stage({ volume, source, data, ...work }: Staging): Promise<void> | undefined {
+    if (source.kind !== 'backup') return undefined;
+    const { host, directory } = this.#options;
+    const repository = host.orders().restic?.repositories[volume.uid];
+    if (repository === undefined)
+      return Promise.reject(
+        new Error(`the secrets of the backup target "${source.target}" did not arrive: set them again`),
+      );
+    return restoreSnapshot(resticFor(directory, repository), { snapshot: source.snapshot, data }, work);
+  }
+
+  state(): ExtensionState {
+    const tasks = [...this.#tasks.values()];
+    return {
+      progress: tasks.flatMap(({ progress, result }) => (result === undefined ? progress : [])),
+      results: tasks.flatMap(({ result }) => result ?? []),
+    };
+  }
+
+  close(): void {
+    clearTimeout(this.#silence);
+    for (const { abort } of this.#tasks.values()) abort.abort(new Error('its agent has stopped'));
+  }
+
+  #onSilence(): void {
+    for (const { id } of this.#orders?.backups ?? [])
+      this.#tasks.get(id)?.abort.abort(new Error('the node has lost contact with the leader'));
+  }
+
+  #add({ id, volume: { name, uid } }: BackupOrder | TestOrder, activity: string): Task {
+    const task = { id, name, uid, abort: new AbortController(), progress: { id, uid, activity } };
+    this.#tasks.set(id, task);
+    return task;
+  }
+
+  #workOf(tasks: readonly Task[]): Work {
+    return {
+      signal: AbortSignal.any(tasks.map(({ abort }) => abort.signal)),
+      onProgress: (progress) => {
+        for (const task of tasks) task.progress = { ...progress, id: task.id, uid: task.uid };
+        this.#options.host.onChange();
+      },
+    };
+  }
+
+  #end(task: Task, ending: { readonly backup?: BackupOutcome } | { readonly cause: unknown }): void {
+    const { id, uid, name, abort } = task;
+    if ('cause' in ending) {
+      const error = messageOf(abort.signal.aborted ? abort.signal.reason : ending.cause).slice(
+        0,
+        errorCharsMax,
+      );
+      this.#options.log({ volume: name, task: id, error }, 'backup or restore test failed');
+      task.result = { id, uid, error };
+    } else task.result = { id, uid, ...ending };
+    this.#options.host.onChange();
+  }
+
+  /** Runs `step` for a task that has not ended, and ends the task if it fails. */
+  async #attempt<Result>(task: Task, step: (work: Work) => Promise<Result>): Promise<Result | undefined> {
+    if (task.result !== undefined) return undefined;
+    try {
+      task.abort.signal.throwIfAborted();
+      return await step(this.#workOf([task]));
+    } catch (cause) {
+      this.#end(task, { cause });
+      return undefined;
+    }
+  }
+
+  #test(order: TestOrder, task: Task): Promise<void> {
+    return this.#attempt(task, async (work) => {
+      await testRestore(this.#options, order, work);
+      this.#end(task, {});
+    });
+  }
+
+  async #backUp(members: readonly { readonly order: BackupOrder; readonly task: Task }[]): Promise<void> {
+    const { host, directory } = this.#options;
+    const runs = [];
+    for (const { order, task } of members) {
+      const restic = resticFor(directory, order.repository);
+      const earlier = await this.#attempt(task, ({ signal, onProgress }) => {
+        onProgress({ activity: `opening the repository at ${order.repository.target}` });
+        return prepareRepository(restic, order, signal);
+      });
+      if (task.result === undefined) runs.push({ order, task, restic, earlier });
+    }
+    if (runs.length === 0) return;
+    const opened = runs;
+    const outcomes = new Map<Task, BackupOutcome | undefined>();
+    const volumes = opened.map(({ order }) => order.volume);
+    try {
+      await host.withGenerations(
+        volumes,
+        this.#workOf(opened.map(({ task }) => task)),
+        async (held, signal) => {
+          for (const { order, task, restic, earlier } of opened) {
+            const { data, generation } = present(
+              held.find(({ uid }) => uid === task.uid),
+              'each volume is held',
+            ); // A3
+            const input = { order, earlier, data, time: generation.time };
+            outcomes.set(
+              task,
+              await this.#attempt(task, (work) => writeSnapshot(restic, input, { ...work, signal })),
+            );
+          }
+        },
+      );
+    } catch (cause) {
+      for (const { task } of opened) if (task.result === undefined) this.#end(task, { cause });
+    }
+    for (const { order, task, restic } of opened) {
+      const outcome = outcomes.get(task);
+      if (outcome === undefined) continue;
+      await this.#attempt(task, async ({ signal, onProgress }) => {
+        onProgress({ activity: 'removing old backups' });
+        const latest = this.#orders?.backups.find(({ id }) => id === task.id) ?? order;
+        const error = await applyRetention(restic, latest, { ...outcome, signal });
+        this.#end(task, {
+          backup: {
+            ...outcome,
+            ...(error !== undefined && { retentionError: error.slice(0, errorCharsMax) }),
+          },
+        });
+      });
+    }
+  }
+}
