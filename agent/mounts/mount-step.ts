@@ -2,6 +2,7 @@
 
 import { messageOf } from '../../src/lib/errors.ts';
 import { hasOwnFiles } from '../../src/model/manifest/workload-rules.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Records } from '../replicas/records.ts';
 import { failure, failureIf, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
@@ -24,10 +25,11 @@ export const mountStep = (directory: string, records: Records, runtimes: Runtime
 });
 
 /** Runs `mounts` before the hold as well, so that a rollout fails before the old replica stops. */
-export const earlyMountStep = (mounts: ReplicaStep): ReplicaStep => ({
+export const earlyMountStep = (mounts: ReplicaStep, lacksVolumes: (assigned: Assigned) => boolean): ReplicaStep => ({
   name: 'early mounts',
   async run(launch) {
-    if (!hasOwnFiles(launch.replica.assigned.workload)) return undefined;
+    const { assigned } = launch.replica;
+    if (!hasOwnFiles(assigned.workload) || lacksVolumes(assigned)) return undefined;
     try {
       return await mounts.run?.(launch);
     } catch (error) {

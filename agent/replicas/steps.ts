@@ -50,10 +50,11 @@ export function replicaSteps(dependencies: StepDependencies): readonly ReplicaSt
     // Slow preparation, while the old replica may still run.
     sourceStep(sources),
     imageStep(runtimes),
-    dependencies.volumes.step,
-    earlyMountStep(mounts),
+    dependencies.volumes.earlyStep,
+    earlyMountStep(mounts, (assigned) => dependencies.volumes.areAway(assigned)),
     holdStep,
     // The old replica has stopped, if it had to.
+    dependencies.volumes.step,
     proxyStep(dependencies.names),
     namespaceStep(runtimes),
     portStep(ports),

@@ -68,7 +68,7 @@ export class DesiredSet {
     const { clusterId, epoch, term, version } = message;
     const last = this.#unsaved ?? this.#desired;
     const current = last?.clusterId === clusterId ? last : undefined;
-    if (current !== undefined && compare(message, current.version) < 0) {
+    if (current !== undefined && compareVersions(message, current.version) < 0) {
       return 'the assignments are older than those already accepted';
     }
     const set = message.complete ? (message.set ?? []) : changed(current, message);
@@ -91,7 +91,7 @@ export class DesiredSet {
   }
 }
 
-function compare(a: SetVersion, b: SetVersion): number {
+export function compareVersions(a: SetVersion, b: SetVersion): number {
   return a.epoch - b.epoch || a.term - b.term || a.version - b.version;
 }
 

@@ -11,9 +11,9 @@
 
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
-import type { VolumeId } from '../../src/model/services/volume-schema.ts';
+import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { dataName, isDiskMissing, volumesDirectoryOf } from './paths.ts';
@@ -56,6 +56,30 @@ export class VolumeDirectories {
 
   mark(name: string, marker: VolumeMarker): void {
     writeWhole(join(this.pathOf(name), markerName), marker);
+  }
+
+  /** Every directory with a valid marker. */
+  list(): (VolumeMarker & VolumeId)[] {
+    if (!fs.existsSync(this.#root)) return [];
+    return fs.readdirSync(this.#root).flatMap((name) => {
+      try {
+        const marker = name.startsWith('.') ? undefined : this.markerOf(name);
+        return marker !== undefined && volumeEpochSchema.safeParse({ name, uid: marker.uid, epoch: marker.epoch }).success
+          ? [{ ...marker, name }]
+          : [];
+      } catch {
+        return [];
+      }
+    });
+  }
+
+  /** D1. Turns `directory`, which has a durable `data`, into the volume. The name must be free. */
+  install(name: string, directory: string, marker: VolumeMarker): void {
+    writeWhole(join(directory, markerName), marker);
+    fs.chmodSync(directory, 0o700);
+    fs.renameSync(directory, this.pathOf(name));
+    syncDirectory(this.#root);
+    syncDirectory(dirname(directory));
   }
 
   /** D3. */

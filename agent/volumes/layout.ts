@@ -63,8 +63,8 @@ export class VolumeLayout {
   }
 
   /** The entry in `staged` for the origin `id` of a volume. */
-  stagedOf({ uid }: VolumeId, id: string): string {
-    return this.pathOf('staged', `${uid}.${encodeURIComponent(id)}`);
+  stagedEntryOf({ uid }: VolumeId, id: string): string {
+    return `${uid}.${encodeURIComponent(id)}`;
   }
 
   /** Runs `work` with a new, empty directory, and removes what is left of it. */

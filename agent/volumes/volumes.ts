@@ -8,6 +8,8 @@
 // V4. The operations on one name run one at a time.
 // V5. The marker loses `isNew`, durably, before the first start. Until then another volume may replace the directory, but only
 //     while it is empty: an operator may have copied data into it.
+// V6. A replica waits while the orders hold its volume back (orders/copies.ts). From then until it has ended, it counts as a user.
+// V7. A held replica is prepared even if its volumes are still on another node. They are verified after its release.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
@@ -21,11 +23,13 @@ import type {
   VolumeId,
   VolumeMount,
 } from '../../src/model/services/volume-schema.ts';
+import { mountsVolume } from '../../src/model/services/volumes.ts';
 import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { SystemUser } from '../users/users.ts';
 import { isEmpty, markerName, VolumeDirectories } from './directories.ts';
+import type { Copies } from './orders/copies.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
 /** How often a waiting replica looks at its assignment. */
@@ -39,6 +43,8 @@ export interface VolumesOptions {
   readonly user: SystemUser | undefined;
   /** All replicas on this node, running or not. */
   readonly assigned: () => readonly Assigned[];
+  readonly running: () => readonly Assigned[];
+  readonly copies: Pick<Copies, 'awaitedBy' | 'refusalOf' | 'onUsers' | 'remove'>;
   readonly send: (message: Extract<AgentUp, { type: 'volumes' }>) => void;
   readonly log: Log;
 }
@@ -53,11 +59,24 @@ export class Volumes {
   /** V4, by name: the last operation. */
   readonly #turns = new Map<string, Promise<unknown>>();
 
+  /** V6, by assignment id. */
+  readonly #admitted = new Map<string, Assigned>();
+
+  /** Before the hold, so that a rollout fails before the old replica stops. */
+  readonly earlyStep: ReplicaStep = {
+    name: 'early volumes',
+    run: (launch) => {
+      const { assigned } = launch.replica;
+      this.#dismiss(assigned);
+      return assigned.workload.volumes === undefined || this.areAway(assigned) ? undefined : this.#provideAll(launch);
+    },
+  };
+
   readonly step: ReplicaStep = {
     name: 'volumes',
-    run: (launch) =>
-      launch.replica.assigned.workload.volumes === undefined ? undefined : this.#provideAll(launch),
-    teardown: (_assigned, cause) => {
+    run: (launch) => (launch.replica.assigned.workload.volumes === undefined ? undefined : this.#admit(launch)),
+    teardown: (assigned, cause) => {
+      this.#dismiss(assigned);
       if (cause === 'removed') this.#removeUnused();
     },
   };
@@ -83,10 +102,46 @@ export class Volumes {
     this.#removeUnused();
   }
 
+  /** V7. */
+  areAway({ held, workload, volumes: claims = [] }: Assigned): boolean {
+    const isAway = ({ volume }: VolumeMount): boolean => {
+      const claim = claims.find(({ name }) => name === volume);
+      return claim === undefined || (claim.isNew === undefined && this.#options.copies.awaitedBy(claim) !== undefined);
+    };
+    return held === true && workload.volumes?.some(isAway) === true;
+  }
+
+  /** V6. */
+  isUsed(name: string): boolean {
+    const users = [...this.#admitted.values(), ...this.#options.running()];
+    return users.some(({ workload }) => mountsVolume(workload, name));
+  }
+
+  /** V6. The orders may change while a volume is provided, so all are verified again in the turn of the admission. */
+  async #admit(launch: Launch): Promise<Failure | undefined> {
+    const { copies } = this.#options;
+    for (;;) {
+      const before = launch.latest().volumes ?? [];
+      const failed = await this.#provideAll(launch);
+      if (failed !== undefined || !launch.isWanted()) return failed;
+      const assigned = launch.latest();
+      const isSettled = before.every((claim) => (copies.awaitedBy(claim) ?? copies.refusalOf(claim)) === undefined);
+      if (!isSettled || !isDeepStrictEqual(before, assigned.volumes)) continue;
+      this.#admitted.set(assigned.assignmentId, assigned);
+      return undefined;
+    }
+  }
+
+  #dismiss({ assignmentId, workload }: Assigned): void {
+    this.#admitted.delete(assignmentId);
+    if (workload.volumes !== undefined) this.#options.copies.onUsers();
+  }
+
   async #provideAll(launch: Launch): Promise<Failure | undefined> {
     const { volumes = [] } = launch.replica.assigned.workload;
     // Whole volumes first: only their mounts get the files of the image.
     for (const mount of volumes.toSorted((a, b) => Number('subPath' in a) - Number('subPath' in b))) {
+      await this.#untilAllowed(launch, mount);
       const problem = await launch
         .waitFor(`its volume ${mount.volume}`, this.#provide(launch, mount))
         .catch((error: unknown) => {
@@ -97,6 +152,19 @@ export class Volumes {
       if (problem !== undefined || !launch.isWanted()) return failureIf('VOLUME_MISSING', problem);
     }
     return undefined;
+  }
+
+  /** V6. */
+  async #untilAllowed(launch: Launch, { volume }: VolumeMount): Promise<void> {
+    const awaited = (): string | undefined => {
+      const claim = launch.latest().volumes?.find(({ name }) => name === volume);
+      if (claim === undefined || claim.isNew === true || !launch.isWanted()) return undefined;
+      return this.#options.copies.awaitedBy(claim);
+    };
+    const whileAwaited = async (what: string): Promise<void> => {
+      while (awaited() === what) await sleep(pollMs);
+    };
+    for (let what = awaited(); what !== undefined; what = awaited()) await launch.waitFor(what, whileAwaited(what));
   }
 
   /** Returns why the replica cannot use the volume. */
@@ -114,7 +182,8 @@ export class Volumes {
       if (claim === undefined)
         return `the volume ${name} was deleted, or is on another node: apply the manifest again to create a deleted one`;
       const { isNew, ...volume } = claim;
-      if (isNew === undefined) return this.#inTurn(name, () => this.#open(volume, seeder));
+      if (isNew === undefined)
+        return this.#options.copies.refusalOf(volume) ?? this.#inTurn(name, () => this.#open(volume, seeder));
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
       const problem = await this.#inTurn(name, () => this.#create(volume, seeder));
       if (problem !== undefined) return problem;
@@ -131,6 +200,8 @@ export class Volumes {
     const obstacle = directories.obstacle();
     if (obstacle !== undefined) return obstacle;
     const marker = directories.markerOf(name);
+    if (marker?.uid === uid && marker.isNew === undefined && marker.epoch > epoch)
+      return `the volume ${name} has newer data on this node than the cluster knows of`;
     if (marker?.uid === uid || (marker === undefined && directories.hasData(name))) {
       // An earlier attempt created it, or an operator put data there.
       if (marker === undefined) directories.closePath(name);
@@ -195,6 +266,7 @@ export class Volumes {
     try {
       await this.#inTurn(volume.name, () => this.#directories.retire(volume));
       await this.#directories.purge(volume);
+      await this.#options.copies.remove(volume);
       this.#options.log(fields, 'volume removed');
       return true;
     } catch (error) {

@@ -10,6 +10,7 @@ export const helperPrograms = {
   bodyWorker: 'src/server/api/body-worker.js',
   certificateIssuer: 'src/platform/pki/issuing-main.js',
   containerSecrets: 'agent/runtimes/containers/secret-call-main.js',
+  copier: 'agent/volumes/replication/main.js',
   crashProbe: 'src/server/storage/crash-probe-main.js',
   lagRecorder: 'agent/runtimes/process/lag-recorder.cjs',
   nameLookup: 'src/platform/resolver/lookup-main.js',

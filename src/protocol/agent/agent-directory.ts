@@ -6,8 +6,10 @@
 import { z } from 'zod';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
 import { hookEndSchema } from '../../model/services/hooks.ts';
+import { generationSchema } from '../../model/volumes/status-schema.ts';
 import { setVersionSchema } from './agent.ts';
 import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
+import { volumeOrdersShape } from './volume-orders.ts';
 
 /** A process, distinguished from any later one with the same pid. */
 const processIdentitySchema = z.strictObject({
@@ -150,8 +152,19 @@ export const volumeMarkerSchema = z.strictObject({
   isNew: z.literal(true).optional(),
   /** While it is empty: the services whose images had nothing to put into it (agent/volumes/seeding.ts). */
   emptyFor: z.array(z.string()).optional(),
+  /** A move has sent the data as this generation, and may have been committed (agent/volumes/orders/ownership.ts). */
+  handedOver: z.strictObject({ operation: z.string(), generation: generationSchema }).optional(),
 });
 
+/** The last orders about volumes (agent/volumes/orders/saved-orders.ts). */
+export const savedOrdersSchema = z.strictObject({
+  format: z.literal(1),
+  clusterId: z.string(),
+  version: setVersionSchema,
+  orders: z.strictObject(volumeOrdersShape),
+});
+
+export type SavedOrdersRecord = z.infer<typeof savedOrdersSchema>;
 export type VolumeMarker = z.infer<typeof volumeMarkerSchema>;
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
 export type AgentIdentity = z.infer<typeof agentIdentitySchema>;

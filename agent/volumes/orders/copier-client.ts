@@ -1,0 +1,100 @@
+// The agent's view of its copier: its last state, the pauses that it has asked for, and the directories that it holds for readers.
+
+import { randomUUID } from 'node:crypto';
+import { present } from '../../../src/lib/assert.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import type { Pause } from '../copier/writers.ts';
+import type { Pausing } from '../pausing/pausing.ts';
+import type { AgentCalls, CopierState } from '../replication/calls.ts';
+import { CopierProcess } from './copier-process.ts';
+import type { HeldGeneration, Work } from './extension.ts';
+
+export interface CopierClientOptions {
+  /** The agent's directory. */
+  readonly directory: string;
+  readonly nodeId: string;
+  readonly pausing: Pick<Pausing, 'writersOf' | 'resumeAll'>;
+  readonly onChange: () => void;
+  readonly log: Log;
+}
+
+type Reader = (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<void>;
+
+export class CopierClient {
+  readonly process: CopierProcess;
+  /** Undefined until a copier has reported or exited. */
+  state: CopierState | undefined;
+  /** Why the last copier died, until the next one has reported. */
+  problem: string | undefined;
+  readonly #options: CopierClientOptions;
+  readonly #pauses = new Map<string, Pause>();
+  readonly #readers = new Map<string, Reader>();
+
+  constructor(options: CopierClientOptions) {
+    this.#options = options;
+    this.process = new CopierProcess({ ...options, handlers: this.#handlers(), onExit: (problem) => this.#onExit(problem) });
+  }
+
+  /** See `VolumeHost`. */
+  async withGenerations<Result>(
+    volumes: readonly VolumeId[],
+    work: Work,
+    read: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<Result>,
+  ): Promise<Result> {
+    const id = randomUUID();
+    let reading: Promise<Result> | undefined;
+    this.#readers.set(id, async (held, signal) => void (await (reading = read(held, signal))));
+    try {
+      await this.process.call('hold', { id, volumes }, work);
+      return await present(reading, 'the copier calls the reader before it returns');
+    } finally {
+      this.#readers.delete(id);
+      await reading?.catch(() => {});
+    }
+  }
+
+  #handlers(): AgentCalls {
+    const { pausing, log } = this.#options;
+    return {
+      state: (state) => this.#onState(state),
+      log: ({ fields, message }) => log(fields, message),
+      read: ({ id, held }, { signal }) => present(this.#readers.get(id), 'a hold has a reader')(held, signal),
+      mappedInodes: async (volumes) => [...(await pausing.writersOf(volumes).mappedInodes())].map(String),
+      pause: async ({ volumes, maxMs }, { signal }) => {
+        const pause = await pausing.writersOf(volumes).pause(maxMs);
+        const id = randomUUID();
+        if (signal.aborted) await pause.resume();
+        else this.#pauses.set(id, pause);
+        return id;
+      },
+      resume: async (id) => {
+        const pause = this.#pauses.get(id);
+        this.#pauses.delete(id);
+        return (await pause?.resume()) ?? { isWhole: false, milliseconds: 0 };
+      },
+    };
+  }
+
+  /** That a generation was still current at a later time is not on disk, so a new copier does not know it. */
+  #onState(state: CopierState): void {
+    const copies = state.copies.map((copy) => {
+      const known = this.state?.copies.find(({ uid }) => uid === copy.uid);
+      const isSame = known !== undefined && compareGenerations(known.generation, copy.generation) === 0;
+      return isSame && known.generation.time > copy.generation.time ? known : copy;
+    });
+    this.state = { ...state, copies };
+    this.problem = undefined;
+    this.#options.onChange();
+  }
+
+  #onExit(problem: string | undefined): void {
+    this.#pauses.clear();
+    this.#options.pausing.resumeAll();
+    const { copies = [], directories = [] } = this.state ?? {};
+    this.state = { copies, directories, progress: [], warnings: [] };
+    this.problem = problem;
+    this.#options.onChange();
+  }
+}

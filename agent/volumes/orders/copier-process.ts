@@ -1,0 +1,179 @@
+// Runs the copier (replication/main.ts) while this node needs one.
+//
+// P1. It runs while it is wanted or a call is in flight, and for `idleMs` after that.
+// P2. At most one copier works in a directory. It exits with its agent, and the next agent kills one that has not.
+// P3. One that dies is replaced, with back-off. Its calls reject.
+
+import { type ChildProcess, fork } from 'node:child_process';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { backoffMs } from '../../../src/lib/backoff.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
+import { helperPath } from '../../../src/platform/helper-programs.ts';
+import { readLock } from '../../lock.ts';
+import { identify, isAlive } from '../../runtimes/process/process-table.ts';
+import type { AgentCalls, CopierCalls, CopierConfig } from '../replication/calls.ts';
+import { type InputOf, Link, type LinkMessage, type OutputOf } from '../replication/link.ts';
+import type { Work } from './extension.ts';
+
+const idleMs = 10_000;
+const restartBackoff = { baseMs: 200, maxMs: 30_000 };
+/** A copier that has run for this long resets the back-off. */
+const stableMs = 60_000;
+const exitPollMs = 20;
+/** The end of its standard error that is logged when it dies. */
+const errorCharsMax = 2_000;
+
+export interface CopierProcessOptions {
+  /** The agent's directory. */
+  readonly directory: string;
+  readonly nodeId: string;
+  readonly handlers: AgentCalls;
+  /** `problem`: undefined if it was not needed any more. */
+  readonly onExit: (problem: string | undefined) => void;
+  readonly log: Log;
+}
+
+interface Running {
+  readonly child: ChildProcess;
+  readonly link: Link<AgentCalls, CopierCalls>;
+}
+
+export class CopierProcess {
+  readonly #options: CopierProcessOptions;
+  readonly #identityFile: string;
+  /** Resolves when the next one may start. */
+  #turn: Promise<unknown>;
+  #starting: Promise<Running> | undefined;
+  #running: Running | undefined;
+  #config: CopierConfig | undefined;
+  #isWanted = false;
+  #calls = 0;
+  #failures = 0;
+  #idle: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(options: CopierProcessOptions) {
+    this.#options = options;
+    this.#identityFile = join(options.directory, 'copier.json');
+    this.#turn = this.#killPrevious();
+  }
+
+  configure(config: CopierConfig, isWanted: boolean): void {
+    const isChanged = JSON.stringify(config) !== JSON.stringify(this.#config);
+    this.#config = config;
+    this.#isWanted = isWanted;
+    if (isChanged) this.#sendConfig();
+    this.#review();
+  }
+
+  async call<Name extends keyof CopierCalls>(
+    name: Name,
+    input: InputOf<CopierCalls[Name]>,
+    work?: Work,
+  ): Promise<OutputOf<CopierCalls[Name]>> {
+    this.#calls += 1;
+    this.#review();
+    try {
+      const { link } = await (this.#starting ??= this.#start());
+      return await link.call(name, input, work);
+    } finally {
+      this.#calls -= 1;
+      this.#review();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#idle);
+    this.#end(undefined);
+  }
+
+  /** P1. */
+  #review(): void {
+    if (this.#isClosed) return;
+    if (this.#isWanted || this.#calls > 0) {
+      clearTimeout(this.#idle);
+      this.#idle = undefined;
+      (this.#starting ??= this.#start()).catch(() => {}); // #end has reported it.
+    } else if (this.#starting !== undefined) {
+      this.#idle ??= setTimeout(() => {
+        this.#idle = undefined;
+        this.#end(undefined);
+      }, idleMs);
+    }
+  }
+
+  async #start(): Promise<Running> {
+    await this.#turn;
+    if (this.#isClosed) throw new Error('the agent is stopping');
+    const { directory, nodeId, handlers } = this.#options;
+    const child = fork(helperPath('copier'), [directory, nodeId], {
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+      env: { ...process.env, MALLOC_ARENA_MAX: '1' },
+      execArgv: ['--max-semi-space-size=2'],
+    });
+    const link = new Link<AgentCalls, CopierCalls>(
+      (message) => child.connected && child.send(message, () => {}),
+      handlers,
+    );
+    const running = (this.#running = { child, link });
+    const startMs = performance.now();
+    let errors = '';
+    child.stderr?.on('data', (text: Buffer) => (errors = `${errors}${String(text)}`.slice(-errorCharsMax)));
+    child.on('message', (message) => link.onMessage(message as LinkMessage));
+    this.#turn = new Promise<string>((resolve) => {
+      child.once('exit', (code, signal) => resolve(signal ?? `status ${code}`));
+      child.on('error', (error) => resolve(messageOf(error)));
+    }).then(async (cause) => {
+      if (running !== this.#running) return;
+      if (performance.now() - startMs > stableMs) this.#failures = 0;
+      this.#options.log({ cause, errors }, 'the copier has exited');
+      this.#end(`the copier of ${nodeId} has exited (${cause}): see the log of its agent`);
+      this.#failures += 1;
+      await sleep(backoffMs(this.#failures - 1, 1, restartBackoff), undefined, { ref: false }); // P3
+    });
+    this.#record(child);
+    this.#sendConfig();
+    return running;
+  }
+
+  #sendConfig(): void {
+    if (this.#config !== undefined) this.#running?.link.call('configure', this.#config).catch(() => {});
+  }
+
+  /** The copier is crash-safe, so it needs no orderly stop. */
+  #end(problem: string | undefined): void {
+    const running = this.#running;
+    if (running === undefined) return this.#review();
+    this.#running = undefined;
+    this.#starting = undefined;
+    running.child.kill('SIGKILL');
+    running.link.close(new Error(problem ?? 'the copier was stopped'));
+    this.#options.onExit(problem);
+    this.#review();
+  }
+
+  /** P2. */
+  #record({ pid }: ChildProcess): void {
+    try {
+      if (pid !== undefined) replaceFile(this.#identityFile, JSON.stringify(identify(pid) ?? {}));
+    } catch {
+      // The disk is full, and only the copier can free it. It still exits with this agent.
+    }
+  }
+
+  /** P2. */
+  async #killPrevious(): Promise<void> {
+    const previous = readLock(this.#identityFile);
+    if (previous === undefined || !isAlive(previous)) return;
+    try {
+      process.kill(previous.pid, 'SIGKILL');
+    } catch {
+      // It has just exited.
+    }
+    while (isAlive(previous)) await sleep(exitPollMs);
+  }
+}

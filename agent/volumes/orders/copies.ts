@@ -1,0 +1,292 @@
+// Carries out the leader's orders about volumes, and reports their state (src/protocol/agent/volume-orders.ts).
+//
+// C1. Every event leads to one review, which derives all work and the report from the orders and the disk.
+// C2. Copies and promotions go on from saved orders. Tasks wait for a leader's, since theirs may have ended.
+// C3. Nothing starts on a volume that the orders call outdated, or whose users a move, restore or import has stopped.
+// C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
+// C5. The first report waits for the copier, so that the leader never takes a holder for one without copies.
+
+import { dirname } from 'node:path';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { CredentialFile } from '../../../src/platform/pki/credentials.ts';
+import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { hasProc } from '../../runtimes/process/process-table.ts';
+import type { DesiredSet } from '../../session/desired.ts';
+import { removeAll, VolumeDirectories } from '../directories.ts';
+import { VolumeLayout } from '../layout.ts';
+import type { JobInput, JobName, JobOutput } from '../replication/jobs.ts';
+import { CopierClient, type CopierClientOptions } from './copier-client.ts';
+import type { VolumeExtension, VolumeHost, Work } from './extension.ts';
+import { acknowledgedFences } from './fences.ts';
+import { type TaskContext, tasksOf } from './ordered-tasks.ts';
+import { Ownership } from './ownership.ts';
+import { Reporter } from './reporter.ts';
+import { SavedOrders } from './saved-orders.ts';
+import { Sizes } from './sizes.ts';
+import { abandonedStagings } from './staging.ts';
+import { Tasks } from './tasks.ts';
+
+const retryMs = 1_000;
+/** Orders follow their assignments at once. A replica whose directory is not there waits this long for them. */
+const ordersMs = 5_000;
+
+export interface CopiesOptions extends Omit<CopierClientOptions, 'onChange'> {
+  readonly credentials: CredentialFile;
+  readonly insecure: boolean;
+  readonly desired: DesiredSet;
+  /** All replicas on this node, running or not. */
+  readonly assigned: () => readonly Assigned[];
+  /** Whether a program runs on the volume of this name, or is about to. */
+  readonly isUsed: (name: string) => boolean;
+  readonly send: (state: VolumeState) => void;
+  readonly log: Log;
+}
+
+export class Copies implements VolumeHost {
+  readonly layout: VolumeLayout;
+  readonly #options: CopiesOptions;
+  readonly #directories: VolumeDirectories;
+  readonly #orders: SavedOrders;
+  readonly #copier: CopierClient;
+  readonly #ownership: Ownership;
+  readonly #tasks: Tasks;
+  readonly #sizes: Sizes;
+  readonly #reporter: Reporter;
+  readonly #extensions: VolumeExtension[] = [];
+  /** The last orders are from: the disk, an earlier session of this agent, or the current one. */
+  #source: 'disk' | 'earlier' | 'session' = 'disk';
+  /** When the last assignments came from a leader that sends orders. */
+  #assignmentsMs = -Infinity;
+  #phase: 'new' | 'running' | 'closed' = 'new';
+  #isReviewDue = false;
+  #retry: NodeJS.Timeout | undefined;
+
+  /** Throws CONFIG_INVALID if the saved orders are damaged. */
+  constructor(options: CopiesOptions) {
+    const { directory, nodeId, isUsed, log } = options;
+    const onChange = (): void => this.onChange();
+    this.#options = options;
+    this.layout = new VolumeLayout(directory);
+    this.#directories = new VolumeDirectories(directory);
+    this.#orders = new SavedOrders(directory);
+    this.#copier = new CopierClient({ ...options, onChange });
+    this.#tasks = new Tasks(onChange, log);
+    this.#sizes = new Sizes(this.#directories, onChange);
+    this.#reporter = new Reporter(options.send);
+    this.#ownership = new Ownership({
+      nodeId,
+      layout: this.layout,
+      directories: this.#directories,
+      orders: () => this.orders(),
+      isUsed,
+      copies: () => this.#copier.state?.copies ?? [],
+      release: (volumes) => this.#copier.process.call('release', volumes),
+      onChange,
+      log,
+    });
+    options.credentials.onChange(onChange);
+    for (const entry of this.layout.entriesOf('scratch'))
+      this.#inBackground(removeAll(this.layout.pathOf('scratch', entry)));
+  }
+
+  extend(extension: VolumeExtension): void {
+    this.#extensions.push(extension);
+  }
+
+  /** After the supervisor has adopted its replicas. */
+  start(): void {
+    this.#phase = 'running';
+    this.#review();
+  }
+
+  close(): void {
+    this.#phase = 'closed';
+    clearTimeout(this.#retry);
+    this.#tasks.want([]);
+    for (const extension of this.#extensions) extension.close?.();
+    this.#ownership.close();
+    this.#sizes.close();
+    this.#reporter.reset();
+    this.#copier.process.close();
+  }
+
+  onWelcome(): void {
+    this.#reporter.reset();
+    this.onChange();
+  }
+
+  onSessionEnd(): void {
+    if (this.#source === 'session') this.#source = 'earlier';
+  }
+
+  /** From a leader that sends orders. */
+  onAssignments(): void {
+    this.#assignmentsMs = performance.now();
+    if (this.#ownership.owned.length > 0) this.onChange();
+  }
+
+  /** Returns a reason to close the session, if any. */
+  onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>, clusterId: string): string | undefined {
+    const { type: _type, version, ...orders } = message;
+    if (!this.#orders.accept({ clusterId, version, orders }))
+      return 'the orders about volumes are older than those already accepted';
+    this.#source = 'session';
+    this.#ownership.onOrders();
+    this.#review();
+    for (const extension of this.#extensions) extension.onOrders?.(orders);
+    return undefined;
+  }
+
+  /** A replica with volumes has ended. */
+  onUsers(): void {
+    this.onChange();
+  }
+
+  onChange(): void {
+    if (this.#isReviewDue) return;
+    this.#isReviewDue = true;
+    setImmediate(() => {
+      this.#isReviewDue = false;
+      this.#review();
+    });
+  }
+
+  orders(): VolumeOrders {
+    return this.#orders.current;
+  }
+
+  async run<Name extends JobName>(name: Name, input: JobInput<Name>, work: Work): Promise<JobOutput<Name>> {
+    return (await this.#copier.process.call('job', { name, input }, work)) as JobOutput<Name>;
+  }
+
+  readonly withGenerations: VolumeHost['withGenerations'] = (volumes, work, read) =>
+    this.#copier.withGenerations(volumes, work, read);
+
+  /** C3, C4. What a replica with this claim must wait for, if anything. */
+  awaitedBy(claim: VolumeEpoch): string | undefined {
+    const { name, uid, epoch } = claim;
+    if (this.refusalOf(claim) !== undefined) return undefined;
+    const group = this.#ownership.owned.find(({ volumes }) => volumes.some((one) => one.uid === uid));
+    const volume = group?.volumes.find((one) => one.uid === uid && one.epoch === epoch);
+    if (volume !== undefined && this.#ownership.isComing(volume)) return `the data of its volume ${name}`;
+    if (volume?.operation !== undefined && volume.operation.step !== 'preparing')
+      return `the ${volume.operation.kind} of its volume ${name}`;
+    const isInDoubt = this.#ownership.has(claim)
+      ? this.#ownership.isHandedOver(name) || (group?.fence !== undefined && this.#source !== 'session')
+      : volume === undefined && performance.now() - this.#assignmentsMs < ordersMs;
+    return isInDoubt ? `the leader to confirm that its volume ${name} is on this node` : undefined;
+  }
+
+  /** C3. Why a replica with this claim must not start, if so. */
+  refusalOf({ name, uid, epoch }: VolumeEpoch): string | undefined {
+    const isOutdated = (this.#ownership.ordered(uid)?.epoch ?? epoch) > epoch;
+    return isOutdated ? `the volume ${name} has newer data than this replica was assigned` : undefined;
+  }
+
+  /** Removes all that this node has of a deleted volume, other than its directory. */
+  async remove(volume: VolumeId): Promise<void> {
+    const { layout } = this;
+    if (layout.entriesOf('copies').includes(volume.uid)) await this.#copier.process.call('remove', volume);
+    for (const { uid, path } of layout.kept()) if (uid === volume.uid) await layout.discard(dirname(path));
+    this.onChange();
+  }
+
+  /** C1. */
+  #review(): void {
+    if (this.#phase !== 'running') return;
+    clearTimeout(this.#retry);
+    for (const step of [() => this.#orders.save(), () => this.#follow()]) {
+      try {
+        step();
+      } catch (error) {
+        this.#options.log({ error: messageOf(error) }, 'cannot follow the orders about volumes');
+        clearTimeout(this.#retry);
+        this.#retry = setTimeout(() => this.#review(), retryMs);
+      }
+    }
+  }
+
+  #follow(): void {
+    this.#ownership.review(this.#source === 'session' && this.#orders.isSaved);
+    const isCopierWanted = this.#configureCopier();
+    if (this.#source !== 'disk') this.#followTasks(); // C2
+    const isKnown = this.#copier.state !== undefined || !isCopierWanted; // C5
+    if (isKnown) this.#reporter.report(this.#state());
+  }
+
+  /** Returns whether the copier must run. */
+  #configureCopier(): boolean {
+    const { nodeId, credentials, insecure } = this.#options;
+    const { groups, discard } = this.orders();
+    const owned = this.#ownership.owned.filter(({ volumes }) => volumes.every((one) => this.#ownership.has(one)));
+    const held = groups.filter(({ owner, holders }) => owner !== nodeId && holders.some(({ node }) => node === nodeId));
+    const sent = owned.filter(({ holders }) => holders.length > 0);
+    const hasFiles = this.layout.entriesOf('copies').length + this.layout.entriesOf('sending').length > 0;
+    const isWanted = sent.length + held.length > 0 || hasFiles;
+    const ownedUids = this.#ownership.owned.flatMap(({ volumes }) => volumes.map(({ uid }) => uid));
+    this.#copier.process.configure(
+      {
+        owned,
+        held,
+        discard: discard.filter(({ uid }) => !ownedUids.includes(uid)),
+        credentials: credentials.current,
+        insecure,
+      },
+      isWanted,
+    );
+    this.#sizes.want(
+      owned.flatMap(({ volumes, holders }) => volumes.filter(({ isCopied }) => !isCopied || holders.length === 0)),
+    );
+    return isWanted;
+  }
+
+  #followTasks(): void {
+    const context: TaskContext = {
+      nodeId: this.#options.nodeId,
+      layout: this.layout,
+      ownership: this.#ownership,
+      extensions: this.#extensions,
+      isUsed: this.#options.isUsed,
+      copy: (request, work) => this.#copier.process.call('copy', request, work),
+    };
+    this.#tasks.want(this.orders().groups.flatMap((group) => tasksOf(group, context)));
+    for (const path of abandonedStagings(this.layout, this.orders())) this.#inBackground(this.layout.discard(path));
+  }
+
+  #state(): VolumeState {
+    const { desired, assigned } = this.#options;
+    const { state: copier, problem } = this.#copier;
+    const { missing, warnings } = this.#ownership.state();
+    const parts = [copier ?? {}, { warnings }, this.#tasks.state(), ...this.#extensions.map((one) => one.state?.() ?? {})] as Partial<VolumeState>[];
+    const ordered = this.orders().groups.flatMap(({ volumes }) => volumes);
+    if (problem !== undefined) parts.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
+    const mayFence = hasProc && this.#orders.isSaved && desired.unsaved === undefined; // Guards need /proc.
+    const fenced = this.#ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
+    const copyEntries = this.layout.entriesOf('copies');
+    return {
+      ...(copier?.port !== undefined && { port: copier.port }),
+      directories: this.#directories.list().map(({ name, uid, epoch, isNew }) => ({
+        ...copier?.directories.find((one) => one.uid === uid && one.epoch === epoch),
+        ...this.#sizes.of(uid),
+        name,
+        uid,
+        epoch,
+        ...(isNew !== undefined && { isNew }),
+      })),
+      missing,
+      copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
+      kept: this.layout.kept(),
+      fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
+      progress: parts.flatMap((part) => part.progress ?? []),
+      warnings: parts.flatMap((part) => part.warnings ?? []),
+      results: parts.flatMap((part) => part.results ?? []),
+    };
+  }
+
+  #inBackground(removal: Promise<void>): void {
+    removal.catch((error: unknown) => this.#options.log({ error: messageOf(error) }, 'failed to remove data'));
+  }
+}

@@ -1,0 +1,67 @@
+// The tasks that the orders ask of this node (tasks.ts runs them).
+
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import type { VolumeLayout } from '../layout.ts';
+import type { CopyRequest, Generations } from '../replication/calls.ts';
+import type { VolumeExtension, Work } from './extension.ts';
+import type { Ownership } from './ownership.ts';
+import { stage } from './staging.ts';
+import type { Task } from './tasks.ts';
+
+/** Waits before a requested copy is tried again, as after the restart of a copier. Short, because services may be stopped. */
+const retryDelaysMs = [500, 2_000];
+
+export interface TaskContext {
+  readonly nodeId: string;
+  readonly layout: VolumeLayout;
+  readonly ownership: Ownership;
+  readonly extensions: readonly VolumeExtension[];
+  readonly isUsed: (name: string) => boolean;
+  readonly copy: (request: CopyRequest, work: Work) => Promise<Generations>;
+}
+
+export function tasksOf(group: GroupOrder, context: TaskContext): Task[] {
+  const stagings = stagingsOf(group, context);
+  const { volumes, owner, copyTasks } = group;
+  if (owner !== context.nodeId || volumes.some((volume) => context.ownership.isComing(volume))) return stagings;
+  const copies = copyTasks.map((id): Task => ({ id, volumes, run: (work) => copy({ volumes }, work, context) }));
+  return [...stagings, ...copies, ...moveStepsOf(group, context)];
+}
+
+function stagingsOf({ volumes }: GroupOrder, { nodeId, layout, extensions }: TaskContext): Task[] {
+  return volumes.flatMap(({ name, uid, epoch, operation }) => {
+    if (operation?.source === undefined || operation.to !== nodeId) return [];
+    const { id, source } = operation;
+    const volume = { name, uid, epoch };
+    const run = (work: Work): Promise<void> => stage(layout, extensions, { ...work, volume, source, operation: id });
+    return [{ id, step: 'preparing', volumes: [volume], run }];
+  });
+}
+
+function moveStepsOf({ volumes }: GroupOrder, context: TaskContext): Task[] {
+  const operation = volumes.find((volume) => volume.operation?.kind === 'move')?.operation;
+  if (operation === undefined) return [];
+  const { id, to, step } = operation;
+  if (step === 'preparing') return [{ id, step, volumes, run: (work) => copy({ volumes, to }, work, context) }];
+  // The orders hold new starts back, so a volume without users stays so.
+  if (step === 'stopping' || volumes.some(({ name }) => context.isUsed(name))) return [];
+  const run = async (work: Work): Promise<Generations> => {
+    const generations = await copy({ volumes, to, isFinal: true }, work, context);
+    work.signal.throwIfAborted();
+    context.ownership.handOver(volumes, id, generations);
+    return generations;
+  };
+  return [{ id, step, volumes, run }];
+}
+
+async function copy(request: CopyRequest, work: Work, context: TaskContext): Promise<Generations> {
+  for (const delayMs of retryDelaysMs) {
+    try {
+      return await context.copy(request, work);
+    } catch {
+      await sleep(delayMs, undefined, { signal: work.signal });
+    }
+  }
+  return context.copy(request, work);
+}

@@ -1,0 +1,260 @@
+// Makes the volume directories of this node match its orders: it promotes the origin of a new epoch, and sets outdated data aside.
+//
+// W1. A directory is never merged into, overwritten, or moved while a program uses it.
+// W2. A promotion marks the complete data with its epoch, and then renames it into place. After a crash it is done again, unless the
+//     volume has that epoch. No volume of a group is promoted until all have their origin.
+// W3. An outdated directory is kept, unless its data is exactly what a move has committed. That one is removed once this node has
+//     its own copy again, or needs none.
+// W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
+//     ended without a commit.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import type { Origin } from '../../../src/model/volumes/status-schema.ts';
+import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
+import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { isDirectory, type VolumeDirectories } from '../directories.ts';
+import type { VolumeLayout } from '../layout.ts';
+import { dataName } from '../paths.ts';
+import type { Generations } from '../replication/calls.ts';
+
+const retryMs = 2_000;
+
+/** A volume as the orders name it. */
+type Ordered = VolumeEpoch & { readonly origin?: Origin | undefined };
+
+export interface OwnershipOptions {
+  readonly nodeId: string;
+  readonly layout: VolumeLayout;
+  readonly directories: VolumeDirectories;
+  readonly orders: () => VolumeOrders;
+  /** Whether a program runs on the directory of this name, or is about to. */
+  readonly isUsed: (name: string) => boolean;
+  readonly copies: () => VolumeState['copies'];
+  /** Takes copies away from the copier. */
+  readonly release: (volumes: readonly VolumeId[]) => Promise<Generations>;
+  readonly onChange: () => void;
+  readonly log: Log;
+}
+
+export class Ownership {
+  readonly #options: OwnershipOptions;
+  /** The uids of volumes whose promotion waits for the copier. */
+  readonly #promoting = new Set<string>();
+  /** `UID.EPOCH` of volumes that lack their origin. Looked for again with the next orders. */
+  readonly #withoutOrigin = new Set<string>();
+  /** By uid. */
+  readonly #errors = new Map<string, string>();
+  #retry: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(options: OwnershipOptions) {
+    this.#options = options;
+  }
+
+  get owned(): readonly GroupOrder[] {
+    return this.#options.orders().groups.filter(({ owner }) => owner === this.#options.nodeId);
+  }
+
+  /** Whether its directory is here, with this epoch. */
+  has({ name, uid, epoch }: VolumeEpoch): boolean {
+    const marker = this.#markerOf(name);
+    return marker?.uid === uid && marker.epoch === epoch && this.#options.directories.hasData(name);
+  }
+
+  /** Whether a promotion will bring its directory. */
+  isComing(volume: Ordered): boolean {
+    if (volume.origin === undefined || this.#withoutOrigin.has(keyOf(volume))) return false;
+    const marker = this.#markerOf(volume.name);
+    return marker?.uid !== volume.uid || marker.epoch < volume.epoch;
+  }
+
+  /** The volume with this uid, if the orders mention it. */
+  ordered(uid: string): Ordered | undefined {
+    const { groups, discard } = this.#options.orders();
+    return [...groups.flatMap(({ volumes }) => volumes), ...discard].find((one) => one.uid === uid);
+  }
+
+  state(): Pick<VolumeState, 'missing' | 'warnings'> {
+    const missing = this.owned
+      .flatMap(({ volumes }) => volumes)
+      .filter((volume) => !this.has(volume) && !this.isComing(volume))
+      .filter(({ operation }) => operation?.source === undefined); // A restore or an import brings its data.
+    return {
+      missing: missing.map(({ name, uid, epoch }) => ({ name, uid, epoch })),
+      warnings: [...this.#errors].map(([uid, message]) => ({ uid, message })),
+    };
+  }
+
+  /** W4. */
+  handOver(volumes: readonly VolumeEpoch[], operation: string, generations: Generations): void {
+    for (const volume of volumes) {
+      const marker = this.#markerOf(volume.name);
+      const generation = generations[volume.uid];
+      if (marker === undefined || generation === undefined || !this.has(volume))
+        throw new Error(`the volume ${volume.name} has changed during its move`);
+      this.#options.directories.mark(volume.name, { ...marker, handedOver: { operation, generation } });
+    }
+  }
+
+  /** W4. */
+  isHandedOver(name: string): boolean {
+    return this.#markerOf(name)?.handedOver !== undefined;
+  }
+
+  onOrders(): void {
+    this.#withoutOrigin.clear();
+  }
+
+  /** `isConfirmed`: the orders are from the current leader, and saved. */
+  review(isConfirmed: boolean): void {
+    if (this.#retry === undefined) this.#errors.clear();
+    for (const { volumes } of this.owned) {
+      const coming = volumes.filter((volume) => this.isComing(volume));
+      const isBusy = coming.some(({ name, uid }) => this.#promoting.has(uid) || this.#options.isUsed(name)); // W1
+      if (coming.length > 0 && !isBusy) this.#promoteAll(coming);
+      for (const volume of isConfirmed ? volumes : []) this.#try([volume], () => this.#takeBack(volume));
+    }
+    for (const directory of this.#options.directories.list())
+      this.#try([directory], () => this.#retireIfOutdated(directory));
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#retry);
+  }
+
+  /** W2. */
+  #promoteAll(volumes: readonly Ordered[]): void {
+    const copied = volumes.filter(({ origin }) => origin?.kind === 'copy');
+    if (copied.length === 0) return this.#try(volumes, () => this.#promoteFrom(volumes, {}));
+    if (this.#retry !== undefined) return;
+    for (const { uid } of volumes) this.#promoting.add(uid);
+    void this.#options
+      .release(copied)
+      .then(
+        (generations) => this.#try(volumes, () => this.#promoteFrom(volumes, generations)),
+        (error: unknown) => this.#fail(volumes, error),
+      )
+      .then(() => {
+        for (const { uid } of volumes) this.#promoting.delete(uid);
+        this.#options.onChange();
+      });
+  }
+
+  #promoteFrom(volumes: readonly Ordered[], copies: Generations): void {
+    const owned = new Set(this.owned.flatMap((group) => group.volumes.map(keyOf)));
+    const isCurrent = (volume: Ordered): boolean => owned.has(keyOf(volume)) && !this.#options.isUsed(volume.name);
+    if (this.#isClosed || !volumes.every(isCurrent)) return;
+    const sources = volumes.flatMap((volume) => {
+      const source = this.#sourceOf(volume, copies);
+      return source !== undefined && isDirectory(join(source, dataName)) ? [{ volume, source }] : [];
+    });
+    if (sources.length === volumes.length) {
+      for (const { volume, source } of sources) this.#promote(volume, source);
+      return;
+    }
+    for (const volume of volumes) this.#withoutOrigin.add(keyOf(volume));
+    this.#options.log({ volumes: volumes.map(({ name }) => name) }, 'the data of a volume is not on this node');
+  }
+
+  /** The directory whose `data` is the origin. */
+  #sourceOf({ name, uid, origin }: Ordered, copies: Generations): string | undefined {
+    const { layout, directories } = this.#options;
+    if (origin?.kind === 'staged')
+      return layout.pathOf('staged', layout.stagedEntryOf({ name, uid }, origin.operation));
+    if (origin?.kind === 'directory')
+      return this.has({ name, uid, epoch: origin.epoch }) ? directories.pathOf(name) : undefined;
+    const copy = copies[uid];
+    const isRecent = origin !== undefined && copy !== undefined && compareGenerations(copy, origin.generation) >= 0;
+    return isRecent ? layout.pathOf('copies', uid) : undefined;
+  }
+
+  #promote(volume: Ordered, source: string): void {
+    const { directories, log } = this.#options;
+    const { name, uid, epoch, origin } = volume;
+    const marker: VolumeMarker = { format: 1, uid, epoch };
+    if (origin?.kind === 'directory') {
+      directories.mark(name, marker);
+    } else {
+      if (fs.existsSync(directories.pathOf(name))) this.#retire(volume, this.#markerOf(name));
+      directories.install(name, source, marker);
+    }
+    log({ volume: name, uid, epoch, origin }, 'volume promoted');
+  }
+
+  /** W4. */
+  #takeBack(volume: GroupOrder['volumes'][number]): void {
+    const marker = this.#markerOf(volume.name);
+    if (marker?.handedOver === undefined || !this.has(volume)) return;
+    const { handedOver, ...usable } = marker;
+    if (handedOver.operation !== volume.operation?.id) this.#options.directories.mark(volume.name, usable);
+  }
+
+  /** W3. The owner keeps its directory until it has the origin. */
+  #retireIfOutdated(directory: VolumeMarker & VolumeId): void {
+    const { orders, isUsed, copies } = this.#options;
+    const volume = this.ordered(directory.uid);
+    if (volume === undefined || volume.epoch <= directory.epoch || isUsed(directory.name)) return;
+    const group = orders().groups.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
+    if (group?.owner === this.#options.nodeId) return;
+    const awaitsCopy =
+      group?.volumes.some(({ uid, isCopied }) => uid === volume.uid && isCopied) === true &&
+      !copies().some(({ uid, generation }) => uid === volume.uid && generation.epoch >= volume.epoch);
+    if (!(awaitsCopy && hasMoved(directory, volume))) this.#retire({ ...volume, name: directory.name }, directory);
+  }
+
+  /** W3. Frees the name for `successor`. */
+  #retire(successor: Ordered, marker: VolumeMarker | undefined): void {
+    const { layout, directories, log } = this.#options;
+    const { name, origin } = successor;
+    const path = directories.pathOf(name);
+    if (marker !== undefined && hasMoved(marker, successor)) {
+      layout.discard(path).catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
+      return log({ volume: name }, 'moved volume removed');
+    }
+    const reason = marker?.uid === successor.uid && origin?.kind !== 'staged' ? 'failover' : 'replaced';
+    layout.keep(path, { name, uid: marker?.uid ?? successor.uid, reason, time: new Date().toISOString() });
+    log({ volume: name, reason }, 'volume directory set aside');
+  }
+
+  #markerOf(name: string): VolumeMarker | undefined {
+    try {
+      return this.#options.directories.markerOf(name);
+    } catch (error) {
+      if (isOrionError(error, 'CONFIG_INVALID')) return undefined;
+      throw error;
+    }
+  }
+
+  #try(volumes: readonly VolumeId[], act: () => void): void {
+    try {
+      act();
+    } catch (error) {
+      this.#fail(volumes, error);
+    }
+  }
+
+  #fail(volumes: readonly VolumeId[], error: unknown): void {
+    const message = `${this.#options.nodeId} cannot update its directory: ${messageOf(error)}`;
+    for (const { uid } of volumes) this.#errors.set(uid, message);
+    if (this.#retry !== undefined || this.#isClosed) return;
+    this.#options.log({ volumes: volumes.map(({ name }) => name), error: messageOf(error) }, 'failed to update a volume');
+    this.#retry = setTimeout(() => {
+      this.#retry = undefined;
+      this.#options.onChange();
+    }, retryMs);
+  }
+}
+
+const keyOf = ({ uid, epoch }: VolumeEpoch): string => `${uid}.${epoch}`;
+
+/** Whether the epoch of `volume` began with exactly the data of this directory. */
+function hasMoved({ uid, handedOver }: VolumeMarker, volume: Ordered): boolean {
+  if (uid !== volume.uid || handedOver === undefined || volume.origin?.kind !== 'copy') return false;
+  return compareGenerations(handedOver.generation, volume.origin.generation) === 0;
+}

@@ -1,0 +1,58 @@
+// Sends the state of this node's volumes to the leader when it has changed.
+//
+// R1. A change of times, sizes or progress alone waits until `intervalMs` after the last report. Any other may end a downtime.
+
+import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+
+const intervalMs = 1_000;
+/** As in the schema. */
+const listMax = 4_096;
+const messageCharsMax = 4_096;
+const activityCharsMax = 200;
+
+const measurements = new Set(['time', 'sizeBytes', 'bytesPerDay', 'pause', 'progress']);
+
+export class Reporter {
+  readonly #send: (state: VolumeState) => void;
+  #sent = { text: '', essence: '', atMs: -Infinity };
+  #later: NodeJS.Timeout | undefined;
+
+  constructor(send: (state: VolumeState) => void) {
+    this.#send = send;
+  }
+
+  report(state: VolumeState): void {
+    clearTimeout(this.#later);
+    const text = JSON.stringify(state);
+    if (text === this.#sent.text) return;
+    const essence = JSON.stringify(state, (key, value: unknown) => (measurements.has(key) ? undefined : value));
+    const send = (): void => {
+      this.#sent = { text, essence, atMs: performance.now() };
+      this.#send(bounded(state));
+    };
+    const waitMs = this.#sent.atMs + intervalMs - performance.now();
+    if (essence !== this.#sent.essence || waitMs <= 0) send();
+    else this.#later = setTimeout(send, waitMs); // R1
+  }
+
+  /** The session has ended, so the next report is sent whatever it says. */
+  reset(): void {
+    clearTimeout(this.#later);
+    this.#sent = { text: '', essence: '', atMs: -Infinity };
+  }
+}
+
+/** The leader closes the session of an agent that exceeds a bound. */
+const bounded = (state: VolumeState): VolumeState => ({
+  ...state,
+  kept: state.kept.slice(0, listMax),
+  progress: state.progress
+    .slice(0, listMax)
+    .map((one) => ({ ...one, activity: one.activity.slice(0, activityCharsMax) })),
+  warnings: state.warnings
+    .slice(0, listMax)
+    .map(({ uid, message }) => ({ uid, message: message.slice(0, messageCharsMax) })),
+  results: state.results
+    .slice(0, listMax)
+    .map((one) => (one.error === undefined ? one : { ...one, error: one.error.slice(0, messageCharsMax) })),
+});

@@ -1,0 +1,45 @@
+// Brings the data of a restore or an import to this node. It becomes the volume when the leader commits the next epoch.
+
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
+import { isDirectory } from '../directories.ts';
+import type { VolumeLayout } from '../layout.ts';
+import { dataName } from '../paths.ts';
+import type { Staging, VolumeExtension } from './extension.ts';
+
+const run = promisify(execFile);
+
+/** Does nothing if an earlier agent has completed it. */
+export async function stage(
+  layout: VolumeLayout,
+  extensions: readonly VolumeExtension[],
+  { operation, ...staging }: Omit<Staging, 'data'> & { readonly operation: string },
+): Promise<void> {
+  const entry = layout.stagedEntryOf(staging.volume, operation);
+  if (existsSync(layout.pathOf('staged', entry))) return;
+  await layout.withScratch(async (directory) => {
+    const data = join(directory, dataName);
+    for (const extension of extensions) await extension.stage?.({ ...staging, data });
+    if (!isDirectory(data)) throw new Error(`this agent cannot read a source of kind ${staging.source.kind}`);
+    await run('sync', ['-f', directory]);
+    staging.signal.throwIfAborted();
+    layout.move(directory, 'staged', entry);
+  });
+}
+
+/** The staged data of operations that have ended without a commit. Its source still exists. */
+export function abandonedStagings(layout: VolumeLayout, { groups }: VolumeOrders): string[] {
+  const needed = groups
+    .flatMap(({ volumes }) => volumes)
+    .flatMap((volume) => [
+      ...(volume.operation === undefined ? [] : [layout.stagedEntryOf(volume, volume.operation.id)]),
+      ...(volume.origin?.kind === 'staged' ? [layout.stagedEntryOf(volume, volume.origin.operation)] : []),
+    ]);
+  return layout
+    .entriesOf('staged')
+    .filter((entry) => !needed.includes(entry))
+    .map((entry) => layout.pathOf('staged', entry));
+}

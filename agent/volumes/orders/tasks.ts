@@ -1,0 +1,87 @@
+// Runs the requested copies and the steps of moves, restores and imports, and keeps their results.
+//
+// T1. A task runs once while it is wanted, and is aborted when it is not. Its result is reported until then (O4 of volume-orders.ts).
+
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { Progress, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
+import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type { Generations } from '../replication/calls.ts';
+import type { Work } from './extension.ts';
+
+export interface Task {
+  readonly id: string;
+  readonly step?: VolumeOperation['step'];
+  readonly volumes: readonly VolumeId[];
+  readonly run: (work: Work) => Promise<Generations | void>;
+}
+
+interface Started {
+  readonly task: Task;
+  readonly controller: AbortController;
+  progress: Omit<Progress, 'id'> | undefined;
+  results: VolumeState['results'];
+}
+
+const keyOf = ({ id, step, volumes }: Task): string => [id, step, ...volumes.map(({ uid }) => uid)].join(' ');
+
+export class Tasks {
+  readonly #started = new Map<string, Started>();
+  readonly #onChange: () => void;
+  readonly #log: Log;
+
+  constructor(onChange: () => void, log: Log) {
+    this.#onChange = onChange;
+    this.#log = log;
+  }
+
+  /** T1. */
+  want(tasks: readonly Task[]): void {
+    const wanted = new Map(tasks.map((task) => [keyOf(task), task]));
+    for (const [key, { controller }] of this.#started) {
+      if (wanted.delete(key)) continue;
+      this.#started.delete(key);
+      controller.abort();
+    }
+    for (const [key, task] of wanted) {
+      const started = { task, controller: new AbortController(), progress: undefined, results: [] };
+      this.#started.set(key, started);
+      void this.#run(started);
+    }
+  }
+
+  state(): Pick<VolumeState, 'progress' | 'results'> {
+    const all = [...this.#started.values()];
+    return {
+      progress: all.flatMap(({ task: { id, volumes }, progress }) =>
+        progress === undefined ? [] : volumes.map(({ uid }) => ({ ...progress, uid, id })),
+      ),
+      results: all.flatMap(({ results }) => results),
+    };
+  }
+
+  async #run(started: Started): Promise<void> {
+    const { id, step, volumes, run } = started.task;
+    const { signal } = started.controller;
+    const common = { id, ...(step !== undefined && { step }) };
+    const onProgress: Work['onProgress'] = (progress) => {
+      if (started.results.length === 0) started.progress = progress;
+      this.#onChange();
+    };
+    try {
+      const generations = (await run({ signal, onProgress })) ?? {};
+      started.results = volumes.map(({ uid }) => {
+        const generation = generations[uid];
+        return { ...common, uid, ...(generation !== undefined && { generation }) };
+      });
+    } catch (cause) {
+      if (signal.aborted) return;
+      const error = messageOf(cause);
+      this.#log({ ...common, volumes: volumes.map(({ name }) => name), error }, 'volume task failed');
+      started.results = volumes.map(({ uid }) => ({ ...common, uid, error }));
+    }
+    started.progress = undefined;
+    this.#onChange();
+  }
+}

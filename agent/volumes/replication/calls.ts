@@ -1,0 +1,58 @@
+// What the agent and its copier ask of each other (link.ts).
+
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import type { Credentials } from '../../../src/platform/pki/credentials.ts';
+import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type { Pause } from '../copier/writers.ts';
+import type { HeldGeneration, Work } from '../orders/extension.ts';
+import type { JobName } from './jobs.ts';
+
+export interface CopierConfig {
+  /** The groups of this node whose directories all have their epoch. */
+  readonly owned: readonly GroupOrder[];
+  /** The groups of other nodes that this node receives. */
+  readonly held: readonly GroupOrder[];
+  readonly discard: VolumeOrders['discard'];
+  /** Undefined in an insecure cluster. */
+  readonly credentials: Credentials | undefined;
+  /** Without credentials: whether plain text may leave this machine. */
+  readonly insecure: boolean;
+}
+
+export type CopierState = Pick<VolumeState, 'port' | 'directories' | 'copies' | 'progress' | 'warnings'>;
+
+/** By uid. */
+export type Generations = Readonly<Record<string, Generation>>;
+
+export interface CopyRequest {
+  readonly volumes: readonly VolumeId[];
+  /** The target of a move, which alone gets this copy. Absent: all holders. */
+  readonly to?: string;
+  /** The services have stopped, and wait for this copy. */
+  readonly isFinal?: boolean;
+}
+
+export interface CopierCalls {
+  /** Complete. Applies before any later call. */
+  configure(config: CopierConfig): void;
+  /** Resolves when the holders have a generation that began after the call. */
+  copy(request: CopyRequest, work: Work): Promise<Generations>;
+  job(job: { readonly name: JobName; readonly input: unknown }, work: Work): Promise<unknown>;
+  /** Calls `read` of the agent with this id, and keeps the directories unchanged until it returns. */
+  hold(request: { readonly id: string; readonly volumes: readonly VolumeId[] }, work: Work): Promise<void>;
+  /** Ends all work on these copies, and completes an interrupted update. Leaves out a volume without a whole copy. */
+  release(volumes: readonly VolumeId[]): Promise<Generations>;
+  /** Removes the copy of a deleted volume. */
+  remove(volume: VolumeId): Promise<void>;
+}
+
+export interface AgentCalls {
+  state(state: CopierState): void;
+  log(line: { readonly fields: object; readonly message: string }): void;
+  read(request: { readonly id: string; readonly held: readonly HeldGeneration[] }, work: Work): Promise<void>;
+  /** The methods of `Writers`, for volumes by name. A pause has an id. */
+  mappedInodes(volumes: readonly string[]): Promise<string[]>;
+  pause(request: { readonly volumes: readonly string[]; readonly maxMs: number }): Promise<string>;
+  resume(id: string): ReturnType<Pause['resume']>;
+}
