@@ -1,4 +1,4 @@
-// Tunnels to this node's replicas. The leader requests each one, and the agent opens a connection for it to the peer of its
+// Tunnels to this node's replicas and volumes. The leader requests each one, and the agent opens a connection for it to the peer of its
 // session.
 // Owns: the open tunnels. Does not own: the programs and files at their ends (runtime.ts).
 //
@@ -64,6 +64,8 @@ const endOfTransmission = '\x04';
 
 export class Tunnels {
   readonly #options: TunnelsOptions;
+  readonly #sockets = new Set<WebSocket>();
+  /** Those to replicas. */
   readonly #open = new Set<Tunnel>();
 
   constructor(options: TunnelsOptions) {
@@ -73,6 +75,28 @@ export class Tunnels {
 
   onRequest({ id, assignmentId, request }: Message): void {
     const replica = this.#options.liveOf(assignmentId);
+    this.#connect(id, (socket) => {
+      if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
+      const tunnel = { socket, replica, onReplicaGone: () => {} };
+      this.#open.add(tunnel);
+      socket.once('close', () => this.#open.delete(tunnel));
+      serve(tunnel, request);
+    });
+  }
+
+  /** Opens a tunnel in which only this node sends. The signal of `send` is aborted when the tunnel closes. */
+  onDownload(id: string, send: (frames: FrameSocket, signal: AbortSignal) => Promise<void>): void {
+    this.#connect(id, (socket) => {
+      const closed = new AbortController();
+      const frames = new FrameSocket(socket, { onFrame: () => {}, onClose: () => closed.abort() });
+      void send(frames, closed.signal).then(
+        () => frames.end('exit', '0'),
+        (error: unknown) => frames.end('error', messageOf(error)),
+      );
+    });
+  }
+
+  #connect(id: string, onOpen: (socket: WebSocket) => void): void {
     const { url, relay } = this.#options.peer();
     const socket = openWebSocket({ target: url, security: this.#options.security() }, '/ws/tunnel', {
       lookup: this.#options.lookup,
@@ -102,7 +126,7 @@ export class Tunnels {
 
   /** N1 */
   clear(): void {
-    for (const { socket } of this.#open) socket.terminate();
+    for (const socket of this.#sockets) socket.terminate();
   }
 }
 

@@ -26,9 +26,13 @@ const keptName = 'kept.json';
 const keptRecordSchema = z.object({
   ...volumeIdSchema.shape,
   ...keptSchema.pick({ reason: true, time: true }).shape,
+  /** With the reason `rollout`: when that began. */
+  rollout: z.iso.datetime().optional(),
 });
 
 export type KeptRecord = z.infer<typeof keptRecordSchema>;
+
+export type KeptEntry = Kept & KeptRecord;
 
 export class VolumeLayout {
   readonly #root: string;
@@ -101,14 +105,14 @@ export class VolumeLayout {
   }
 
   /** Newest first. `path` has the files; its parent is the entry to discard. An entry without a valid record is left out. */
-  kept(): (Kept & VolumeId)[] {
+  kept(): KeptEntry[] {
     return this.entriesOf('kept')
       .flatMap((entry) => keptIn(this.pathOf('kept', entry)))
       .toSorted((a, b) => b.time.localeCompare(a.time));
   }
 }
 
-function keptIn(directory: string): (Kept & VolumeId)[] {
+function keptIn(directory: string): KeptEntry[] {
   try {
     const record = readWhole(join(directory, keptName), keptRecordSchema);
     return record === undefined

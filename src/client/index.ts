@@ -1,9 +1,11 @@
 // `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
 // client.ts, which browsers use directly.
 
+import type { Writable } from 'node:stream';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
 import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
+import { type ExportOptions, receiveExport } from '../platform/tunnels/volume-export.ts';
 import type { TunnelRequest } from '../protocol/agent/tunnel.ts';
 import { problemError } from '../protocol/api/problem.ts';
 import { OrionClient as Client } from './client.ts';
@@ -70,6 +72,13 @@ export class OrionClient extends Client {
    */
   async writeFiles(service: string, path: string, options: ReplicaOptions = {}): Promise<Tunnel> {
     return this.#tunnel(service, { kind: 'write', path }, options);
+  }
+
+  /** Writes a volume to `to` as a tar file, and leaves `to` open. If this throws, tar rejects what was written. */
+  async exportVolume(name: string, to: Writable, options: ExportOptions = {}): Promise<void> {
+    const path = `${objectPath('volumes', name)}/export`;
+    const tunnel = await this.connect((peer, check) => openTunnel(peer, path, undefined, { refused: problemError, check }));
+    await receiveExport(tunnel, to, options);
   }
 
   #tunnel(service: string, request: TunnelRequest, { replica }: ReplicaOptions): Promise<Tunnel> {

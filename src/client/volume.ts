@@ -103,7 +103,7 @@ export class VolumeClient {
   /** Deletes the kept data that has this id in the history. */
   async forget(id: string): Promise<void> {
     const path = `${this.#path}/history/${encodeURIComponent(id)}`;
-    await this.#connection.text({ method: 'DELETE', path });
+    await this.#connection.text({ method: 'DELETE', path, answerMs: historyMs });
   }
 
   async #perform(kind: Work['kind'], body: object, options: WaitOptions): Promise<Volume> {

@@ -43,6 +43,7 @@ import {
   volumeClaimsSchema,
   volumeMountSchema,
 } from './services/volume-schema.ts';
+import { rolloutKeepSchema } from './volumes/keep-schema.ts';
 
 export const runtimeSchema = z.enum(runtimeNames);
 
@@ -483,6 +484,7 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Rules that its agent enforces for its mounts, if any.'),
       volumes: volumeClaimsSchema,
+      keep: rolloutKeepSchema.optional().describe('The data that its agent keeps before its first start.'),
       knownData: replicaDataSchema
         .optional()
         .describe('Data that earlier replicas left on its node. It does not start if any of it is missing.'),

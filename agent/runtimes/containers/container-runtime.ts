@@ -64,10 +64,10 @@ import { LogCopy } from './log-copy.ts';
 import { PulledImages } from './pulled-images.ts';
 
 export class ContainerRuntime implements Runtime {
+  readonly engine: Engine;
   readonly pulledImages: PulledImages;
   readonly #options: RuntimeOptions;
   readonly #choice: EngineChoice;
-  readonly #engine: Engine;
   readonly #images: Images;
   readonly #containers: Containers;
   /** By assignment: the last start that this agent knows of. */
@@ -83,7 +83,7 @@ export class ContainerRuntime implements Runtime {
     const volumes = new ImageVolumes(engine, options);
     this.#options = options;
     this.#choice = new EngineChoice({ directory, agentId, sockets, hasVolumes: () => volumes.hasAny });
-    this.#engine = engine;
+    this.engine = engine;
     this.#images = images;
     this.#containers = new Containers(
       {
@@ -137,7 +137,7 @@ export class ContainerRuntime implements Runtime {
   async start({ assigned, ports, onExit }: StartOptions): Promise<Started> {
     const { assignmentId } = assigned;
     try {
-      this.#choice.keep(this.#engine.socket);
+      this.#choice.keep(this.engine.socket);
       const begin = (run: ContainerRun): void => writeRun(this.#options.runFileOf(assignmentId), run);
       const run = await this.#containers.run(assigned, ports, begin);
       const live = this.#watch(assigned, run);
@@ -150,7 +150,7 @@ export class ContainerRuntime implements Runtime {
   }
 
   async createMountSource(assigned: Assigned, path: string): Promise<void> {
-    const { uid, gid } = fs.statSync(this.#engine.socket);
+    const { uid, gid } = fs.statSync(this.engine.socket);
     // A rootless engine maps its own user to root, and the other ids of an image to ids that the agent does not know.
     createDirectory(path, uid === 0 ? await this.#containers.ownerOf(assigned) : { uid, gid });
   }
@@ -160,7 +160,7 @@ export class ContainerRuntime implements Runtime {
   }
 
   mountsAsRoot(): boolean {
-    return fs.statSync(this.#engine.socket).uid === 0;
+    return fs.statSync(this.engine.socket).uid === 0;
   }
 
   imageOf({ assignmentId }: Assigned): ReplicaImage | undefined {
@@ -281,7 +281,7 @@ export class ContainerRuntime implements Runtime {
 
   runBeside({ assigned, argv }: BesideOptions, onEnd: (end: BesideEnd) => void): () => void {
     const container = this.#containerOf(assigned) ?? '';
-    return runInContainer({ engine: this.#engine, container, argv }, onEnd);
+    return runInContainer({ engine: this.engine, container, argv }, onEnd);
   }
 
   repeatBeside(options: BesideOptions): Repeated {
@@ -296,11 +296,11 @@ export class ContainerRuntime implements Runtime {
 
   async runHook(hook: HookCommand, signal: AbortSignal): Promise<Answer> {
     try {
-      this.#choice.keep(this.#engine.socket);
+      this.#choice.keep(this.engine.socket);
       const { container, mark, remove } = await this.#containers.makeCommand(hook, hook.variables);
       try {
         const command = { container, logFile: hook.logFile, onStarted: () => hook.onStarted?.(mark) };
-        return await runCommandContainer(this.#engine, command, signal);
+        return await runCommandContainer(this.engine, command, signal);
       } finally {
         await remove().catch(() => {}); // C5
       }
@@ -311,7 +311,7 @@ export class ContainerRuntime implements Runtime {
 
   attach({ assigned, argv, terminal }: AttachOptions): Promise<Attached> {
     return attachInContainer(
-      { engine: this.#engine, container: this.#containerOf(assigned) ?? '', argv },
+      { engine: this.engine, container: this.#containerOf(assigned) ?? '', argv },
       terminal,
     );
   }
@@ -368,7 +368,7 @@ export class ContainerRuntime implements Runtime {
   }
 
   #filesOf(assigned: Assigned): InnerFiles {
-    return new InnerFiles(this.#engine, this.#containerOf(assigned) ?? '');
+    return new InnerFiles(this.engine, this.#containerOf(assigned) ?? '');
   }
 
   sentBy(): undefined {}
@@ -406,13 +406,13 @@ export class ContainerRuntime implements Runtime {
     if (handle === undefined) throw new Error('a container that is watched has a process');
     const live = new LiveContainer({
       assigned,
-      engine: this.#engine,
+      engine: this.engine,
       container,
       handle,
       run,
       runFile: this.#options.runFileOf(assignmentId),
       logs: new LogCopy({
-        engine: this.#engine,
+        engine: this.engine,
         container,
         logPath: run.logPath,
         hasTerminal: hasTerminal(workload),

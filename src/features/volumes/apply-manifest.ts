@@ -1,7 +1,8 @@
 // Creates the volumes that manifests list or mount, and updates those that they list.
 //
 // A volume belongs to the manifest that created it. Another one may read it, but writes to it only if it lists it as `external`:
-// two apps that both call a volume `data` must not share it by accident.
+// two apps that both call a volume `data` must not share it by accident. One that an import or a restore created belongs to the
+// first manifest that lists it or writes to it.
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -37,6 +38,7 @@ export const createVolumes: SectionApplier = (overlay, command) => {
     manifest: { owner },
     name,
     isExternal,
+    isClaim,
   } of mentions.toSorted((a, b) => Number(b.isClaim) - Number(a.isClaim))) {
     if (changes.has(name) || isExternal) continue;
     const existing = overlay.get('volume', name);
@@ -50,6 +52,9 @@ export const createVolumes: SectionApplier = (overlay, command) => {
         status: { phase: 'pending', epoch: 0, usedBy: [] },
       });
       changes.set(name, { kind: 'Volume', name, action: 'created' });
+    } else if (existing.metadata.owner === undefined && isClaim) {
+      overlay.put('volume', { ...existing, metadata: { ...existing.metadata, owner } });
+      changes.set(name, { kind: 'Volume', name, action: 'updated' });
     } else if (existing.metadata.owner === owner)
       changes.set(name, { kind: 'Volume', name, action: 'unchanged' });
   }

@@ -7,6 +7,8 @@ import { VolumeController } from '../../server/control/volumes/controller.ts';
 import { OperationController } from '../../server/control/volumes/operation-controller.ts';
 import type { Feature } from '../../server/feature.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
+import { historyRoutes } from './history-routes.ts';
+import { historySpec } from './history-spec.ts';
 import { volumeMetrics } from './metrics.ts';
 import { moveRoute, moveSpec } from './operation-routes.ts';
 
@@ -14,6 +16,7 @@ export const volumeFeature = {
   routes: {
     spec: [
       moveSpec,
+      ...historySpec,
       ...failoverSpec,
       deletion('Volume', {
         summary: 'Delete a volume and its data',
@@ -21,9 +24,10 @@ export const volumeFeature = {
           'Refused while a service or job mounts it. Each agent removes its data and copies as soon as it is connected.',
       }),
     ],
-    serve: (app, context) => {
+    serve: (app, context, clock) => {
       deleteRoute(app, context, 'Volume', 'volume.delete');
       moveRoute(app, context);
+      historyRoutes(app, context, clock);
       failoverRoutes(app, context);
     },
   },

@@ -10,4 +10,8 @@ export const volumeLimits = {
   errorCharsMax: 2_000,
   /** More than a volume can have had between a backup of the cluster and its restore. */
   epochsSkippedAfterRestore: 1_000,
+  /** The wait for the leader's response about a history, for which an agent lists the backups. */
+  historyMs: 50_000,
+  /** The wait for an agent to report that kept data is gone. */
+  forgetMs: 10_000,
 } as const;

@@ -17,6 +17,7 @@ const fieldCapabilities = {
   hooks: 'hooks',
   secrets: 'secrets',
   knownData: 'data',
+  keep: 'copies',
   mountRules: 'mountRules',
   pin: 'images',
   pullsImage: 'images',

@@ -159,6 +159,8 @@ const replicaReasons = {
   IMAGE_FAILED: { cause: 'node' },
   /** A volume that it mounts is not on the node as the cluster recorded it. No other node has it either. */
   VOLUME_MISSING: { cause: 'program' },
+  /** The data of its volumes could not be kept before its rollout: the disk is full, for example. */
+  KEEP_FAILED: { cause: 'program' },
   /** `hooks.beforeStart` failed. The message has its last lines. */
   HOOK_FAILED: { cause: 'program' },
   /** The agent cannot save its set of assignments, and so starts nothing new: its disk is full, for example. */

@@ -45,6 +45,11 @@ export const dataSourceSchema = z.discriminatedUnion('kind', [
     id: z.string().max(128).describe('Its id in the history.'),
   }),
   z.strictObject({
+    kind: z.literal('copy').describe('The copy that the node holds.'),
+    volume: z.string().max(253).describe('The volume that it is a copy of.'),
+    generation: generationSchema.omit({ time: true }).describe('Its generation.'),
+  }),
+  z.strictObject({
     kind: z.literal('backup').describe('A backup.'),
     volume: z.string().max(253).describe('The volume that was backed up.'),
     target: z.string().max(253).describe('The backup target.'),

@@ -31,12 +31,14 @@ export type Refused = (status: number, body: string) => Error;
 export async function openTunnel(
   peer: ApiEndpoint,
   path: string,
-  request: TunnelRequest,
+  request: TunnelRequest | undefined,
   options: { readonly refused: Refused; readonly check: () => Promise<void> },
 ): Promise<Tunnel> {
   const socket = await connected(peer, path, options.refused);
-  socket.send(JSON.stringify(request));
-  return new ClientTunnel(socket, options.check);
+  if (request !== undefined) socket.send(JSON.stringify(request));
+  const tunnel = new ClientTunnel(socket, options.check);
+  socket.resume();
+  return tunnel;
 }
 
 function connected(peer: ApiEndpoint, path: string, refused: Refused): Promise<WebSocket> {
@@ -47,7 +49,10 @@ function connected(peer: ApiEndpoint, path: string, refused: Refused): Promise<W
     headers: authorization(peer),
   });
   return new Promise((resolve, reject) => {
-    socket.once('open', () => resolve(socket));
+    socket.once('open', () => {
+      socket.pause(); // Until the tunnel listens.
+      resolve(socket);
+    });
     socket.on('error', reject);
     socket.once('unexpected-response', (_request, response) => {
       let text = '';
@@ -145,5 +150,5 @@ class ClientTunnel implements Tunnel {
 const brokenOff = (): OrionError =>
   new OrionError(
     'UNREACHABLE',
-    'The connection to the replica was lost: a peer or the node stopped, or the leader changed. Try again.',
+    'The connection was lost: a peer or the node stopped, or the leader changed. Try again.',
   );

@@ -247,6 +247,10 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('volumes.orders'), version: setVersionSchema, ...volumeOrdersShape }),
   /** To agents with `copies`: asks for the snapshots of a repository. */
   z.strictObject({ type: z.literal('backups.list'), ...backupsListShape }),
+  /** To the same: removes the kept data with this id. */
+  z.strictObject({ type: z.literal('volumes.forget'), name: z.string(), id: z.string() }),
+  /** To the same: like `tunnel`, for the export of a volume. */
+  z.strictObject({ type: z.literal('volumes.export'), id: z.string().max(64), volume: volumeIdSchema }),
   /** Response to `images.ask`, unless the cluster needs them all. */
   z.strictObject({ type: z.literal('images.unused'), ids: z.array(z.string()) }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),

@@ -8,6 +8,7 @@ import { healthSchema } from '../../model/services/health.ts';
 import { hooksSchema } from '../../model/services/hooks.ts';
 import { replicaPinSchema } from '../../model/services/image-pin.ts';
 import { volumeClaimsSchema } from '../../model/services/volume-schema.ts';
+import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
 
 /** A secret as an agent keeps it: only a process that has the agent's key can open it (src/platform/pki/secrets.ts). */
 export const deliveredSecretSchema = z.strictObject({
@@ -40,6 +41,8 @@ export const assignedSchema = z.strictObject({
   knownData: replicaDataSchema.optional(),
   /** Only to agents with `volumes`. It may change until the replica starts. */
   volumes: volumeClaimsSchema,
+  /** Only to agents with `copies`. */
+  keep: rolloutKeepSchema.optional(),
   /** Only to agents with `mountRules`. */
   mountRules: mountRulesSchema.optional(),
   /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */

@@ -7,6 +7,7 @@
 // T4. Before a `write`, the node reports in one `output` frame whether `path` is a directory (`folder`) or not (empty).
 //     The tar file has one top-level entry. It is unpacked into that directory, or else next to `path`, and must then
 //     be named like the last part of `path`.
+// T5. The export of a volume has no request. `output` is a tar file, and `errorOutput` has the progress as lines of JSON.
 
 import { z } from 'zod';
 

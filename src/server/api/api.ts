@@ -48,7 +48,7 @@ import { securityRoutes } from './resources/security.ts';
 import { serviceRoutes } from './resources/services.ts';
 import { settingRoutes } from './resources/settings.ts';
 import { tokenRoutes } from './resources/tokens.ts';
-import { tunnelRoute, type TunnelSource, tunnelUpgrade } from './resources/tunnels.ts';
+import { exportUpgrade, tunnelRoute, type TunnelSource, tunnelUpgrade } from './resources/tunnels.ts';
 import { usageRoutes } from './resources/usage.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
 import { documentRoutes } from './spec/documents.ts';
@@ -140,6 +140,10 @@ export function buildApi(options: ApiOptions): Api {
         '/api/services/:name/tunnel': {
           access: 'developer' as const,
           upgrade: tunnelUpgrade(app, context, options.tunnels),
+        },
+        '/api/volumes/:name/export': {
+          access: 'developer' as const,
+          upgrade: exportUpgrade(app, context, options.tunnels),
         },
       }),
       '/api/watch': { access: 'readonly', upgrade: watchUpgrade(app, context, hub) },

@@ -6,6 +6,7 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { CommandResult } from '../../model/command.ts';
 import type { OrionObject } from '../../model/objects.ts';
+import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { LogSource } from '../../protocol/agent/logs.ts';
 import type { UsageSource } from '../../protocol/agent/usage.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
@@ -41,6 +42,8 @@ export interface ApiContext {
   readonly usage: UsageSource;
   /** What agents report about volumes. Only the leader has reports. */
   readonly volumes: VolumeStates;
+  /** False if the node has no session with this peer. Default: none has. */
+  readonly sendToAgent?: (node: string, message: AgentDown) => boolean;
   readonly archives: Archives;
   /** Only on the leader. Default: there are none. */
   readonly backups?: Pick<BackupLists, 'list'>;

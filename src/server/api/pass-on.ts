@@ -23,11 +23,12 @@ const responseHeaders = [
   'x-orion-last-contact-ms',
 ];
 
-/** Relays the leader's response. */
+/** Relays the leader's response, which must begin within `timeoutMs`. */
 export async function passOn(
   { controlPlane, clients, log, securityToPeers }: ApiContext,
   request: FastifyRequest,
   reply: FastifyReply,
+  timeoutMs: number = limits.requestMs,
 ): Promise<FastifyReply> {
   const leader = controlPlane.leaderApi();
   if (leader === undefined || request.headers[forwardedHeader] !== undefined) {
@@ -35,7 +36,7 @@ export async function passOn(
   }
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, clients);
-  const response = await leaderResponse({ target: leader, security: securityToPeers?.() }, request, gone);
+  const response = await leaderResponse({ target: leader, security: securityToPeers?.() }, request, gone, timeoutMs);
   stream.start(response.status, pick(response.headers, responseHeaders), () => gone.abort());
   copyBody(response, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left
@@ -49,6 +50,7 @@ async function leaderResponse(
   leader: ApiEndpoint,
   request: FastifyRequest,
   gone: AbortController,
+  timeoutMs: number,
 ): Promise<NodeStreamResponse> {
   const { method, url: path } = request;
   const body = (request.body as BodyText | undefined | null)?.text;
@@ -59,7 +61,7 @@ async function leaderResponse(
     [forwardedHeader]: '1',
     ...callerHeaders(request.raw),
   };
-  const timer = setTimeout(() => gone.abort(), limits.requestMs);
+  const timer = setTimeout(() => gone.abort(), timeoutMs);
   try {
     return await nodeHttp.stream(leader, {
       method: method === 'HEAD' ? 'GET' : method,

@@ -53,7 +53,7 @@ function assigned(assignment: Assignment): Assigned {
   const { metadata, spec } = assignment;
   const { service, index, revision, workload, health, onIsolation, fence, hooks, gpus, held, knownData } =
     spec;
-  const { pin, pullsImage, mountRules, volumes } = spec;
+  const { pin, pullsImage, mountRules, volumes, keep } = spec;
   return {
     assignmentId: metadata.name,
     service,
@@ -72,5 +72,6 @@ function assigned(assignment: Assignment): Assigned {
     ...(knownData !== undefined && { knownData }),
     ...(mountRules !== undefined && { mountRules }),
     ...(volumes !== undefined && { volumes }),
+    ...(keep !== undefined && { keep }),
   };
 }

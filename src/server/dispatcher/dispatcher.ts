@@ -212,6 +212,13 @@ export class Dispatcher implements LogSource, SessionHost {
     else this.#relay.open(leader, { agent: [request, socket, head], node, refuse: take });
   };
 
+  /** False if the node has no session. */
+  sendTo(node: string, message: AgentDown): boolean {
+    const session = this.#liveSession(node);
+    session?.send(message);
+    return session !== undefined;
+  }
+
   /** For an agent that opens a tunnel. Throws UNAUTHENTICATED or NOT_FOUND. */
   readonly upgradeTunnel: Upgrade = (request, socket, head) => {
     const node = nodeOf(request, this.#security.isConverting());

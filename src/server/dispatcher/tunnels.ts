@@ -17,6 +17,7 @@ import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Event } from '../../model/objects.ts';
+import type { VolumeId } from '../../model/services/volume-schema.ts';
 import { noticeEnd, passMessages } from '../../platform/tunnels/joining.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import { encodeFrame, tunnelFrames } from '../../protocol/agent/tunnel-frames.ts';
@@ -41,7 +42,7 @@ export interface TunnelsOptions {
 
 interface Tunnel {
   readonly client: WebSocket;
-  readonly target: TunnelTarget;
+  readonly node: string;
   /** Set once the agent has connected. */
   agent?: WebSocket;
   /** The last frame was sent to the client (T3 of src/protocol/agent/tunnel.ts). */
@@ -77,37 +78,48 @@ export class Tunnels {
       throw new OrionError('CONFLICT', `${who} ${runs} now: run \`orion why ${service}\` for details.`);
     }
     const { node } = best.spec;
+    this.assertReachable(node, 'tunnels');
+    return { assignment: best.metadata.name, service, index: best.spec.index, node };
+  }
+
+  /** Throws CONFLICT or BUSY. */
+  assertReachable(node: string, capability: Capability): void {
     const session = this.#options.sessionOf(node);
     if (session === undefined) throw new OrionError('BUSY', `Node ${node} is not connected now.`);
-    if (!session.capabilities.has('tunnels')) {
+    if (!session.capabilities.has(capability)) {
       throw new OrionError('CONFLICT', `The agent of node ${node} is too old for this: upgrade it.`);
     }
     if (this.#open.size >= limits.tunnelsMax) {
       throw new OrionError('BUSY', `${limits.tunnelsMax} connections to replicas are open: close one.`);
     }
-    return { assignment: best.metadata.name, service, index: best.spec.index, node };
   }
 
   /** Accepts a client's connection. `caller` identifies it in the audit. */
   open(client: WebSocket, target: TunnelTarget, caller: string): void {
-    const tunnel: Tunnel = { client, target, isOver: false };
-    this.#open.add(tunnel);
-    noticeEnd(client);
+    const tunnel = this.#add(client, target.node);
     const cancel = this.#options.clock.after(limits.tunnelOpenMs, () =>
       fail(tunnel, 'No request was received.'),
     );
-    client.once('close', () => {
-      cancel();
-      this.#open.delete(tunnel);
-      tunnel.agent?.terminate();
-    });
+    client.once('close', cancel);
     client.once('message', (data: Buffer, isBinary: boolean) => {
       cancel();
       const request = isBinary ? undefined : parsedRequest(data);
       if (request === undefined) return fail(tunnel, 'Invalid tunnel request.');
       this.#audit(target, request, caller);
-      this.#ask(tunnel, request);
+      this.#ask(tunnel, (id) => ({ type: 'tunnel', id, assignmentId: target.assignment, request }));
     });
+  }
+
+  /** Like {@link open}, for the export of a volume on `node`. */
+  openExport(client: WebSocket, { node, ...volume }: VolumeId & { readonly node: string }, caller: string): void {
+    this.#options.onEvent({
+      regarding: { kind: 'Volume', ...volume },
+      type: 'Normal',
+      reason: 'VolumeExported',
+      message: `${caller} began an export from node ${node}`,
+      source: 'peer',
+    }); // J4
+    this.#ask(this.#add(client, node), (id) => ({ type: 'volumes.export', id, volume }));
   }
 
   /**
@@ -126,7 +138,7 @@ export class Tunnels {
   /** J2 */
   endNode(node: string): void {
     for (const tunnel of this.#open) {
-      if (tunnel.target.node === node) fail(tunnel, `Node ${node} is not connected any more.`);
+      if (tunnel.node === node) fail(tunnel, `Node ${node} is not connected any more.`);
     }
   }
 
@@ -138,6 +150,17 @@ export class Tunnels {
   close(): void {
     for (const { client } of this.#open) client.terminate();
     this.#server.close();
+  }
+
+  #add(client: WebSocket, node: string): Tunnel {
+    const tunnel: Tunnel = { client, node, isOver: false };
+    this.#open.add(tunnel);
+    noticeEnd(client);
+    client.once('close', () => {
+      this.#open.delete(tunnel);
+      tunnel.agent?.terminate();
+    });
+    return tunnel;
   }
 
   /** J4 */
@@ -157,8 +180,8 @@ export class Tunnels {
   }
 
   /** J1 */
-  #ask(tunnel: Tunnel, request: TunnelRequest): void {
-    const { client, target } = tunnel;
+  #ask(tunnel: Tunnel, messageFor: (id: string) => AgentDown): void {
+    const { client, node } = tunnel;
     const early: Buffer[] = []; // Frames that came with the request.
     const onEarly = (data: Buffer): void => void early.push(data);
     client.on('message', onEarly);
@@ -166,7 +189,7 @@ export class Tunnels {
     const id = randomBytes(24).toString('base64url');
     const cancel = this.#options.clock.after(limits.tunnelOpenMs, () => {
       this.#awaited.delete(id);
-      fail(tunnel, `The agent of node ${target.node} did not connect in time.`);
+      fail(tunnel, `The agent of node ${node} did not connect in time.`);
     });
     client.once('close', () => {
       cancel();
@@ -179,10 +202,10 @@ export class Tunnels {
       for (const data of early) agent.send(data);
       client.resume();
     };
-    this.#awaited.set(id, { node: target.node, join: onAgent });
-    const session = this.#options.sessionOf(target.node);
-    if (session === undefined) return fail(tunnel, `Node ${target.node} is not connected any more.`);
-    session.send({ type: 'tunnel', id, assignmentId: target.assignment, request });
+    this.#awaited.set(id, { node, join: onAgent });
+    const session = this.#options.sessionOf(node);
+    if (session === undefined) return fail(tunnel, `Node ${node} is not connected any more.`);
+    session.send(messageFor(id));
   }
 }
 
@@ -198,7 +221,7 @@ function join(tunnel: Tunnel, agent: WebSocket): void {
   passMessages(client, agent, limits.tunnelQueueBytesMax);
   passMessages(agent, client, limits.tunnelQueueBytesMax);
   agent.on('close', () => {
-    const { node } = tunnel.target;
+    const { node } = tunnel;
     if (!tunnel.isOver) fail(tunnel, `The connection to node ${node} was lost.`);
     else client.close();
   });

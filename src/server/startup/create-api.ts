@@ -54,6 +54,7 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
     usage: dispatcher.usage,
     volumes: dispatcher.volumes.states,
     backups: dispatcher.backups,
+    sendToAgent: (node, message) => dispatcher.sendTo(node, message),
     archives,
     planner: {
       dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),

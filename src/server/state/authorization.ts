@@ -137,7 +137,7 @@ function programsOf(view: View, { kind, metadata, spec }: Owner): readonly Progr
   return [spec, fallback?.spec ?? spec, ...replicas.map((one) => one.spec.workload)];
 }
 
-const protectionOfVolumes = (view: View, names: readonly string[]): string | undefined =>
+export const protectionOfVolumes = (view: View, names: readonly string[]): string | undefined =>
   names
     .flatMap((name) => view.table('volume').get(name)?.status.usedBy ?? [])
     .map((user) => protectionOf(view, ownerNamed(view, user)))

@@ -1,23 +1,27 @@
 // `GET /api/services/:name/tunnel`: a WebSocket to a replica, for `orion exec`, `cp` and `forward`
-// (src/protocol/agent/tunnel.ts). Agents are connected to the leader, so other peers forward the connection, at most
-// once.
+// (src/protocol/agent/tunnel.ts). `GET /api/volumes/:name/export`: one to the node of a volume. Agents are connected to
+// the leader, so other peers forward the connection, at most once.
 
 import type { FastifyInstance } from 'fastify';
 import { type WebSocket, WebSocketServer } from 'ws';
 import { OrionError } from '../../../lib/errors.ts';
 import { textOf } from '../../../lib/http.ts';
 import { limits } from '../../../lib/limits.ts';
+import type { Capability } from '../../../model/capabilities.ts';
+import type { VolumeId } from '../../../model/services/volume-schema.ts';
 import { openWebSocket } from '../../../platform/net/sockets.ts';
 import { join } from '../../../platform/tunnels/joining.ts';
 import type { TunnelTarget } from '../../../protocol/agent/tunnel.ts';
 import { problemSchema } from '../../../protocol/api/problem-schema.ts';
 import { protectionOf } from '../../state/authorization.ts';
+import type { View } from '../../state/view.ts';
 import { callerHeaders, callerOf, restrictedRoleOf } from '../callers.ts';
 import type { ApiContext } from '../context.ts';
 import { forwardedHeader } from '../pass-on.ts';
 import { count, queryOf } from '../request.ts';
 import type { Upgrade } from '../upgrades.ts';
 import { absent } from './reading.ts';
+import { assertUnprotected, volumeNamed } from './volume-access.ts';
 
 /** Connects clients with replicas. */
 export interface TunnelSource {
@@ -25,18 +29,53 @@ export interface TunnelSource {
   find(service: string, index: number | undefined): TunnelTarget;
   /** `caller`: for the audit. */
   open(client: WebSocket, target: TunnelTarget, caller: string): void;
+  /** Throws CONFLICT or BUSY. */
+  assertReachable(node: string, capability: Capability): void;
+  openExport(client: WebSocket, volume: VolumeId & { readonly node: string }, caller: string): void;
 }
 
 /** For requests that are no WebSocket. */
 export function tunnelRoute(app: FastifyInstance): void {
-  app.get('/api/services/:name/tunnel', () => {
+  for (const path of ['/api/services/:name/tunnel', '/api/volumes/:name/export']) {
+  app.get(path, () => {
     throw new OrionError('MALFORMED', 'This is a WebSocket endpoint: send "Upgrade: websocket".');
-  });
+  });}
 }
 
 type Request = Parameters<Upgrade>[0];
 
-export function tunnelUpgrade(app: FastifyInstance, context: ApiContext, tunnels: TunnelSource): Upgrade {
+/** Validates a request on the leader, and returns what takes its connection. */
+type Admit = (request: Request, view: View) => (client: WebSocket) => void;
+
+export const tunnelUpgrade = (app: FastifyInstance, context: ApiContext, tunnels: TunnelSource): Upgrade =>
+  upgradeOnLeader(app, context, (request, view) => {
+    const replica = count(queryOf(request, ['replica']), 'replica', limits.replicasMax, undefined);
+    const service = nameIn(request);
+    const found = view.services.get(service);
+    if (found === undefined) throw absent('services', service);
+    const protection = restrictedRoleOf(request) && protectionOf(view, found);
+    if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
+    const target = tunnels.find(service, replica);
+    return (client) => tunnels.open(client, target, callerOf(request).name);
+  });
+
+export const exportUpgrade = (app: FastifyInstance, context: ApiContext, tunnels: TunnelSource): Upgrade =>
+  upgradeOnLeader(app, context, (request, view) => {
+    queryOf(request, []);
+    const volume = volumeNamed(view, nameIn(request));
+    assertUnprotected(view, request, volume);
+    const { name, uid } = volume.metadata;
+    const { phase, node = '' } = volume.status;
+    if (phase !== 'ready') throw new OrionError('CONFLICT', `The volume "${name}" has no data yet.`);
+    if (view.nodes.get(node)?.status.state !== 'ready') {
+      const hint = `restore an entry of \`orion volume history ${name}\` with --as, and export that`;
+      throw new OrionError('CONFLICT', `The node ${node} of the volume "${name}" is down: ${hint}.`);
+    }
+    tunnels.assertReachable(node, 'copies');
+    return (client) => tunnels.openExport(client, { name, uid, node }, callerOf(request).name);
+  });
+
+function upgradeOnLeader(app: FastifyInstance, context: ApiContext, admit: Admit): Upgrade {
   const { controlPlane, clients } = context;
   const server = new WebSocketServer({
     noServer: true,
@@ -48,7 +87,6 @@ export function tunnelUpgrade(app: FastifyInstance, context: ApiContext, tunnels
     server.close();
   });
   return async (request, socket, head) => {
-    const replica = count(queryOf(request, ['replica']), 'replica', limits.replicasMax, undefined);
     const accept = (take: (client: WebSocket) => void): void => {
       let accepted: WebSocket | undefined;
       clients.openStream({
@@ -73,25 +111,17 @@ export function tunnelUpgrade(app: FastifyInstance, context: ApiContext, tunnels
       }
     }
     await controlPlane.readBarrier();
-    const service = nameIn(request);
-    const { view } = controlPlane;
-    const found = view.services.get(service);
-    if (found === undefined) throw absent('services', service);
-    const protection = restrictedRoleOf(request) && protectionOf(view, found);
-    if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
-    const target = tunnels.find(service, replica);
-    const { name } = callerOf(request);
-    accept((client) => tunnels.open(client, target, name));
+    accept(admit(request, controlPlane.view));
   };
 }
 
-/** The service that the path names. */
+/** The object that the path names. */
 function nameIn({ url = '' }: Request): string {
   const [, , , name = ''] = url.split('/');
   try {
     return decodeURIComponent(name);
   } catch {
-    return name; // No service has that name.
+    return name; // No object has that name.
   }
 }
 

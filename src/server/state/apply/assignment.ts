@@ -51,6 +51,7 @@ import { pinFor, recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
 import { mountRulesFor } from './privileges.ts';
 import { currentOf, currentWorkload } from './revision.ts';
+import { keepFor } from './rollout-keep.ts';
 import { succeed, withdrawn } from './succession.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
@@ -119,6 +120,7 @@ export function placeReplica(
       ...(held === true ? { held } : gpusFor(overlay, node, spec.placement)),
       ...knownDataFor(service, { index, node }),
       ...mountRulesFor(overlay, service),
+      ...keepFor(overlay, service, node),
       ...(overlay.level >= 2 && { fence: overlay.nextFence() }),
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },

@@ -1,0 +1,119 @@
+// Finds the directory that an import reads, and refuses those that it must not read.
+//
+// I1. The directories of agents and peers have the keys of the cluster, and any service could mount the volume.
+// I2. A copy of files that a program is writing may be inconsistent, and the import cannot pause that program.
+
+import * as fs from 'node:fs';
+import { dirname, join } from 'node:path';
+import { isWithin } from '../../../src/model/security/privileges.ts';
+import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
+import { isErrno } from '../../files.ts';
+import { type Engine, EngineGone, isStatus } from '../../runtimes/containers/engine.ts';
+import { volumesDirectoryOf } from '../paths.ts';
+
+export type ImportSource = Extract<DataSource, { kind: 'path' | 'docker' }>;
+export type ImportEngine = Pick<Engine, 'ask'>;
+
+interface EngineVolume {
+  readonly Driver: string;
+  readonly Mountpoint: string;
+  readonly Options?: { readonly o?: string; readonly device?: string } | null;
+}
+
+interface RunningContainer {
+  readonly Names: readonly string[];
+  readonly Mounts?: readonly { readonly Name?: string; readonly Source?: string; readonly RW?: boolean }[] | null;
+}
+
+/** The files of the kernel, and the sockets and secrets of running programs. */
+const systemDirectories = ['/dev', '/proc', '/run', '/sys'];
+
+/** Without links. Throws a message for the user. */
+export async function directoryOf(
+  source: ImportSource,
+  { engine, agentDirectory }: { readonly engine: ImportEngine; readonly agentDirectory: string },
+): Promise<string> {
+  const named = source.kind === 'path' ? source.path : await mountpointOf(source.volume, engine);
+  const path = resolved(named);
+  if (path === undefined) throw new Error(`${named} does not exist on this node`);
+  if (!fs.statSync(path).isDirectory()) throw new Error(`${named} is not a directory`);
+  if (isWithin(path, systemDirectories) && !isWithin(path, ['/run/media']))
+    throw new Error(`${named} is a directory of the system`);
+  const own = [agentDirectory, volumesDirectoryOf(agentDirectory)].flatMap((one) => resolved(one) ?? []);
+  const clash = own.find((one) => isWithin(path, [one]) || isWithin(one, [path])) ?? daemonAround(path);
+  if (clash !== undefined)
+    throw new Error(`${named} overlaps ${clash}, which belongs to orion: name the directory of the data alone`);
+  return path;
+}
+
+/** I2. Throws a message for the user. */
+export async function assertUnused(source: ImportSource, path: string, engine: ImportEngine): Promise<void> {
+  const running = await engine.ask<readonly RunningContainer[]>({ path: '/containers/json' }).catch((error: unknown) => {
+    if (source.kind === 'path' && error instanceof EngineGone) return [];
+    throw error;
+  });
+  const user = running.find(({ Mounts }) =>
+    Mounts?.some(({ Name, Source = '', RW }) => {
+      if (RW === false) return false;
+      if (source.kind === 'docker' && (Name === source.volume || Source === source.volume)) return true;
+      // A container that mounts a parent, such as a file manager, is unlikely to be the one that writes.
+      return Source.startsWith('/') && isWithin(resolved(Source) ?? Source, [path]);
+    }),
+  );
+  const name = user?.Names[0]?.replace(/^\//, '');
+  if (user !== undefined) throw new Error(`the running container ${name} can write to it: stop that first`);
+}
+
+async function mountpointOf(name: string, engine: ImportEngine): Promise<string> {
+  const { Driver, Mountpoint, Options } = await engine
+    .ask<EngineVolume>({ path: `/volumes/${encodeURIComponent(name)}` })
+    .catch((error: unknown) => {
+      if (!isStatus(error, 404)) throw error;
+      throw new Error(`the container engine has no volume ${name}: Compose names its volumes PROJECT_NAME`);
+    });
+  const { o = '', device } = Options ?? {};
+  if (Driver === 'local' && device === undefined) return Mountpoint;
+  if (Driver === 'local' && device !== undefined && /(^|,)r?bind(,|$)/.test(o)) return device;
+  // Its mount point is empty unless a container runs.
+  throw new Error(`the engine mounts ${name} only for containers: mount it yourself, and import that path`);
+}
+
+function resolved(path: string): string | undefined {
+  try {
+    return fs.realpathSync(path);
+  } catch (error) {
+    if (isErrno(error, 'ENOENT', 'ENOTDIR', 'EACCES')) return undefined;
+    throw error;
+  }
+}
+
+/** I1. The data directory of a peer or of another agent that `path` is in, or that it has within two levels. */
+function daemonAround(path: string): string | undefined {
+  const above = [path];
+  for (let at = path; at !== '/'; at = dirname(at)) above.push(dirname(at));
+  const children = subdirectoriesOf(path);
+  return [...above, ...children, ...children.flatMap(subdirectoriesOf)].find(isOfDaemon);
+}
+
+const isOfDaemon = (directory: string): boolean =>
+  [
+    ['identity.json', 'replicas'],
+    ['state/CURRENT', 'log'],
+  ].some((names) => names.every((name) => fs.existsSync(join(directory, name))));
+
+/** Bounded, because this blocks the agent. */
+function subdirectoriesOf(path: string): string[] {
+  const entriesMax = 64;
+  const found: string[] = [];
+  const directory = fs.opendirSync(path);
+  try {
+    for (let count = 0; count < entriesMax; count += 1) {
+      const entry = directory.readSync();
+      if (entry === null) break;
+      if (entry.isDirectory() && fs.existsSync(join(path, entry.name))) found.push(join(path, entry.name));
+    }
+  } finally {
+    directory.closeSync();
+  }
+  return found;
+}

@@ -1,0 +1,67 @@
+// The OpenAPI entries of the history, restores, imports and exports of volumes.
+
+import { idempotencyKey, jsonResponse, nothing, type Route, submitting, unavailable } from '../../server/api/spec/route.ts';
+import { operationBegun } from './operation-routes.ts';
+
+export const historySpec: readonly Route[] = [
+  {
+    method: 'get',
+    path: '/api/volumes/{name}/history',
+    access: 'readonly',
+    tag: 'volumes',
+    summary: 'List the copies, backups and kept data of a volume',
+    description: 'An agent lists the backups, which may take half a minute.',
+    responses: { 200: jsonResponse('VolumeHistory', 'its history') },
+    errors: ['NOT_FOUND', ...unavailable],
+  },
+  {
+    method: 'delete',
+    path: '/api/volumes/{name}/history/{id}',
+    access: 'developer',
+    tag: 'volumes',
+    summary: 'Delete data that a node has kept or set aside',
+    responses: { 204: nothing('it is deleted') },
+    errors: ['NOT_FOUND', 'CONFLICT', 'OUTCOME_UNKNOWN', ...unavailable],
+  },
+  {
+    method: 'post',
+    path: '/api/volumes/{name}/restore',
+    access: 'developer',
+    tag: 'volumes',
+    summary: 'Restore an entry of the history',
+    description:
+      'Its users stop only once the data is ready, and the data that it replaces is kept. A copy or kept data is restored on the node that has it, which then has the volume.',
+    headers: [idempotencyKey],
+    body: { schema: 'RestoreVolumeBody', required: false },
+    responses: { 202: jsonResponse('RestoreStarted', 'it has begun') },
+    errors: ['NOT_FOUND', 'INVALID', ...submitting],
+  },
+  {
+    method: 'post',
+    path: '/api/volumes/{name}/import',
+    access: 'admin',
+    tag: 'volumes',
+    summary: 'Fill a volume from a directory or a Docker volume',
+    description: 'Creates the volume if needed. It then belongs to the first manifest that lists it or writes to it.',
+    headers: [idempotencyKey],
+    body: { schema: 'ImportVolumeBody', required: true },
+    responses: { 202: operationBegun },
+    errors: ['NOT_FOUND', 'INVALID', ...submitting],
+  },
+  {
+    method: 'get',
+    path: '/api/volumes/{name}/export',
+    access: 'developer',
+    tag: 'volumes',
+    summary: 'Export a volume as a tar file',
+    description:
+      'A WebSocket with binary messages from the node. Their first byte gives the type: 1 a part of the tar file, 2 progress as a line of JSON, and last 5 if the file is whole, or 6 why it is not.',
+    responses: {
+      200: {
+        description: 'never sent: a successful upgrade returns 101',
+        content: { type: 'text/plain', schema: { type: 'string' } },
+      },
+    },
+    errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
+  },
+];

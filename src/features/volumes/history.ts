@@ -1,0 +1,53 @@
+// Collects the history of a volume on the leader: copies and kept data from the reports of agents, and backups from their target.
+
+import { messageOf } from '../../lib/errors.ts';
+import type { Volume } from '../../model/objects.ts';
+import { doubtAboutNewest } from '../../model/volumes/backups.ts';
+import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
+import type { DataSource } from '../../model/volumes/status-schema.ts';
+import type { ApiContext } from '../../server/api/context.ts';
+import { copyIn } from '../../server/control/volumes/states.ts';
+
+/** An entry, with how a node stages it. */
+export type Restorable = HistoryEntry & { readonly source: DataSource };
+
+export interface Backups {
+  readonly entries: readonly Restorable[];
+  /** Why they could not be listed. */
+  readonly error?: string;
+  /** Why the newest one is no safe default. */
+  readonly doubt?: string | undefined;
+}
+
+/** Also those of disconnected nodes, as last reported. */
+export function entriesOnNodes({ volumes }: Pick<ApiContext, 'volumes'>, { metadata }: Volume): Restorable[] {
+  const { name: volume } = metadata;
+  return [...volumes.last].flatMap(([node, state]) => {
+    // By name: after a restore of the cluster, kept data may have an earlier uid.
+    const kept = state.kept
+      .filter(({ name, uid }) => name === volume && !volumes.isDeleted(uid))
+      .map(({ id, reason, time, path }): Restorable => {
+        return { kind: 'kept', id, reason, time, path, node, source: { kind: 'kept', volume, id } };
+      });
+    const copy = copyIn(state, metadata);
+    if (copy === undefined) return kept;
+    const { time, ...generation } = copy;
+    const id = `copy-${node}-${generation.epoch}.${generation.number}`;
+    return [...kept, { kind: 'copy', id, time, node, source: { kind: 'copy', volume, generation } } as const];
+  });
+}
+
+export async function backupsOf({ backups }: Pick<ApiContext, 'backups'>, volume: Volume): Promise<Backups> {
+  try {
+    const listed = (await backups?.list(volume)) ?? [];
+    const entries = listed.map(({ snapshot, time, target }): Restorable => {
+      const source = { kind: 'backup', volume: volume.metadata.name, target, snapshot } as const;
+      return { kind: 'backup', id: snapshot.slice(0, 8), time, target, source };
+    });
+    return { entries, doubt: doubtAboutNewest(listed) };
+  } catch (error) {
+    return { entries: [], error: messageOf(error) };
+  }
+}
+
+export const withoutSource = ({ source: _source, ...entry }: Restorable): HistoryEntry => entry;

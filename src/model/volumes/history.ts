@@ -1,0 +1,31 @@
+// Chooses an entry of a volume's history. Loads without zod.
+
+import { OrionError } from '../../lib/errors.ts';
+import type { HistoryEntry } from './history-schema.ts';
+
+const timePattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
+
+export const newestFirst = (a: { readonly time: string }, b: { readonly time: string }): number =>
+  Date.parse(b.time) - Date.parse(a.time);
+
+/**
+ * The entry with the id `at`, the newest one at or before the time `at`, or without `at` the newest backup. `entries`: newest first.
+ * Throws NOT_FOUND.
+ */
+export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'time'>>(
+  name: string,
+  entries: readonly Entry[],
+  at: string | undefined,
+): Entry {
+  const found = (entry: Entry | undefined, missing: string): Entry => {
+    if (entry !== undefined) return entry;
+    const hint = `\`orion volume history ${name}\` lists what --at can restore`;
+    throw new OrionError('NOT_FOUND', `The volume "${name}" has ${missing}: ${hint}.`);
+  };
+  if (at === undefined) return found(entries.find(({ kind }) => kind === 'backup'), 'no backup');
+  const atMs = timePattern.test(at) ? Date.parse(at) : Number.NaN;
+  if (Number.isNaN(atMs)) return found(entries.find(({ id }) => id === at), `no entry with the id "${at}"`);
+  // A time without a fraction, as people read and type it, includes its whole second.
+  const lastMs = at.includes('.') ? atMs : atMs + 999;
+  return found(entries.find(({ time }) => Date.parse(time) <= lastMs), `no data from ${at} or earlier`);
+}

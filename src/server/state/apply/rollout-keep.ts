@@ -1,0 +1,45 @@
+// Decides which replicas have their agent keep the data of volumes before they start (agent/volumes/history/rollouts.ts).
+//
+// K1. They are the replicas of a rollout in progress. That includes members of an app that mount nothing: a migration may reach its
+//     database over the network.
+// K2. A revert, an undo and a restart run a known program, and keep nothing. A restart that pulls the image does.
+// K3. A retry keeps its data too, which an earlier attempt may have migrated. So `since` names when the last good program was first
+//     rolled out, and the agent spares the first generation after that.
+
+import type { Assignment, Service } from '../../../model/objects.ts';
+import type { RevisionRow } from '../../../model/records.ts';
+import { groupsOf } from '../../../model/volumes/groups.ts';
+import type { Overlay } from '../overlay.ts';
+import { currentOf, hasSameRevision } from './revision.ts';
+
+export function keepFor(overlay: Overlay, service: Service, node: string): Pick<Assignment['spec'], 'keep'> {
+  if ((service.spec.volumes ?? service.spec.app) === undefined) return {};
+  const row = currentOf(overlay, service);
+  if (row === undefined || row.result === 'complete') return {}; // K1
+  if (row.repeats !== undefined && row.pullsImage !== true) return {}; // K2
+  const group = groupsOf(overlay).find(
+    (one) => one.node === node && one.users.some(({ metadata }) => metadata.uid === service.metadata.uid),
+  );
+  const volumes = (group?.volumes ?? [])
+    .filter(({ metadata }) => metadata.createdAt < row.time)
+    .map(({ metadata: { name, uid } }) => ({ name, uid }));
+  if (group === undefined || volumes.length === 0) return {};
+  const times = group.users.flatMap(({ metadata }) => goodSince(overlay.revisionsOf(metadata.name), row) ?? []);
+  return { keep: { volumes, rollout: row.time, since: times.toSorted()[0] ?? row.time } };
+}
+
+/** K3. Undefined for a service that has no part in `rollout`, and whose own last one succeeded. `rows`: oldest first. */
+function goodSince(rows: readonly RevisionRow[], rollout: RevisionRow): string | undefined {
+  const current = rows.at(-1);
+  if (current === undefined) return undefined;
+  const isSettled = current.result === 'complete' && current.reverts === undefined;
+  if (isSettled && current.index !== rollout.index) return undefined;
+  const complete = rows.filter((row) => row !== current && row.result === 'complete');
+  const last = complete.at(-1);
+  const isLast = (row: RevisionRow): boolean =>
+    last !== undefined && hasSameRevision(row.spec, last.spec) && row.image?.id === last.image?.id;
+  // An earlier manifest that is applied again is an undo by other means.
+  const isReturnedTo = (row: RevisionRow): boolean =>
+    current.pullsImage !== true && hasSameRevision(row.spec, current.spec);
+  return complete.find((row) => isLast(row) || isReturnedTo(row))?.time;
+}
