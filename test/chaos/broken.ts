@@ -99,6 +99,15 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
     scenario: 'services',
     fault: 'isolate-node',
   },
+  volumes: {
+    description: 'a pause freezes nothing',
+    file: 'agent/volumes/pausing/freeze.js',
+    replace: ['await this.#freeze(found);', 'break;'],
+    symptom: /is not whole/,
+    seconds: 60, // A row must be written while the copier reads the files.
+    scenario: 'volumes',
+    fault: 'copy-send',
+  },
   states: {
     description: 'one peer applies commands differently',
     file: 'src/server/state/apply/setting.js',

@@ -44,6 +44,7 @@ export function designOf({ scenario, seed, network, step }: Choices): Design {
     strace: [canTrace, 'root and strace'],
     tmpfs: [canMountTmpfs, 'root'],
     agents: [scenario.agents > 0, 'agents'],
+    volumes: [scenario.volumeSteps !== undefined, 'the scenario volumes'],
     'five peers': [scenario.peers >= 5, 'five peers'],
     open: [setup !== 'locked', 'an insecure cluster'],
     locked: [setup === 'locked', 'a secure cluster'],
@@ -67,15 +68,22 @@ export function designOf({ scenario, seed, network, step }: Choices): Design {
     skipped,
     faults: scenario.faults.filter(isPossible),
     partners: scenario.partners.filter(isPossible),
+    ...(scenario.volumeSteps && { volumeSteps: scenario.volumeSteps.filter((one) => one.every(isPossible)) }),
   };
 }
 
+/** Whether the agents run the services and jobs of traffic/application.ts. */
+export const hasApplication = ({ agents, volumeSteps }: Design): boolean =>
+  agents > 0 && volumeSteps === undefined;
+
 /** The checks for which the traffic of a run must leave evidence. */
-export function checksOf({ setup, agents, watchers }: Design): CheckName[] {
+export function checksOf(design: Design): CheckName[] {
+  const { setup, watchers, volumeSteps } = design;
   const applies: Partial<Record<CheckName, boolean>> = {
     queues: setup !== 'released',
-    spec: agents > 0,
-    once: agents > 0 && setup !== 'released',
+    volumes: volumeSteps !== undefined,
+    spec: hasApplication(design),
+    once: hasApplication(design) && setup !== 'released',
     watches: watchers > 0,
   };
   return (Object.keys(checks) as CheckName[]).filter((name) => applies[name] ?? true);

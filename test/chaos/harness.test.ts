@@ -11,7 +11,7 @@ import { projectRoot } from '../e2e/program.ts';
 import { checks } from './checks/checks.ts';
 import { bugPattern } from './checks/programs.ts';
 import { designOf } from './design.ts';
-import { drawRound, faultNames, layerOf } from './faults/plan.ts';
+import { drawRound, generalFaults, layerOf } from './faults/plan.ts';
 import type { Entry } from './history.ts';
 import { isReached } from './length.ts';
 import { Machines } from './machines.ts';
@@ -22,7 +22,7 @@ import { scenarios } from './scenarios.ts';
 
 test('a seed decides a round, which has each fault alone and with one of another layer', () => {
   const [round = [], same, other] = [1, 1, 2].map((seed) =>
-    drawRound(new Prng(seed), faultNames, faultNames),
+    drawRound(new Prng(seed), generalFaults, generalFaults),
   );
   expect(same).toEqual(round);
   expect(other).not.toEqual(round);
@@ -31,8 +31,8 @@ test('a seed decides a round, which has each fault alone and with one of another
       .filter(({ length }) => length === 1)
       .flat()
       .sort(),
-  ).toEqual(faultNames.toSorted());
-  expect(round.filter((step) => new Set(step.map(layerOf)).size === 2)).toHaveLength(faultNames.length);
+  ).toEqual(generalFaults.toSorted());
+  expect(round.filter((step) => new Set(step.map(layerOf)).size === 2)).toHaveLength(generalFaults.length);
 });
 
 test('a fault that cannot happen is left out, with its reason', () => {
@@ -109,6 +109,6 @@ test('the timeline places bars by their times, and escapes texts', () => {
 
 test('the manual names every scenario, fault and check', () => {
   const manual = readFileSync(join(projectRoot, 'docs/internals/chaos.md'), 'utf8');
-  const names = [...Object.keys(scenarios), ...faultNames, ...Object.keys(checks)];
+  const names = [...Object.keys(scenarios), ...generalFaults, ...Object.keys(checks)];
   expect(names.filter((name) => !manual.includes(`\`${name}\``))).toEqual([]);
 });

@@ -1,6 +1,7 @@
 // The history of a run: all that clients and the harness observed, as plain data. Checks, figures and the timeline read nothing else.
 
 import type { Call } from './linearizability/settings.ts';
+import type { Contents } from './volumes/rows.ts';
 
 /** The monotonic clock of the machine: the same in every process, and untouched by clock faults. */
 export const nowMs = (): number => Number(process.hrtime.bigint() / 1_000n) / 1_000;
@@ -59,6 +60,12 @@ type HarnessObservation =
     }
   | { kind: 'alarm'; atMs: number; peer: string; alarms: string[] }
   | { kind: 'replicas'; atMs: number; node: string; running: string[] }
+  /** Whether a phase of the scenario `volumes` was observed immediately before its fault. */
+  | { kind: 'aim'; isHit: boolean }
+  /** The copy of a holder during a fault. `copiedRows`: those of the last reported copy. */
+  | { kind: 'copy'; node: string; found: Contents; copiedRows: number }
+  /** The ledger loses its node, and may lose all but `copiedRows`. */
+  | { kind: 'failover'; atMs: number; from: string; copiedRows: number }
   /** A process ended by itself, or did not stop cleanly. */
   | { kind: 'exit'; atMs: number; program: string; status: string; lastLine: string }
   /** The harness could not carry out its plan. */
@@ -78,6 +85,8 @@ type FinalObservation =
   | { kind: 'result'; token: string; state: string }
   | { kind: 'execution'; token: string }
   | (Span & { kind: 'singleton'; process: string })
+  /** A process of the ledger. `rows`: in the volumes after its last write. */
+  | (Span & { kind: 'writer'; process: string; found: Contents; rows: number })
   | { kind: 'drained' }
   | { kind: 'log'; file: string; line: string };
 

@@ -9,7 +9,7 @@ import { freePorts } from '../e2e/ports.ts';
 import { buildOf, releasedCommit } from '../released/build.ts';
 import type { Bounds } from './checks/liveness.ts';
 import { spec } from './checks/programs.ts';
-import type { Design } from './design.ts';
+import { type Design, hasApplication } from './design.ts';
 import {
   collectRuns,
   collectSettings,
@@ -20,7 +20,7 @@ import {
   traces,
 } from './evidence.ts';
 import { Nemesis } from './faults/nemesis.ts';
-import { drawRound } from './faults/plan.ts';
+import { drawRound, faults as catalogue, type Step } from './faults/plan.ts';
 import { Fleet } from './fleet.ts';
 import { type Entry, type History, nowMs } from './history.ts';
 import { isOneRound, isReached, type Length } from './length.ts';
@@ -28,10 +28,14 @@ import { Machines } from './machines.ts';
 import { Monitor, sampleMs } from './monitor.ts';
 import { LoopbackNetwork } from './network/loopback.ts';
 import { NamespaceNetwork } from './network/namespaces.ts';
+import { shuffled } from './random.ts';
 import { type Application, firstSpec, manifestOf } from './traffic/application.ts';
 import type { WorkloadName } from './traffic/client-main.ts';
 import { ClientProcess } from './traffic/client-process.ts';
 import type { Directory } from './traffic/client.ts';
+import { volumeDisk } from './volumes/faults.ts';
+import { Ledger } from './volumes/ledger.ts';
+import { writersIn } from './volumes/trace.ts';
 
 export interface RunOptions extends Design {
   readonly length: Length;
@@ -48,6 +52,7 @@ export interface RunOptions extends Design {
 const numbered = (name: string, count: number): string[] =>
   Array.from({ length: count }, (_, i) => `${name}-${i + 1}`);
 const clientNames = numbered('client', 2);
+const traceIn = (folder: string): string => join(folder, 'ledger');
 
 export async function runChaos(options: RunOptions): Promise<History> {
   const folder = mkdtempSync(join(tmpdir(), 'orion-chaos-'));
@@ -61,7 +66,7 @@ export async function runChaos(options: RunOptions): Promise<History> {
   };
   const run = new Run(options, folder, application);
   await run.perform();
-  const history = [...run.history, ...traces(folder, application)];
+  const history = [...run.history, ...traces(folder, application), ...writersIn(traceIn(folder))];
   for (const file of logsIn(folder))
     cpSync(join(folder, file), join(options.logDirectory, file.replace(/^logs\//, '')));
   rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
@@ -85,9 +90,11 @@ class Run {
   async perform(): Promise<void> {
     try {
       const fleet = await this.#startFleet();
-      if (fleet.agents.length > 0) await this.#deploy(fleet);
+      if (hasApplication(this.#options)) await this.#deploy(fleet);
+      const ledger = this.#options.volumeSteps && new Ledger(fleet, this.history, traceIn(this.#directory));
+      await ledger?.apply('manual');
       const clients = this.#startClients(fleet);
-      const hasRecovered = await this.#injectFaults(fleet);
+      const hasRecovered = await this.#injectFaults(fleet, ledger);
       if (hasRecovered) await this.#collect(fleet, clients);
     } catch (error) {
       this.#abort(this.#options.signal.aborted ? 'interrupted' : messageOf(error));
@@ -109,13 +116,15 @@ class Run {
     const { setup, peers, agents, faults, partners, bounds, signal } = this.#options;
     const { mainFile } = setup === 'released' ? await buildOf(releasedCommit) : this.#options;
     const used = new Set([...faults, ...partners]);
+    const hasDisks = [...used].some((name) => catalogue[name].needs?.includes('tmpfs'));
     const machines = new Machines(this.#directory, {
       hasClocks: used.has('clock-jump'),
-      hasDisks: used.has('disk-full'),
+      hasDisks,
       hasShortLogs: used.has('snapshot'),
     });
     this.#closers.push(() => machines.close());
     const [boxes, nodes] = [numbered('box', peers + 1), numbered('node', agents)];
+    if (hasDisks && this.#options.volumeSteps) for (const node of nodes) machines.diskOf(volumeDisk(node));
     const network = await (this.#options.network === 'namespaces' ? NamespaceNetwork : LoopbackNetwork).start(
       [...boxes, ...nodes, ...clientNames],
     );
@@ -180,7 +189,7 @@ class Run {
 
   #workloadsOf(client: number): WorkloadName[] {
     const { isBasic } = this.#application;
-    const hasAgents = this.#options.agents > 0;
+    const hasAgents = hasApplication(this.#options);
     const names: WorkloadName[] = ['registers', 'set', 'repeats', 'watches'];
     if (!isBasic) names.push('queues');
     if (hasAgents && client === 0) names.push('applies');
@@ -189,14 +198,14 @@ class Run {
   }
 
   /** Resolves with whether the cluster has recovered from all of them. */
-  async #injectFaults(fleet: Fleet): Promise<boolean> {
-    const { seed, length, step: onlyStep, faults, partners, bounds, onStep } = this.#options;
+  async #injectFaults(fleet: Fleet, ledger: Ledger | undefined): Promise<boolean> {
+    const { seed, length, bounds, onStep } = this.#options;
     const prng = new Prng(seed);
-    const nemesis = new Nemesis(fleet, this.history, bounds);
+    const nemesis = new Nemesis(fleet, this.history, bounds, ledger);
     await nemesis.untilWritten();
     const beginMs = nowMs();
     for (;;) {
-      for (const step of onlyStep === undefined ? drawRound(prng, faults, partners) : [onlyStep]) {
+      for (const step of this.#round(prng)) {
         const from = this.history.length;
         const hasRecovered = await nemesis.strike(step, new Prng(prng.next())); // its draws do not shift the plan
         onStep(this.history.slice(from));
@@ -204,6 +213,12 @@ class Run {
       }
       if (isOneRound(length)) return true;
     }
+  }
+
+  #round(prng: Prng): readonly Step[] {
+    const { step, volumeSteps, faults, partners } = this.#options;
+    if (step !== undefined) return [step];
+    return volumeSteps === undefined ? drawRound(prng, faults, partners) : shuffled(prng, volumeSteps);
   }
 
   async #collect(fleet: Fleet, clients: readonly ClientProcess[]): Promise<void> {
@@ -221,8 +236,8 @@ class Run {
       history.push({ kind: 'drained' });
     }
     await Promise.all(clients.map((client) => client.close()));
-    if (fleet.agents.length > 0) history.push(await settledServices(fleet, history, this.#application));
-    if (fleet.agents.length > 0 && !isBasic) await collectRuns(fleet, history);
+    if (hasApplication(this.#options)) history.push(await settledServices(fleet, history, this.#application));
+    if (hasApplication(this.#options) && !isBasic) await collectRuns(fleet, history);
     await collectStates(fleet, history);
   }
 }

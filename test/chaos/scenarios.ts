@@ -1,6 +1,6 @@
 // Scenarios: a cluster, its traffic, and the faults to draw from.
 
-import { type FaultName, faultNames } from './faults/plan.ts';
+import { type FaultName, generalFaults, type Step, volumeMatrix } from './faults/plan.ts';
 
 /** `named`: peers have host names. `released`: everything starts with the last release. Both are open clusters. */
 export type Setup = 'open' | 'locked' | 'named' | 'released';
@@ -9,6 +9,8 @@ export interface Scenario {
   readonly faults: readonly FaultName[];
   /** Each fault occurs alone, and together with one of these. */
   readonly partners: readonly FaultName[];
+  /** With these, the agents run the ledger (volumes/) and nothing else, and a round consists of these steps. */
+  readonly volumeSteps?: readonly Step[];
   /** The seed chooses one. */
   readonly setups: readonly Setup[];
   readonly peers: number;
@@ -31,8 +33,22 @@ const common: readonly FaultName[] = [
   'loss',
 ];
 
+const withVolumes = (volumeSteps: readonly Step[]): Scenario => ({
+  ...base,
+  agents: 3,
+  setups: ['open', 'locked'],
+  faults: [...new Set(volumeSteps.flat())],
+  volumeSteps,
+});
+
 export const scenarios = {
-  mix: { ...base, agents: 3, setups: ['open', 'locked', 'named'], faults: faultNames, partners: faultNames },
+  mix: {
+    ...base,
+    agents: 3,
+    setups: ['open', 'locked', 'named'],
+    faults: generalFaults,
+    partners: generalFaults,
+  },
   kill: {
     ...base,
     rate: 4,
@@ -94,6 +110,13 @@ export const scenarios = {
     ],
     partners: [...common, 'rollout', 'drain'],
   },
+  volumes: withVolumes(volumeMatrix),
+  'volumes-brief': withVolumes([
+    ['copy-pause', 'kill-sender-agent'],
+    ['copy-send', 'kill-receiver'],
+    ['move-finish', 'kill-leader'],
+    ['failover-start', 'kill-receiver-agent'],
+  ]),
   certificates: { ...base, agents: 2, setups: ['locked'], faults: ['renew-certificates'], partners: common },
   upgrade: {
     ...base,

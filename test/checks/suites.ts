@@ -83,6 +83,12 @@ export const suites: readonly Suite[] = [
 
   tests('apps', ['agent/', 'src/cli/project/', 'src/features/volumes/', 'src/proxy/'], ['test/apps/'], 2),
   program('chaos-broken', 'never', 'chaos/main.js --broken all'),
+  program('chaos-volumes', 'never', 'chaos/main.js --scenario volumes'),
+  program(
+    'chaos-volumes-brief',
+    ['agent/volumes/', 'src/features/volumes/', 'src/server/control/volumes/', 'test/chaos/'],
+    'chaos/main.js --scenario volumes-brief',
+  ),
   program('events', 'never', 'events/main.js --events 400'),
   program('chaos', [...consensus, 'src/server/transport/', 'test/chaos/'], 'chaos/main.js --seconds 240'),
   {

@@ -130,6 +130,7 @@ const correct: History = [
   { kind: 'push', ...at(0), endMs: 50, message: 'slow' },
   take('slow', 10, 1),
   { kind: 'ack', ...at(20), message: 'slow' },
+  { kind: 'writer', process: 'a/1', found: { rows: 0, last: '' }, rows: 9, beginMs: 0, endMs: 1 },
   { kind: 'drained' },
   { kind: 'apply', ...at(0), spec },
   services(),

@@ -4,6 +4,7 @@ import { type Entry, type History, isOk, only } from '../history.ts';
 import { durability, idempotency, linearizability, queues, states } from './data.ts';
 import { availability, type Bounds, recovery } from './liveness.ts';
 import { crashes, once, spec } from './programs.ts';
+import { volumes } from './volumes.ts';
 import { watches } from './watches.ts';
 
 interface Check {
@@ -20,6 +21,7 @@ export const checks = {
   queues: { violations: queues, evidence: 'ack' },
   spec: { violations: spec, evidence: 'services' },
   once: { violations: once, evidence: 'execution' },
+  volumes: { violations: volumes, evidence: 'writer' },
   states: { violations: states, evidence: 'state' },
   answers: { violations: (history) => only(history, 'surprise').map(({ text }) => text), evidence: 'add' },
   crashes: { violations: crashes, evidence: 'role' },

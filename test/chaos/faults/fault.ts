@@ -5,6 +5,7 @@ import type { Daemon } from '../daemon.ts';
 import type { Fleet } from '../fleet.ts';
 import type { Heal } from '../network/network.ts';
 import { pick } from '../random.ts';
+import type { Ledger } from '../volumes/ledger.ts';
 
 /** Properties of the machine, then of the cluster. */
 export type Need =
@@ -13,6 +14,7 @@ export type Need =
   | 'strace'
   | 'tmpfs'
   | 'agents'
+  | 'volumes'
   | 'five peers'
   | 'open'
   | 'locked'
@@ -28,11 +30,14 @@ export interface Stage {
   readonly followers: readonly [Daemon, Daemon, ...Daemon[]];
   /** The node of the singleton. */
   readonly node: () => Daemon;
+  readonly ledger: () => Ledger;
 }
 
 export interface Injection {
   /** For the report. */
   readonly target: string;
+  /** Called once all faults of the step are injected. */
+  readonly onFault?: () => Promise<unknown>;
   readonly heal: Heal;
 }
 

@@ -8,6 +8,7 @@ import type { Daemon } from '../daemon.ts';
 import type { Fleet } from '../fleet.ts';
 import { type Entry, isOk, nowMs } from '../history.ts';
 import { shuffled } from '../random.ts';
+import type { Ledger } from '../volumes/ledger.ts';
 import type { Injection, Stage } from './fault.ts';
 import { faults, type Step } from './plan.ts';
 
@@ -18,8 +19,10 @@ export class Nemesis {
   readonly #fleet: Fleet;
   readonly #history: Entry[];
   readonly #bounds: Bounds;
+  readonly #ledger: Ledger | undefined;
 
-  constructor(fleet: Fleet, history: Entry[], bounds: Bounds) {
+  constructor(fleet: Fleet, history: Entry[], bounds: Bounds, ledger: Ledger | undefined) {
+    this.#ledger = ledger;
     this.#fleet = fleet;
     this.#history = history;
     this.#bounds = bounds;
@@ -41,6 +44,7 @@ export class Nemesis {
     const beginMs = nowMs();
     try {
       for (const { inject } of active) injections.push(await inject(stage()));
+      for (const { onFault } of injections) await onFault?.();
       await this.#fleet.sleep(holdMs);
       // Healing must not be what brings writes back. The check `availability` reports a wait in vain.
       if (isTolerable && holdMs > 1_000)
@@ -109,7 +113,7 @@ export class Nemesis {
         prng,
         fleet.peers.filter((peer) => peer !== leader),
       ) as [Daemon, Daemon];
-      return { fleet, prng, leader, followers, node };
+      return { fleet, prng, leader, followers, node, ledger: () => present(this.#ledger, 'the ledger runs') };
     };
   }
 }

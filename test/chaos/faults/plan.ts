@@ -2,22 +2,27 @@
 
 import type { Prng } from '../../../src/lib/prng.ts';
 import { pick, shuffled } from '../random.ts';
+import { volumeFaults } from '../volumes/faults.ts';
+import { phases } from '../volumes/phases.ts';
 import { changes } from './changes.ts';
 import type { Fault } from './fault.ts';
 import { environmentFaults, processFaults } from './machine.ts';
 import { networkFaults } from './network.ts';
 
-const catalogue = { ...changes, ...environmentFaults, ...networkFaults, ...processFaults };
+const general = { ...changes, ...environmentFaults, ...networkFaults, ...processFaults };
+const catalogue = { ...general, ...phases, ...volumeFaults };
 
 export type FaultName = keyof typeof catalogue;
 export const faults: Readonly<Record<FaultName, Fault>> = catalogue;
 export const faultNames = Object.keys(faults) as FaultName[];
+/** Those that need no volumes. */
+export const generalFaults = Object.keys(general) as FaultName[];
 
 /** Faults that are active together, in the order of their injection. */
 export type Step = readonly FaultName[];
 
 /** A step has at most one fault of each layer, in this order: a change needs a working cluster to begin. */
-const layers = [changes, environmentFaults, networkFaults, processFaults];
+const layers = [phases, changes, environmentFaults, networkFaults, processFaults, volumeFaults];
 export const layerOf = (name: FaultName): number => layers.findIndex((layer) => name in layer);
 
 export const stepOf = (names: readonly FaultName[]): Step =>
@@ -31,3 +36,14 @@ export function drawRound(prng: Prng, main: readonly FaultName[], partners: read
   });
   return shuffled(prng, [...main.map((name) => [name]), ...combined]);
 }
+
+/** Each phase with each fault. A failover has lost its sender, and only the agent of a node that is cut off can still fail. */
+export const volumeMatrix: readonly Step[] = (Object.keys(phases) as FaultName[]).flatMap((phase) =>
+  [...(Object.keys(volumeFaults) as FaultName[]), 'kill-leader' as const]
+    .filter(
+      (fault) =>
+        !(phase.startsWith('failover-') && fault.includes('-sender')) ||
+        (phase === 'failover-auto' && fault === 'kill-sender-agent'),
+    )
+    .map((fault) => [phase, fault]),
+);

@@ -65,7 +65,10 @@ export function trafficLine(history: History): string {
     ([outcome, { length }]) => `${length} ${outcome}`,
   );
   const count = (kind: 'change' | 'execution' | 'fault'): number => only(history, kind).length;
-  return `${operations.length} operations (${outcomes.join(', ')}), ${count('change')} watch events, ${count('execution')} job runs, ${count('fault')} fault steps`;
+  const aims = only(history, 'aim');
+  const hits =
+    aims.length === 0 ? '' : `, ${aims.filter(({ isHit }) => isHit).length} of them in their phase`;
+  return `${operations.length} operations (${outcomes.join(', ')}), ${count('change')} watch events, ${count('execution')} job runs, ${count('fault')} fault steps${hits}`;
 }
 
 export function verdictText(verdicts: readonly Verdict[]): string {
