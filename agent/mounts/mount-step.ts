@@ -25,7 +25,10 @@ export const mountStep = (directory: string, records: Records, runtimes: Runtime
 });
 
 /** Runs `mounts` before the hold as well, so that a rollout fails before the old replica stops. */
-export const earlyMountStep = (mounts: ReplicaStep, lacksVolumes: (assigned: Assigned) => boolean): ReplicaStep => ({
+export const earlyMountStep = (
+  mounts: ReplicaStep,
+  lacksVolumes: (assigned: Assigned) => boolean,
+): ReplicaStep => ({
   name: 'early mounts',
   async run(launch) {
     const { assigned } = launch.replica;

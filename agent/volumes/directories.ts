@@ -64,7 +64,8 @@ export class VolumeDirectories {
     return fs.readdirSync(this.#root).flatMap((name) => {
       try {
         const marker = name.startsWith('.') ? undefined : this.markerOf(name);
-        return marker !== undefined && volumeEpochSchema.safeParse({ name, uid: marker.uid, epoch: marker.epoch }).success
+        return marker !== undefined &&
+          volumeEpochSchema.safeParse({ name, uid: marker.uid, epoch: marker.epoch }).success
           ? [{ ...marker, name }]
           : [];
       } catch {

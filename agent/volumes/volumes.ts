@@ -68,13 +68,16 @@ export class Volumes {
     run: (launch) => {
       const { assigned } = launch.replica;
       this.#dismiss(assigned);
-      return assigned.workload.volumes === undefined || this.areAway(assigned) ? undefined : this.#provideAll(launch);
+      return assigned.workload.volumes === undefined || this.areAway(assigned)
+        ? undefined
+        : this.#provideAll(launch);
     },
   };
 
   readonly step: ReplicaStep = {
     name: 'volumes',
-    run: (launch) => (launch.replica.assigned.workload.volumes === undefined ? undefined : this.#admit(launch)),
+    run: (launch) =>
+      launch.replica.assigned.workload.volumes === undefined ? undefined : this.#admit(launch),
     teardown: (assigned, cause) => {
       this.#dismiss(assigned);
       if (cause === 'removed') this.#removeUnused();
@@ -106,7 +109,10 @@ export class Volumes {
   areAway({ held, workload, volumes: claims = [] }: Assigned): boolean {
     const isAway = ({ volume }: VolumeMount): boolean => {
       const claim = claims.find(({ name }) => name === volume);
-      return claim === undefined || (claim.isNew === undefined && this.#options.copies.awaitedBy(claim) !== undefined);
+      return (
+        claim === undefined ||
+        (claim.isNew === undefined && this.#options.copies.awaitedBy(claim) !== undefined)
+      );
     };
     return held === true && workload.volumes?.some(isAway) === true;
   }
@@ -125,7 +131,9 @@ export class Volumes {
       const failed = await this.#provideAll(launch);
       if (failed !== undefined || !launch.isWanted()) return failed;
       const assigned = launch.latest();
-      const isSettled = before.every((claim) => (copies.awaitedBy(claim) ?? copies.refusalOf(claim)) === undefined);
+      const isSettled = before.every(
+        (claim) => (copies.awaitedBy(claim) ?? copies.refusalOf(claim)) === undefined,
+      );
       if (!isSettled || !isDeepStrictEqual(before, assigned.volumes)) continue;
       this.#admitted.set(assigned.assignmentId, assigned);
       return undefined;
@@ -164,7 +172,8 @@ export class Volumes {
     const whileAwaited = async (what: string): Promise<void> => {
       while (awaited() === what) await sleep(pollMs);
     };
-    for (let what = awaited(); what !== undefined; what = awaited()) await launch.waitFor(what, whileAwaited(what));
+    for (let what = awaited(); what !== undefined; what = awaited())
+      await launch.waitFor(what, whileAwaited(what));
   }
 
   /** Returns why the replica cannot use the volume. */

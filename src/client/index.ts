@@ -77,7 +77,9 @@ export class OrionClient extends Client {
   /** Writes a volume to `to` as a tar file, and leaves `to` open. If this throws, tar rejects what was written. */
   async exportVolume(name: string, to: Writable, options: ExportOptions = {}): Promise<void> {
     const path = `${objectPath('volumes', name)}/export`;
-    const tunnel = await this.connect((peer, check) => openTunnel(peer, path, undefined, { refused: problemError, check }));
+    const tunnel = await this.connect((peer, check) =>
+      openTunnel(peer, path, undefined, { refused: problemError, check }),
+    );
     await receiveExport(tunnel, to, options);
   }
 

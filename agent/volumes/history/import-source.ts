@@ -22,7 +22,9 @@ interface EngineVolume {
 
 interface RunningContainer {
   readonly Names: readonly string[];
-  readonly Mounts?: readonly { readonly Name?: string; readonly Source?: string; readonly RW?: boolean }[] | null;
+  readonly Mounts?:
+    | readonly { readonly Name?: string; readonly Source?: string; readonly RW?: boolean }[]
+    | null;
 }
 
 /** The files of the kernel, and the sockets and secrets of running programs. */
@@ -42,16 +44,20 @@ export async function directoryOf(
   const own = [agentDirectory, volumesDirectoryOf(agentDirectory)].flatMap((one) => resolved(one) ?? []);
   const clash = own.find((one) => isWithin(path, [one]) || isWithin(one, [path])) ?? daemonAround(path);
   if (clash !== undefined)
-    throw new Error(`${named} overlaps ${clash}, which belongs to orion: name the directory of the data alone`);
+    throw new Error(
+      `${named} overlaps ${clash}, which belongs to orion: name the directory of the data alone`,
+    );
   return path;
 }
 
 /** I2. Throws a message for the user. */
 export async function assertUnused(source: ImportSource, path: string, engine: ImportEngine): Promise<void> {
-  const running = await engine.ask<readonly RunningContainer[]>({ path: '/containers/json' }).catch((error: unknown) => {
-    if (source.kind === 'path' && error instanceof EngineGone) return [];
-    throw error;
-  });
+  const running = await engine
+    .ask<readonly RunningContainer[]>({ path: '/containers/json' })
+    .catch((error: unknown) => {
+      if (source.kind === 'path' && error instanceof EngineGone) return [];
+      throw error;
+    });
   const user = running.find(({ Mounts }) =>
     Mounts?.some(({ Name, Source = '', RW }) => {
       if (RW === false) return false;

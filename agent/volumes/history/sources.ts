@@ -46,7 +46,10 @@ async function stageCopy(
   staging: Staging,
 ): Promise<void> {
   const replaced = new Error('a newer copy has replaced that one');
-  const ordered = host.orders().groups.flatMap(({ volumes }) => volumes).find(({ name }) => name === volume);
+  const ordered = host
+    .orders()
+    .groups.flatMap(({ volumes }) => volumes)
+    .find(({ name }) => name === volume);
   if (ordered === undefined) throw new Error(`this node no longer holds a copy of ${volume}`);
   await host.withGenerations([{ name: volume, uid: ordered.uid }], staging, async ([held], signal) => {
     if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;

@@ -34,7 +34,11 @@ export class CopierClient {
 
   constructor(options: CopierClientOptions) {
     this.#options = options;
-    this.process = new CopierProcess({ ...options, handlers: this.#handlers(), onExit: (problem) => this.#onExit(problem) });
+    this.process = new CopierProcess({
+      ...options,
+      handlers: this.#handlers(),
+      onExit: (problem) => this.#onExit(problem),
+    });
   }
 
   /** See `VolumeHost`. */

@@ -221,8 +221,12 @@ export class Copies implements VolumeHost {
   #configureCopier(): boolean {
     const { nodeId, credentials, insecure } = this.#options;
     const { groups, discard } = this.orders();
-    const owned = this.#ownership.owned.filter(({ volumes }) => volumes.every((one) => this.#ownership.has(one)));
-    const held = groups.filter(({ owner, holders }) => owner !== nodeId && holders.some(({ node }) => node === nodeId));
+    const owned = this.#ownership.owned.filter(({ volumes }) =>
+      volumes.every((one) => this.#ownership.has(one)),
+    );
+    const held = groups.filter(
+      ({ owner, holders }) => owner !== nodeId && holders.some(({ node }) => node === nodeId),
+    );
     const sent = owned.filter(({ holders }) => holders.length > 0);
     const hasFiles = this.layout.entriesOf('copies').length + this.layout.entriesOf('sending').length > 0;
     const isWanted = sent.length + held.length > 0 || hasFiles;
@@ -238,7 +242,9 @@ export class Copies implements VolumeHost {
       isWanted,
     );
     this.#sizes.want(
-      owned.flatMap(({ volumes, holders }) => volumes.filter(({ isCopied }) => !isCopied || holders.length === 0)),
+      owned.flatMap(({ volumes, holders }) =>
+        volumes.filter(({ isCopied }) => !isCopied || holders.length === 0),
+      ),
     );
     return isWanted;
   }
@@ -253,16 +259,23 @@ export class Copies implements VolumeHost {
       copy: (request, work) => this.#copier.process.call('copy', request, work),
     };
     this.#tasks.want(this.orders().groups.flatMap((group) => tasksOf(group, context)));
-    for (const path of abandonedStagings(this.layout, this.orders())) this.#inBackground(this.layout.discard(path));
+    for (const path of abandonedStagings(this.layout, this.orders()))
+      this.#inBackground(this.layout.discard(path));
   }
 
   #state(): VolumeState {
     const { desired, assigned } = this.#options;
     const { state: copier, problem } = this.#copier;
     const { missing, warnings } = this.#ownership.state();
-    const parts = [copier ?? {}, { warnings }, this.#tasks.state(), ...this.#extensions.map((one) => one.state?.() ?? {})] as Partial<VolumeState>[];
+    const parts = [
+      copier ?? {},
+      { warnings },
+      this.#tasks.state(),
+      ...this.#extensions.map((one) => one.state?.() ?? {}),
+    ] as Partial<VolumeState>[];
     const ordered = this.orders().groups.flatMap(({ volumes }) => volumes);
-    if (problem !== undefined) parts.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
+    if (problem !== undefined)
+      parts.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
     const mayFence = hasProc && this.#orders.isSaved && desired.unsaved === undefined; // Guards need /proc.
     const fenced = this.#ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
     const copyEntries = this.layout.entriesOf('copies');
@@ -287,6 +300,8 @@ export class Copies implements VolumeHost {
   }
 
   #inBackground(removal: Promise<void>): void {
-    removal.catch((error: unknown) => this.#options.log({ error: messageOf(error) }, 'failed to remove data'));
+    removal.catch((error: unknown) =>
+      this.#options.log({ error: messageOf(error) }, 'failed to remove data'),
+    );
   }
 }

@@ -24,8 +24,13 @@ export interface TaskContext {
 export function tasksOf(group: GroupOrder, context: TaskContext): Task[] {
   const stagings = stagingsOf(group, context);
   const { volumes, owner, copyTasks } = group;
-  if (owner !== context.nodeId || volumes.some((volume) => context.ownership.isComing(volume))) return stagings;
-  const copies = copyTasks.map((id): Task => ({ id, volumes, run: (work) => copy({ volumes }, work, context) }));
+  if (owner !== context.nodeId || volumes.some((volume) => context.ownership.isComing(volume)))
+    return stagings;
+  const copies = copyTasks.map((id): Task => ({
+    id,
+    volumes,
+    run: (work) => copy({ volumes }, work, context),
+  }));
   return [...stagings, ...copies, ...moveStepsOf(group, context)];
 }
 
@@ -34,7 +39,8 @@ function stagingsOf({ volumes }: GroupOrder, { nodeId, layout, extensions }: Tas
     if (operation?.source === undefined || operation.to !== nodeId) return [];
     const { id, source } = operation;
     const volume = { name, uid, epoch };
-    const run = (work: Work): Promise<void> => stage(layout, extensions, { ...work, volume, source, operation: id });
+    const run = (work: Work): Promise<void> =>
+      stage(layout, extensions, { ...work, volume, source, operation: id });
     return [{ id, step: 'preparing', volumes: [volume], run }];
   });
 }
@@ -43,7 +49,8 @@ function moveStepsOf({ volumes }: GroupOrder, context: TaskContext): Task[] {
   const operation = volumes.find((volume) => volume.operation?.kind === 'move')?.operation;
   if (operation === undefined) return [];
   const { id, to, step } = operation;
-  if (step === 'preparing') return [{ id, step, volumes, run: (work) => copy({ volumes, to }, work, context) }];
+  if (step === 'preparing')
+    return [{ id, step, volumes, run: (work) => copy({ volumes, to }, work, context) }];
   // The orders hold new starts back, so a volume without users stays so.
   if (step === 'stopping' || volumes.some(({ name }) => context.isUsed(name))) return [];
   const run = async (work: Work): Promise<Generations> => {

@@ -148,7 +148,8 @@ export class Ownership {
 
   #promoteFrom(volumes: readonly Ordered[], copies: Generations): void {
     const owned = new Set(this.owned.flatMap((group) => group.volumes.map(keyOf)));
-    const isCurrent = (volume: Ordered): boolean => owned.has(keyOf(volume)) && !this.#options.isUsed(volume.name);
+    const isCurrent = (volume: Ordered): boolean =>
+      owned.has(keyOf(volume)) && !this.#options.isUsed(volume.name);
     if (this.#isClosed || !volumes.every(isCurrent)) return;
     const sources = volumes.flatMap((volume) => {
       const source = this.#sourceOf(volume, copies);
@@ -159,7 +160,10 @@ export class Ownership {
       return;
     }
     for (const volume of volumes) this.#withoutOrigin.add(keyOf(volume));
-    this.#options.log({ volumes: volumes.map(({ name }) => name) }, 'the data of a volume is not on this node');
+    this.#options.log(
+      { volumes: volumes.map(({ name }) => name) },
+      'the data of a volume is not on this node',
+    );
   }
 
   /** The directory whose `data` is the origin. */
@@ -170,7 +174,8 @@ export class Ownership {
     if (origin?.kind === 'directory')
       return this.has({ name, uid, epoch: origin.epoch }) ? directories.pathOf(name) : undefined;
     const copy = copies[uid];
-    const isRecent = origin !== undefined && copy !== undefined && compareGenerations(copy, origin.generation) >= 0;
+    const isRecent =
+      origin !== undefined && copy !== undefined && compareGenerations(copy, origin.generation) >= 0;
     return isRecent ? layout.pathOf('copies', uid) : undefined;
   }
 
@@ -205,7 +210,8 @@ export class Ownership {
     const awaitsCopy =
       group?.volumes.some(({ uid, isCopied }) => uid === volume.uid && isCopied) === true &&
       !copies().some(({ uid, generation }) => uid === volume.uid && generation.epoch >= volume.epoch);
-    if (!(awaitsCopy && hasMoved(directory, volume))) this.#retire({ ...volume, name: directory.name }, directory);
+    if (!(awaitsCopy && hasMoved(directory, volume)))
+      this.#retire({ ...volume, name: directory.name }, directory);
   }
 
   /** W3. Frees the name for `successor`. */
@@ -214,7 +220,9 @@ export class Ownership {
     const { name, origin } = successor;
     const path = directories.pathOf(name);
     if (marker !== undefined && hasMoved(marker, successor)) {
-      layout.discard(path).catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
+      layout
+        .discard(path)
+        .catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
       return log({ volume: name }, 'moved volume removed');
     }
     const reason = marker?.uid === successor.uid && origin?.kind !== 'staged' ? 'failover' : 'replaced';
@@ -243,7 +251,10 @@ export class Ownership {
     const message = `${this.#options.nodeId} cannot update its directory: ${messageOf(error)}`;
     for (const { uid } of volumes) this.#errors.set(uid, message);
     if (this.#retry !== undefined || this.#isClosed) return;
-    this.#options.log({ volumes: volumes.map(({ name }) => name), error: messageOf(error) }, 'failed to update a volume');
+    this.#options.log(
+      { volumes: volumes.map(({ name }) => name), error: messageOf(error) },
+      'failed to update a volume',
+    );
     this.#retry = setTimeout(() => {
       this.#retry = undefined;
       this.#options.onChange();

@@ -25,7 +25,9 @@ export class Reporter {
     clearTimeout(this.#later);
     const text = JSON.stringify(state);
     if (text === this.#sent.text) return;
-    const essence = JSON.stringify(state, (key, value: unknown) => (measurements.has(key) ? undefined : value));
+    const essence = JSON.stringify(state, (key, value: unknown) =>
+      measurements.has(key) ? undefined : value,
+    );
     const send = (): void => {
       this.#sent = { text, essence, atMs: performance.now() };
       this.#send(bounded(state));

@@ -45,18 +45,26 @@ export class Sizes {
     const [next] = [...this.#volumes.values()].toSorted((a, b) => a.dueMs - b.dueMs);
     const { signal } = this.#closing;
     if (next === undefined || this.#isMeasuring || signal.aborted) return;
-    this.#timer = setTimeout(() => {
-      this.#isMeasuring = true;
-      const startMs = performance.now();
-      // du fails if a file vanishes meanwhile, and still prints the sum.
-      execFile('nice', ['du', '-skx', this.#directories.dataOf(next.name)], { signal }, (_error, output) => {
-        const kibibytes = Number.parseInt(output, 10);
-        if (Number.isInteger(kibibytes)) next.sizeBytes = kibibytes * 1_024;
-        const restMs = Math.max(intervalMs, (performance.now() - startMs) * stretch);
-        next.dueMs = performance.now() + Math.min(restMs, 86_400_000);
-        this.#isMeasuring = false;
-        this.#onChange();
-      });
-    }, Math.max(0, next.dueMs - performance.now()));
+    this.#timer = setTimeout(
+      () => {
+        this.#isMeasuring = true;
+        const startMs = performance.now();
+        // du fails if a file vanishes meanwhile, and still prints the sum.
+        execFile(
+          'nice',
+          ['du', '-skx', this.#directories.dataOf(next.name)],
+          { signal },
+          (_error, output) => {
+            const kibibytes = Number.parseInt(output, 10);
+            if (Number.isInteger(kibibytes)) next.sizeBytes = kibibytes * 1_024;
+            const restMs = Math.max(intervalMs, (performance.now() - startMs) * stretch);
+            next.dueMs = performance.now() + Math.min(restMs, 86_400_000);
+            this.#isMeasuring = false;
+            this.#onChange();
+          },
+        );
+      },
+      Math.max(0, next.dueMs - performance.now()),
+    );
   }
 }

@@ -10,7 +10,9 @@ import type { Work } from '../orders/extension.ts';
 /** Inputs and results are JSON. */
 export type Calls<Table> = { readonly [Name in keyof Table]: (input: never, work: Work) => unknown };
 export type InputOf<Call> = Call extends (input: infer Input, work: Work) => unknown ? Input : never;
-export type OutputOf<Call> = Call extends (input: never, work: Work) => infer Output ? Awaited<Output> : never;
+export type OutputOf<Call> = Call extends (input: never, work: Work) => infer Output
+  ? Awaited<Output>
+  : never;
 
 export type LinkMessage =
   | { readonly kind: 'call'; readonly id: number; readonly name: string; readonly input: unknown }

@@ -5,10 +5,10 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
+import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { importBodySchema, restoreBodySchema } from '../../model/volumes/history-schema.ts';
 import { chooseEntry, newestFirst } from '../../model/volumes/history.ts';
-import { nameSchema } from '../../model/name-schema.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';
@@ -27,7 +27,8 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
     async (request: Request, reply: FastifyReply): Promise<FastifyReply> => {
       queryOf(request, []);
       const { controlPlane } = context;
-      if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply, volumeLimits.historyMs);
+      if (controlPlane.controlTerm() === undefined)
+        return passOn(context, request, reply, volumeLimits.historyMs);
       await controlPlane.readBarrier();
       return serve(volumeNamed(controlPlane.view, request.params.name), request, reply);
     };
@@ -36,11 +37,20 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
     '/api/volumes/:name/history',
     onLeader(async (volume, _request, reply) => {
       const backups = await backupsOf(context, volume);
-      const entries = [...entriesOnNodes(context, volume), ...backups.entries].sort(newestFirst).map(withoutSource);
+      const entries = [...entriesOnNodes(context, volume), ...backups.entries]
+        .sort(newestFirst)
+        .map(withoutSource);
       const silent = [...context.controlPlane.view.nodes.values()]
-        .filter(({ metadata, status }) => !context.volumes.current.has(metadata.name) && (status.state !== 'ready' || status.capabilities?.includes('copies') === true))
+        .filter(
+          ({ metadata, status }) =>
+            !context.volumes.current.has(metadata.name) &&
+            (status.state !== 'ready' || status.capabilities?.includes('copies') === true),
+        )
         .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
-      return sendJson(reply, 200, { entries, warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent] });
+      return sendJson(reply, 200, {
+        entries,
+        warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent],
+      });
     }),
   );
 
@@ -52,7 +62,10 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       assertUnprotected(context.controlPlane.view, request.raw, volume);
       const entry = entriesOnNodes(context, volume).find((one) => one.id === id);
       if (entry?.kind !== 'kept')
-        throw new OrionError('NOT_FOUND', `The volume "${name}" has no kept data "${id}". Copies and backups expire on their own.`);
+        throw new OrionError(
+          'NOT_FOUND',
+          `The volume "${name}" has no kept data "${id}". Copies and backups expire on their own.`,
+        );
       await forget(context, clock, { node: entry.node, name, id });
       context.log({ caller: callerOf(request.raw).name, volume: name, id }, 'kept data removed');
       return reply.code(204).send();
@@ -62,14 +75,22 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
   app.post(
     '/api/volumes/:name/restore',
     onLeader(async (volume, request, reply) => {
-      const fields = await context.bodies.fields(optionalBodyOf(request), { required: [], optional: ['at', 'as'] });
+      const fields = await context.bodies.fields(optionalBodyOf(request), {
+        required: [],
+        optional: ['at', 'as'],
+      });
       const { at, as } = parseFields(restoreBodySchema, fields);
       assertUnprotected(context.controlPlane.view, request.raw, volume);
       const entry = await entryAt(context, volume, at);
       if (as !== undefined) assertFree(context, request, as);
       const name = as ?? volume.metadata.name;
       const to = entry.kind === 'backup' ? nodeForBackup(context, volume) : entry.node;
-      const id = await beginOperation(context, withNewDeadline(request), { operation: 'restore', name, to, sources: { [name]: entry.source } });
+      const id = await beginOperation(context, withNewDeadline(request), {
+        operation: 'restore',
+        name,
+        to,
+        sources: { [name]: entry.source },
+      });
       return sendJson(reply, 202, { id, volume: name, entry: withoutSource(entry) });
     }),
   );
@@ -78,10 +99,21 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
     queryOf(request, []);
     const { name } = request.params;
     if (!nameSchema.safeParse(name).success)
-      throw new OrionError('INVALID', `"${name}" cannot be the name of a volume: use lower-case letters, digits and hyphens.`);
-    const fields = await context.bodies.fields(bodyTextOf(request), { required: ['node', 'source'], optional: [] });
+      throw new OrionError(
+        'INVALID',
+        `"${name}" cannot be the name of a volume: use lower-case letters, digits and hyphens.`,
+      );
+    const fields = await context.bodies.fields(bodyTextOf(request), {
+      required: ['node', 'source'],
+      optional: [],
+    });
     const { node: to, source } = parseFields(importBodySchema, fields);
-    const id = await beginOperation(context, request, { operation: 'import', name, to, sources: { [name]: source } });
+    const id = await beginOperation(context, request, {
+      operation: 'import',
+      name,
+      to,
+      sources: { [name]: source },
+    });
     return sendJson(reply, 202, { id });
   });
 }
@@ -91,9 +123,14 @@ async function entryAt(context: ApiContext, volume: Volume, at: string | undefin
   const named = entriesOnNodes(context, volume).find(({ id }) => id === at);
   if (named !== undefined) return named;
   const { entries, error, doubt } = await backupsOf(context, volume);
-  if (error !== undefined) throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);
+  if (error !== undefined)
+    throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);
   if (at === undefined && doubt !== undefined) throw new OrionError('CONFLICT', doubt);
-  return chooseEntry(volume.metadata.name, [...entriesOnNodes(context, volume), ...entries].sort(newestFirst), at);
+  return chooseEntry(
+    volume.metadata.name,
+    [...entriesOnNodes(context, volume), ...entries].sort(newestFirst),
+    at,
+  );
 }
 
 /** The volume that a failed restore has left is free, and so is that of a repeated request. */
@@ -112,7 +149,8 @@ function nodeForBackup({ controlPlane: { view }, volumes }: ApiContext, { status
   const node = [...holders, ...[...volumes.current.keys()].sort()].find(
     (name) => volumes.current.has(name) && view.nodes.get(name)?.spec.schedulable !== false,
   );
-  if (node === undefined) throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
+  if (node === undefined)
+    throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
   return node;
 }
 
@@ -135,5 +173,9 @@ async function forget(
       if (volumes.current.get(node)?.kept.every((one) => one.id !== id) === true) settle(true);
     });
   });
-  if (!isGone) throw new OrionError('OUTCOME_UNKNOWN', `The node ${node} has not confirmed the removal: see the history.`);
+  if (!isGone)
+    throw new OrionError(
+      'OUTCOME_UNKNOWN',
+      `The node ${node} has not confirmed the removal: see the history.`,
+    );
 }

@@ -1,6 +1,13 @@
 // The OpenAPI entries of the history, restores, imports and exports of volumes.
 
-import { idempotencyKey, jsonResponse, nothing, type Route, submitting, unavailable } from '../../server/api/spec/route.ts';
+import {
+  idempotencyKey,
+  jsonResponse,
+  nothing,
+  type Route,
+  submitting,
+  unavailable,
+} from '../../server/api/spec/route.ts';
 import { operationBegun } from './operation-routes.ts';
 
 export const historySpec: readonly Route[] = [
@@ -42,7 +49,8 @@ export const historySpec: readonly Route[] = [
     access: 'admin',
     tag: 'volumes',
     summary: 'Fill a volume from a directory or a Docker volume',
-    description: 'Creates the volume if needed. It then belongs to the first manifest that lists it or writes to it.',
+    description:
+      'Creates the volume if needed. It then belongs to the first manifest that lists it or writes to it.',
     headers: [idempotencyKey],
     body: { schema: 'ImportVolumeBody', required: true },
     responses: { 202: operationBegun },

@@ -22,10 +22,21 @@ export function chooseEntry<Entry extends Pick<HistoryEntry, 'kind' | 'id' | 'ti
     const hint = `\`orion volume history ${name}\` lists what --at can restore`;
     throw new OrionError('NOT_FOUND', `The volume "${name}" has ${missing}: ${hint}.`);
   };
-  if (at === undefined) return found(entries.find(({ kind }) => kind === 'backup'), 'no backup');
+  if (at === undefined)
+    return found(
+      entries.find(({ kind }) => kind === 'backup'),
+      'no backup',
+    );
   const atMs = timePattern.test(at) ? Date.parse(at) : Number.NaN;
-  if (Number.isNaN(atMs)) return found(entries.find(({ id }) => id === at), `no entry with the id "${at}"`);
+  if (Number.isNaN(atMs))
+    return found(
+      entries.find(({ id }) => id === at),
+      `no entry with the id "${at}"`,
+    );
   // A time without a fraction, as people read and type it, includes its whole second.
   const lastMs = at.includes('.') ? atMs : atMs + 999;
-  return found(entries.find(({ time }) => Date.parse(time) <= lastMs), `no data from ${at} or earlier`);
+  return found(
+    entries.find(({ time }) => Date.parse(time) <= lastMs),
+    `no data from ${at} or earlier`,
+  );
 }

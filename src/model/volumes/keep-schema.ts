@@ -8,7 +8,9 @@ export const rolloutKeepSchema = z.strictObject({
   rollout: z.iso.datetime().describe('When the rollout began. The same for all services of one apply.'),
   since: z.iso
     .datetime()
-    .describe('Later rollouts may have failed or been undone, so the data from before the first of them stays.'),
+    .describe(
+      'Later rollouts may have failed or been undone, so the data from before the first of them stays.',
+    ),
 });
 
 export type RolloutKeep = z.infer<typeof rolloutKeepSchema>;

@@ -8,9 +8,7 @@ import { blockBytes, decodeBlock, decodePax, paddedBytes } from './tar-header.ts
  * `tar` is in the POSIX format of GNU tar, in which even an empty entry has the content of a pax header. The last part waits for
  * the end of `tar`. Throws its error, or MALFORMED.
  */
-export async function* cutSafe(
-  tar: AsyncIterable<Uint8Array>,
-): AsyncGenerator<Uint8Array, void, undefined> {
+export async function* cutSafe(tar: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void, undefined> {
   const reader = new ByteReader(tar, Number.POSITIVE_INFINITY);
   let held: Buffer[] = [];
   let paxBytes: string | undefined;

@@ -15,7 +15,11 @@ export interface ExportOptions {
 const progressMs = 200;
 
 /** Does not end `to`. */
-export async function receiveExport(tunnel: Tunnel, to: Writable, { onProgress, signal }: ExportOptions): Promise<void> {
+export async function receiveExport(
+  tunnel: Tunnel,
+  to: Writable,
+  { onProgress, signal }: ExportOptions,
+): Promise<void> {
   createInterface(tunnel.errorOutput).on('line', (line) => onProgress?.(JSON.parse(line) as Progress));
   async function* received(): AsyncGenerator<Buffer, void, undefined> {
     let doneBytes = 0;

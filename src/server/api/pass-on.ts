@@ -36,7 +36,12 @@ export async function passOn(
   }
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, clients);
-  const response = await leaderResponse({ target: leader, security: securityToPeers?.() }, request, gone, timeoutMs);
+  const response = await leaderResponse(
+    { target: leader, security: securityToPeers?.() },
+    request,
+    gone,
+    timeoutMs,
+  );
   stream.start(response.status, pick(response.headers, responseHeaders), () => gone.abort());
   copyBody(response, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left

@@ -111,7 +111,11 @@ export class Tunnels {
   }
 
   /** Like {@link open}, for the export of a volume on `node`. */
-  openExport(client: WebSocket, { node, ...volume }: VolumeId & { readonly node: string }, caller: string): void {
+  openExport(
+    client: WebSocket,
+    { node, ...volume }: VolumeId & { readonly node: string },
+    caller: string,
+  ): void {
     this.#options.onEvent({
       regarding: { kind: 'Volume', ...volume },
       type: 'Normal',

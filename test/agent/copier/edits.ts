@@ -1,8 +1,8 @@
 // Random edits of a directory tree. They share a few names, so that they replace, link and nest each other's results.
 
+import fc from 'fast-check';
 import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
-import fc from 'fast-check';
 import { isErrno } from '../../../agent/files.ts';
 import { isRoot, overwrite } from './rig.ts';
 
@@ -16,7 +16,10 @@ const pick = fc.nat(100);
 
 const edit = fc.oneof(
   { weight: 4, arbitrary: fc.record({ kind: fc.constant('create'), path, size: position, byte: fc.nat(2) }) },
-  { weight: 4, arbitrary: fc.record({ kind: fc.constant('write'), pick, position, size: position, byte: fc.nat(2) }) },
+  {
+    weight: 4,
+    arbitrary: fc.record({ kind: fc.constant('write'), pick, position, size: position, byte: fc.nat(2) }),
+  },
   { weight: 2, arbitrary: fc.record({ kind: fc.constant('truncate'), pick, size: position }) },
   { weight: 3, arbitrary: fc.record({ kind: fc.constantFrom('link', 'rename'), pick, path }) },
   { weight: 2, arbitrary: fc.record({ kind: fc.constantFrom('mkdir', 'symlink', 'fifo'), path }) },
@@ -54,7 +57,9 @@ function entriesBelow(directory: string): string[] {
     .readdirSync(bytes(directory), 'latin1')
     .toSorted()
     .map((name) => `${directory}/${name}`)
-    .flatMap((entry) => (fs.lstatSync(bytes(entry)).isDirectory() ? [entry].concat(entriesBelow(entry)) : entry));
+    .flatMap((entry) =>
+      fs.lstatSync(bytes(entry)).isDirectory() ? [entry].concat(entriesBelow(entry)) : entry,
+    );
 }
 
 /** Removes whatever is in the way of `parts`. */

@@ -1,7 +1,7 @@
 // The property of the copier: after any edits, also during the copy, each holder has what the volumes had at one moment.
 
-import * as fs from 'node:fs';
 import fc from 'fast-check';
+import * as fs from 'node:fs';
 import { expect } from 'vitest';
 import { copyGeneration } from '../../../agent/volumes/copier/local-copy.ts';
 import { createDataDirectory } from '../../../agent/volumes/copier/subvolumes.ts';
@@ -24,7 +24,13 @@ export async function expectFaithfulCopies(numRuns: number, parent?: string): Pr
   const property = fc.asyncProperty(fc.array(round, { minLength: 2, maxLength: 4 }), async (rounds) => {
     const rig = new Rig(parent);
     try {
-      const volumes = ['one', 'two'].map((name) => ({ name, uid: name, epoch: 1, data: rig.place(), exclude: [] }));
+      const volumes = ['one', 'two'].map((name) => ({
+        name,
+        uid: name,
+        epoch: 1,
+        data: rig.place(),
+        exclude: [],
+      }));
       for (const { data } of volumes) await createDataDirectory(data);
       const all = [await rig.holder('first'), await rig.holder('second')];
       let count = 0;
@@ -72,8 +78,12 @@ export async function expectFaithfulCopies(numRuns: number, parent?: string): Pr
         expect(pushed.holders).toEqual(holders.map(({ node }) => ({ node })));
         expect(pushed.warnings).toEqual([]);
         for (const holder of holders) {
-          expect(holder.copies.list().map(({ generation }) => generation)).toEqual(expect.arrayContaining([...pushed.generations]));
-          expect(volumes.flatMap((volume, at) => differences(moment[at] ?? '', holder.dataOf(volume)))).toEqual([]);
+          expect(holder.copies.list().map(({ generation }) => generation)).toEqual(
+            expect.arrayContaining([...pushed.generations]),
+          );
+          expect(
+            volumes.flatMap((volume, at) => differences(moment[at] ?? '', holder.dataOf(volume))),
+          ).toEqual([]);
           expect(await holder.copies.verify('one')).toBeUndefined();
           expect(fs.readdirSync(holder.directory)).toEqual(['one', 'two']);
         }

@@ -21,7 +21,9 @@ export const canCompare = hasTools('rsync', 'getfattr', 'setfacl');
 /** What rsync would change to make `copy` equal to `original`. */
 export function differences(original: string, copy: string, ...options: string[]): string[] {
   const flags = ['-aHAX', '--numeric-ids', '--dry-run', '--checksum', '--delete', '--itemize-changes'];
-  const output = execFileSync('rsync', [...flags, ...options, `${original}/`, `${copy}/`], { encoding: 'utf8' });
+  const output = execFileSync('rsync', [...flags, ...options, `${original}/`, `${copy}/`], {
+    encoding: 'utf8',
+  });
   return output.split('\n').filter((line) => line !== '');
 }
 
@@ -156,7 +158,11 @@ export class Rig {
     return new TestHolder(node, directory, await Copies.open({ directory, reserveBytes: 0 }));
   }
 
-  async push(volumes: readonly SentVolume[], holders: readonly TestHolder[], more: Partial<Push> = {}): Promise<Pushed> {
+  async push(
+    volumes: readonly SentVolume[],
+    holders: readonly TestHolder[],
+    more: Partial<Push> = {},
+  ): Promise<Pushed> {
     const defaults = { writers: this.writers, pauseMs: 600_000, bytesPerSecond: Infinity };
     try {
       return await this.sender.push({ volumes, holders, ...defaults, ...more });

@@ -37,9 +37,10 @@ export interface TunnelSource {
 /** For requests that are no WebSocket. */
 export function tunnelRoute(app: FastifyInstance): void {
   for (const path of ['/api/services/:name/tunnel', '/api/volumes/:name/export']) {
-  app.get(path, () => {
-    throw new OrionError('MALFORMED', 'This is a WebSocket endpoint: send "Upgrade: websocket".');
-  });}
+    app.get(path, () => {
+      throw new OrionError('MALFORMED', 'This is a WebSocket endpoint: send "Upgrade: websocket".');
+    });
+  }
 }
 
 type Request = Parameters<Upgrade>[0];

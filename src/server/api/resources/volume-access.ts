@@ -15,7 +15,11 @@ export function volumeNamed(view: View, name: string): Volume {
 }
 
 /** Throws FORBIDDEN for a developer if a privileged service or job mounts it. */
-export function assertUnprotected(view: View, request: Parameters<typeof restrictedRoleOf>[0], { metadata }: Volume): void {
+export function assertUnprotected(
+  view: View,
+  request: Parameters<typeof restrictedRoleOf>[0],
+  { metadata }: Volume,
+): void {
   const protection = restrictedRoleOf(request) && protectionOfVolumes(view, [metadata.name]);
   if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
 }

@@ -24,7 +24,9 @@ export function keepFor(overlay: Overlay, service: Service, node: string): Pick<
     .filter(({ metadata }) => metadata.createdAt < row.time)
     .map(({ metadata: { name, uid } }) => ({ name, uid }));
   if (group === undefined || volumes.length === 0) return {};
-  const times = group.users.flatMap(({ metadata }) => goodSince(overlay.revisionsOf(metadata.name), row) ?? []);
+  const times = group.users.flatMap(
+    ({ metadata }) => goodSince(overlay.revisionsOf(metadata.name), row) ?? [],
+  );
   return { keep: { volumes, rollout: row.time, since: times.toSorted()[0] ?? row.time } };
 }
 
