@@ -302,6 +302,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.remove': (message) => logs.pruneRuns(message),
       'volumes.remove': (message) => volumes.onDeleted(message.volumes),
       'volumes.orders': () => undefined,
+      'volumes.forget': () => undefined,
+      'volumes.export': () => undefined,
       'backups.list': (message) =>
         void listBackups(directory.path, message).then((listed) => session.send(listed)),
       shutdown: () => departure.onAcknowledged(),

@@ -1,5 +1,5 @@
-// Tunnels to this node's replicas and volumes. The leader requests each one, and the agent opens a connection for it to the peer of its
-// session.
+// Tunnels to this node's replicas and volumes. The leader requests each one, and the agent opens a connection for it to the peer
+// of its session.
 // Owns: the open tunnels. Does not own: the programs and files at their ends (runtime.ts).
 //
 // N1. Tunnels close with the session, since the leader that connected them is gone.
@@ -77,7 +77,7 @@ export class Tunnels {
     const replica = this.#options.liveOf(assignmentId);
     this.#connect(id, (socket) => {
       if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
-      const tunnel = { socket, replica, onReplicaGone: () => {} };
+      const tunnel = { socket, replica, pausing: this.#options.pausing, onReplicaGone: () => {} };
       this.#open.add(tunnel);
       socket.once('close', () => this.#open.delete(tunnel));
       serve(tunnel, request);
@@ -107,12 +107,11 @@ export class Tunnels {
     });
     socket.on('error', (error) => this.#options.log({ error: messageOf(error) }, 'a tunnel failed'));
     socket.once('open', () => {
-      if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
-      if (this.#open.size >= limits.tunnelsMax) return refuse(socket, 'Too many connections to this node.');
-      const tunnel = { socket, replica, pausing: this.#options.pausing, onReplicaGone: () => {} };
-      this.#open.add(tunnel);
-      socket.once('close', () => this.#open.delete(tunnel));
-      serve(tunnel, request);
+      if (this.#sockets.size >= limits.tunnelsMax)
+        return refuse(socket, 'Too many connections to this node.');
+      this.#sockets.add(socket);
+      socket.once('close', () => this.#sockets.delete(socket));
+      onOpen(socket);
     });
   }
 

@@ -29,7 +29,7 @@ beforeEach(async () => {
   api = buildApi({
     ...stubParts(),
     controlPlane,
-    tunnels: { find: notHere, open: notHere },
+    tunnels: { find: notHere, open: notHere, assertReachable: notHere, openExport: notHere },
     bounds: { ...servingLimits, streamsPerClientMax: 1 },
   });
   await api.app.listen({ host: '127.0.0.1', port: 0 });

@@ -328,7 +328,7 @@ export class ContainerRuntime implements Runtime {
     for (const { source } of assigned.workload.mounts ?? [])
       if (!fs.existsSync(source)) await this.createMountSource(assigned, source);
     const { container, facts, remove } = await this.#containers.runIsolated(assigned, ports);
-    const engine = this.#engine;
+    const { engine } = this;
     const stateOf = async (): Promise<ContainerState['State']> =>
       (await engine.ask<ContainerState>({ path: `/containers/${container}/json` })).State;
     const endOf = async (): Promise<BesideEnd | undefined> => {

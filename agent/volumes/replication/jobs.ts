@@ -3,6 +3,7 @@
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import { copyTree } from '../copier/local-copy.ts';
 import type { VolumeLayout } from '../layout.ts';
 import type { Work } from '../orders/extension.ts';
 
@@ -21,6 +22,11 @@ export const jobs = {
     { volumes, directory }: { readonly volumes: readonly VolumeId[]; readonly directory: string },
     context: JobContext,
   ) => context.copyLocally(volumes, directory),
+  copyTree: (
+    { from, to }: { readonly from: string; readonly to: string },
+    { signal, onProgress }: JobContext,
+  ) =>
+    copyTree(from, to, { signal, onProgress: (doneBytes) => onProgress({ activity: 'copying', doneBytes }) }),
 } satisfies Record<string, (input: never, context: JobContext) => Promise<unknown>>;
 
 export type JobName = keyof typeof jobs;

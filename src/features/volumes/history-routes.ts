@@ -12,7 +12,7 @@ import { chooseEntry, newestFirst } from '../../model/volumes/history.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';
-import { bodyTextOf, optionalBodyOf, queryOf } from '../../server/api/request.ts';
+import { bodyTextOf, optionalBodyOf, queryOf, renewDeadline } from '../../server/api/request.ts';
 import { assertUnprotected, volumeNamed } from '../../server/api/resources/volume-access.ts';
 import { originOf } from '../../server/api/submit.ts';
 import { backupsOf, entriesOnNodes, type Restorable, withoutSource } from './history.ts';
@@ -82,10 +82,11 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       const { at, as } = parseFields(restoreBodySchema, fields);
       assertUnprotected(context.controlPlane.view, request.raw, volume);
       const entry = await entryAt(context, volume, at);
+      renewDeadline(request); // The list of backups may have used it up.
       if (as !== undefined) assertFree(context, request, as);
       const name = as ?? volume.metadata.name;
       const to = entry.kind === 'backup' ? nodeForBackup(context, volume) : entry.node;
-      const id = await beginOperation(context, withNewDeadline(request), {
+      const id = await beginOperation(context, request, {
         operation: 'restore',
         name,
         to,

@@ -24,6 +24,12 @@ import {
   copyCommandLevels,
   failoverBodySchema,
 } from '../../model/volumes/copy-commands.ts';
+import {
+  importBodySchema,
+  restoreBodySchema,
+  restoreStartedSchema,
+  volumeHistorySchema,
+} from '../../model/volumes/history-schema.ts';
 import { listedVolumeSchema } from '../../model/volumes/manifest-schema.ts';
 import {
   moveBodySchema,
@@ -77,7 +83,13 @@ export const volumeModel = {
     'volume.delete': 3,
     'volume.report': 3,
   }),
-  bodies: { MoveVolumeBody: moveBodySchema, FailoverVolumeBody: failoverBodySchema },
+  bodies: {
+    MoveVolumeBody: moveBodySchema,
+    FailoverVolumeBody: failoverBodySchema,
+    RestoreVolumeBody: restoreBodySchema,
+    ImportVolumeBody: importBodySchema,
+  },
+  responses: { VolumeHistory: volumeHistorySchema, RestoreStarted: restoreStartedSchema },
   objects: { Volume: volumeSchema },
   sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },
 } satisfies FeatureModel;

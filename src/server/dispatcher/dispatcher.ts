@@ -31,6 +31,7 @@ import {
 import type { Event, Resources } from '../../model/objects.ts';
 import type { LookupFunction } from '../../platform/net/sockets.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/entrance.ts';
+import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';
 import type { NodeStats } from '../../protocol/api/watch.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
