@@ -150,9 +150,9 @@ describe('an automatic failover', () => {
         }),
     ],
     [
-      'the holder cannot run the service',
-      /no node with a copy can run/,
-      (world) => world.connect('n2', { runtimes: ['node'] }),
+      'no other node can run the service',
+      /n2, which has the newest copy, cannot run its services/,
+      (world) => ['n2', 'n3'].map((node) => world.connect(node, { runtimes: ['node'] })),
     ],
   ])('does not happen if %s, and the status says so beforehand', async (_why, reason, change) => {
     const world = await CopyWorld.with({ volumes: [automatic] });
@@ -162,6 +162,40 @@ describe('an automatic failover', () => {
     world.kill('n1');
     await world.pass(14);
     expect(world.status()).toMatchObject({ node: 'n1', warnings: [expect.stringMatching(reason)] });
+  });
+
+  /** The owner n1 dies when n3 has a newer copy than n2. */
+  async function withNewestOnN3(): Promise<CopyWorld> {
+    const world = await CopyWorld.with({ volumes: [{ ...automatic, copies: 2 }] });
+    world.lagging.add('n2');
+    await world.pass(2);
+    world.kill('n1');
+    return world;
+  }
+
+  test('takes the newest copy also from a cordoned node, and starts the service there', async () => {
+    const world = await withNewestOnN3();
+    world.run({ kind: 'node.schedule', name: 'n3', schedulable: false });
+    await world.pass(14);
+    expect(world.where()).toEqual(['db@n3']);
+  });
+
+  test('leaves the choice to a user if only the node of an older copy can run the service', async () => {
+    const world = await withNewestOnN3();
+    world.connect('n3', { runtimes: ['node'] });
+    await world.pass(14);
+    expect(world.status()).toMatchObject({
+      node: 'n1',
+      warnings: [expect.stringMatching(/n3, which has the newest copy, cannot run its services/)],
+    });
+    expect(world.failOver({ to: 'n2' })).toBeUndefined();
+  });
+
+  test('waits for a holder that has lost contact, though its session is open', async () => {
+    const world = await withNewestOnN3();
+    world.lab.nodeState('n1', 'down');
+    world.lab.nodeState('n3', 'unknown');
+    expect(world.failOver()).toMatch(/n3 has not reported/);
   });
 
   test('under a new leader waits for the lease again, and for the report of every holder', async () => {

@@ -86,6 +86,13 @@ test.each<[string, (world: CopyWorld) => unknown]>([
   expect(world.copies()).toEqual(['n3']);
 });
 
+test('a holder that can no longer run the service gets a successor that can', async () => {
+  const world = await CopyWorld.with();
+  world.connect('n2', { runtimes: ['node'] });
+  await world.pass(5);
+  expect([world.status().holders, world.copies()]).toEqual([['n3'], ['n3']]);
+});
+
 test('a volume without a holder has a warning', async () => {
   const world = await CopyWorld.with({ volumes: [{ name: 'data', copies: 0 }] });
   expect(world.status().warnings).toBeUndefined();

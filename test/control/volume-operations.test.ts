@@ -198,6 +198,31 @@ test.each(steps.flatMap((step) => Object.keys(failures).map((error) => ({ step, 
   },
 );
 
+test.each([false, true])(
+  'a waiting service does not get the capacity that a move has freed, until the commit (together: %s)',
+  async (together) => {
+    const resources = { cpu: 3 };
+    const world = await OperationWorld.with({ db: { ...mounting('data'), resources } }, { together });
+    world.connect('n1', { labels: { disk: 'ssd' } });
+    await world.deploy(
+      { resources: { cpu: 3, memory: 0 }, placement: { labels: { disk: 'ssd' }, strategy: 'spread' } },
+      'rival',
+    );
+    await world.move();
+    await reach(world, 'finishing');
+    await world.pass(2);
+    world.report({ error: 'no space left' });
+    await world.settle();
+    expect(world.where()).toEqual(['db@n1']);
+
+    await world.move();
+    await reach(world, 'finishing');
+    await world.complete();
+    await world.settle();
+    expect(world.where()).toEqual(['db@n2', 'rival@n1']);
+  },
+);
+
 test('a target that cannot fetch the image ends the move before anything stops', async () => {
   const world = await OperationWorld.with();
   const before = world.rows();

@@ -10,10 +10,11 @@ import { mountsVolume } from '../../model/services/volumes.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { Failover } from '../../model/volumes/copy-commands.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
-import { isAlive, obstacleOnNode } from '../../model/volumes/operations.ts';
+import { isAlive, obstacleOnNode, usersOf } from '../../model/volumes/operations.ts';
 import { askToStop } from '../../server/state/apply/assignment.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
+import { letResume } from '../../server/state/apply/maintenance.ts';
 import { type CommandOf, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
@@ -96,6 +97,7 @@ function failOver(
     const age = secondsText(secondsSince(time, overlay.timeMs));
     const message = `it failed over${from} to ${to} ${cause}: the copy is ${age} old, and writes after ${time} are lost${extent}`;
     report(overlay, volume, { type: 'Warning', reason, message });
+    letResume(overlay, to, usersOf([volume], overlay));
   }
   return undefined;
 }

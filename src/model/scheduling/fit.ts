@@ -266,6 +266,8 @@ export function misfit(
 
 /** Filters whose verdict depends on replicas of the service itself: only nodes with such replicas can fail. */
 export const ownFilters: readonly FitFilter[] = [isApart];
+/** Filters that hold whether or not the node takes replicas now. */
+export const lastingFilters = fitFilters.filter((filter) => filter !== isReady && filter !== takesReplicas);
 export const commonFilters = fitFilters.filter((filter) => !ownFilters.includes(filter));
 
 /**

@@ -62,8 +62,9 @@ export const holdersOf = ({ volumes }: Pick<VolumeGroup, 'volumes'>): readonly s
 /** The members of an app, or one service or job. */
 type Tie = readonly Service[];
 
+const mayTie = ({ spec }: Service | Job): boolean => (spec.volumes ?? spec.app) !== undefined;
+
 function tiesByVolume(source: GroupSource): ReadonlyMap<string, readonly Tie[]> {
-  const mayTie = ({ spec }: Service | Job): boolean => (spec.volumes ?? spec.app) !== undefined;
   const users = [
     ...[...source.services()].filter(mayTie),
     ...[...source.jobs()].filter(mayTie).map(asService),

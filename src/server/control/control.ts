@@ -28,7 +28,7 @@ import { asService, jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
-import { suspendingVolume, usersOf } from '../../model/volumes/operations.ts';
+import { usersOf } from '../../model/volumes/operations.ts';
 import { same } from '../state/same.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { appOfKey, keyOfApp, reconcileApp } from './app-reconciler.ts';
@@ -43,6 +43,7 @@ import { Standings } from './scheduler/standings.ts';
 import { isAvailable } from './services/dependencies.ts';
 import { reconcileService, type ServicePlan } from './services/service-reconciler.ts';
 import { rowsOf } from './volumes/operation-rows.ts';
+import { planOfSuspended } from './volumes/suspension.ts';
 
 export interface ControlOptions {
   readonly view: View;
@@ -412,10 +413,8 @@ export class Control {
   #reconcile(run: Run, name: string, pass: SchedulingPass): ServicePlan {
     const { view, nowMs } = this.#options;
     const app = appOfKey(name);
-    const service = app === undefined ? view.services.get(name) : view.membersOf(app)[0];
-    // K12. The users of a volume that has no data yet report what they wait for (dependencies.ts).
-    if (service !== undefined && suspendingVolume(service, rowsOf(view))?.status.phase === 'ready')
-      return { commands: [], unplaced: false };
+    const suspended = planOfSuspended(name, view); // K12
+    if (suspended !== undefined) return suspended;
     if (app !== undefined) return reconcileApp(app, withJobs(view), pass);
     const job = jobNameOf(name);
     if (job !== undefined) return run.jobs.reconcile(job, pass, nowMs());

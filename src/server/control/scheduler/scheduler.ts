@@ -25,7 +25,7 @@
 // D11. A bound replica goes only to the node that has its data; a released one goes there if it fits
 //      (src/model/services/binding.ts). A new volume counts as being on the node of its first replica in this pass.
 // D12. A replica of an app goes only to the node of the app (app-placement.ts). The capacity that an app still needs there is
-//      given only to a higher priority.
+//      given only to a higher priority. So is that of a service that an operation of its volume has stopped.
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import {
@@ -431,10 +431,9 @@ export class SchedulingPass {
   #unclaimed(service: Service, node: string, free: FreeCapacity): FreeCapacity {
     const { claims } = this.#options;
     if (claims === undefined || claims.size === 0) return free;
-    return this.#claimsAgainst(node, { app: service.spec.app, priority: priorityOf(service) }).reduce(
-      (left, claim) => freeWith(left, claim.service),
-      free,
-    );
+    return this.#claimsAgainst(node, { app: service.spec.app, priority: priorityOf(service) })
+      .filter((claim) => claim.service.metadata.name !== service.metadata.name)
+      .reduce((left, claim) => freeWith(left, claim.service), free);
   }
 
   /** D8, D12. */

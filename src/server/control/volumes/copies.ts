@@ -2,7 +2,7 @@
 
 import type { Fenced } from '../../../model/command.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
-import { freeCapacityOf, misfit } from '../../../model/scheduling/fit.ts';
+import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
 import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
 import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
@@ -45,12 +45,12 @@ export function downSinceMs(node: string, view: View): number | undefined {
   return status?.state === 'down' && ready !== undefined ? Date.parse(ready.lastTransitionTime) : undefined;
 }
 
-/** Whether the node meets the requirements of each user. What runs there now does not count, because that changes. */
+/** Whether the node meets the requirements of each user. Its state, a cordon and what runs there do not count, because they change. */
 export function canRun({ users }: VolumeGroup, name: string, view: View): boolean {
   const node = view.nodes.get(name);
   if (node === undefined) return false;
   const free = freeCapacityOf(node, []);
-  return users.every((user) => misfit(user, node, free) === undefined);
+  return users.every((user) => misfit(user, node, free, lastingFilters) === undefined);
 }
 
 /** Whether the owner is connected, and has each volume in its current epoch. */

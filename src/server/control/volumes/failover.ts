@@ -1,9 +1,11 @@
 // Decides whether, and to which copy, a group fails over.
 // A1. The target has a whole copy of every volume of the group, so nothing starts empty.
-// A2. No choice is made while a holder that is not down has yet to report: it may have the newest copy.
+// A2. No choice is made while a holder that is not down has yet to report, or has lost contact: it may have the newest copy.
 // A3. An automatic failover needs the acknowledged fence, and a silence that this leader has measured itself and that outlasts the
 //     owner's lease (agent/replicas/lease.ts).
 // A4. Without a user's consent, the copy must show one moment for all volumes, and must not be from before a restore or an import.
+// A5. Only a user may choose another copy than the newest, because the new owner overwrites the others. A cordon or a drain is no
+//     obstacle: the users start there all the same, and the drain then moves them without loss.
 
 import { limits } from '../../../lib/limits.ts';
 import type { Volume } from '../../../model/objects.ts';
@@ -32,7 +34,7 @@ export type Choice<Chosen> =
 
 const refusal = (reason: string): Choice<never> & { kind: 'refused' } => ({ kind: 'refused', reason });
 
-/** A1. The newest first; among equals, those that can run the users. */
+/** A1. The newest first; among equals, those that can run the users, and then those that are not cordoned. */
 export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly Candidate[] {
   const { view, states } = facts;
   const uids = group.volumes.map((volume) => survivorsOf(volume, facts)[0]?.uid ?? volume.metadata.uid);
@@ -46,8 +48,15 @@ export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly C
     const isWhole = time !== undefined && volumes.length === group.volumes.length;
     return isWhole && view.nodes.get(to)?.status.state === 'ready' ? [{ to, volumes, time }] : [];
   });
-  const fits = ({ to }: Candidate): number => Number(canRun(group, to, view));
-  return candidates.sort((a, b) => newerFirst(a, b) || fits(b) - fits(a) || (a.to < b.to ? -1 : 1));
+  const fitness = ({ to }: Candidate): number =>
+    2 * Number(canRun(group, to, view)) + Number(view.nodes.get(to)?.spec.schedulable !== false);
+  return candidates.sort(
+    (a, b) =>
+      newerFirst(a, b) ||
+      fitness(b) - fitness(a) ||
+      Date.parse(b.time) - Date.parse(a.time) ||
+      (a.to < b.to ? -1 : 1),
+  );
 }
 
 const newerFirst = (a: Candidate, b: Candidate): number =>
@@ -78,8 +87,10 @@ export const isOwnerOutdated = ({ volumes }: VolumeGroup, facts: VolumeFacts): b
 
 /** A2. */
 function unreported(group: VolumeGroup, facts: VolumeFacts): Choice<never> | undefined {
-  const holders = holdersOf(group);
-  const node = unreportedNodes(facts).find((one) => holders.includes(one));
+  const waiting = unreportedNodes(facts);
+  const node = holdersOf(group).find(
+    (one) => waiting.includes(one) || facts.view.nodes.get(one)?.status.state === 'unknown',
+  );
   return node === undefined
     ? undefined
     : { kind: 'unreported', reason: `${node} has not reported its copy yet` };
@@ -137,13 +148,12 @@ export function chooseAutomatically(
   if (obstacle !== undefined) return refusal(obstacle);
   const waiting = unreported(group, facts);
   if (waiting !== undefined) return waiting;
-  const whole = candidatesOf(group, facts).filter((one) => one.to !== group.node);
-  if (whole.length === 0) return refusal(whyNoCopy(group));
-  const current = whole.filter((one) => !needsConsent(group, one)); // A4
-  if (current.length === 0)
-    return refusal('its copies are from before its data was replaced, or from different times');
-  const candidate = current.find(({ to }) => canRun(group, to, facts.view));
-  if (candidate === undefined) return refusal('no node with a copy can run its services');
+  const candidate = candidatesOf(group, facts).find((one) => one.to !== group.node); // A5
+  if (candidate === undefined) return refusal(whyNoCopy(group));
+  if (needsConsent(group, candidate))
+    return refusal('its newest copy is from before its data was replaced, or from different times'); // A4
+  if (!canRun(group, candidate.to, facts.view))
+    return refusal(`${candidate.to}, which has the newest copy, cannot run its services`);
   const lostSeconds = secondsSince(candidate.time, lastSignMs);
   const { maxAgeSeconds = 0 } = automaticFailoverOf(group.volumes) ?? {};
   if (lostSeconds <= maxAgeSeconds) return { kind: 'chosen', candidate, lostSeconds };

@@ -1,6 +1,7 @@
 // Chooses the nodes that keep the copies of each group.
 // H1. A holder stays while it is fit: a better node is no reason to copy everything again.
-// H2. One that is drained, long down or full stays until each of its successors has a current copy.
+// H2. One that is drained, long down or full, or cannot run the users although another node can, stays until each of its successors
+//     has a current copy.
 // H3. Nothing changes while the owner is not up, because no new copy can be made then.
 
 import type { Node } from '../../../model/objects.ts';
@@ -55,8 +56,10 @@ export class HolderPass {
     const present = holdersOf(group).filter(
       (node) => node !== group.node && view.nodes.get(node) !== undefined,
     );
+    const fits = (node: string): boolean => canRun(group, node, view);
+    const isOutranked = (node: string): boolean => !fits(node) && this.#ranked(group, owner, []).some(fits);
     const staying = present
-      .filter((node) => this.#mayStay(group, node)) // H1
+      .filter((node) => this.#mayStay(group, node) && !isOutranked(node)) // H1
       .toSorted((a, b) => Number(hasCopy(b)) - Number(hasCopy(a)))
       .slice(0, wanted);
     const added =

@@ -56,15 +56,15 @@ export function copiesOf(volume: Volume, facts: VolumeFacts): Copies {
   const uid = survivorsOf(volume, facts)[0]?.uid ?? volume.metadata.uid;
   const isOwnersData = (node: string): boolean =>
     node === volume.status.node && !isOwnerOutdated(groupIn(facts.view, volume), facts);
-  return [...facts.states.last]
-    .flatMap(([node, state]) => {
-      const generation = copyIn(state, { uid });
-      return generation === undefined || isOwnersData(node) ? [] : { node, ...generation };
-    })
-    .sort(
-      (a, b) =>
-        compareGenerations(b, a) || Date.parse(b.time) - Date.parse(a.time) || (a.node < b.node ? -1 : 1),
-    );
+  const copies: Copies = [];
+  for (const [node, state] of facts.states.last) {
+    const generation = copyIn(state, { uid });
+    if (generation !== undefined && !isOwnersData(node)) copies.push({ node, ...generation });
+  }
+  return copies.sort(
+    (a, b) =>
+      compareGenerations(b, a) || Date.parse(b.time) - Date.parse(a.time) || (a.node < b.node ? -1 : 1),
+  );
 }
 
 function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonly string[] {

@@ -5,7 +5,8 @@
 // M3. An evicted replica that runs at most once keeps its slot, so that it does not run a second time.
 // M4. An agent may report a replica as stopped before the leader learns of the shutdown. Its program did not
 //     exit by itself, so it moves.
-// M5. Services that an operation of their volume has stopped start again on a cordoned node, until the deadline of its drain.
+// M5. Services that an operation or a failover of their volume has stopped start again on a cordoned node, until the deadline of its
+//     drain.
 
 import type { CommandResult } from '../../../model/command.ts';
 import type { Node, Service } from '../../../model/objects.ts';
