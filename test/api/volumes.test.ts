@@ -74,6 +74,7 @@ test('a failover is refused until the node is down and the holders have reported
   world.newTerm();
   await ask(failover, '503 BUSY');
   await world.pass(1);
+  expect(world.status().outage).toBe('its node n1 is down');
   await ask(failover, '409 CONFLICT', { body: { to: 'n3' } });
   const request = { body: { generation: { epoch: 1, number: 1 } }, headers: { 'idempotency-key': 'once' } };
   for (const _attempt of [1, 2])

@@ -1,7 +1,7 @@
 // Objects as the API answers them, for tests of what people see.
 
 import type { Metadata } from '../../src/model/metadata.ts';
-import type { Assignment, Node, Service, Setting, Workload } from '../../src/model/objects.ts';
+import type { Assignment, Node, Service, Setting, Volume, Workload } from '../../src/model/objects.ts';
 
 const metadata = (name: string): Metadata => ({
   name,
@@ -67,6 +67,13 @@ export const assignment = (id: string, reason?: string): Assignment => ({
     restarts: 5,
     ...(reason === undefined ? {} : { reason }),
   },
+});
+
+export const volume = (name: string, status: Partial<Volume['status']> = {}): Volume => ({
+  kind: 'Volume',
+  metadata: metadata(name),
+  spec: {},
+  status: { phase: 'ready', node: 'pi-1', epoch: 1, usedBy: ['shop'], ...status },
 });
 
 export const setting = (name: string, data: string): Setting => ({

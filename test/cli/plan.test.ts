@@ -35,6 +35,21 @@ test('a replica without room is named with the reason, and the exit code is 1', 
   ]);
 });
 
+test.each([
+  ['failsOver', 0, ''],
+  ['losesCopy', 0, ''],
+  ['waits', 1, ', and 1 volume would be unavailable'],
+  ['lost', 1, ', and 1 volume would be unavailable'],
+])('a volume with the outcome %s is listed, and the exit code is %i', async (outcome, exitCode, verdict) => {
+  const body = { placement: [], volumes: [{ name: 'db', outcome, text: 'has this fate' }] };
+  const api = await FakeApi.start({ 'GET /api/nodes/pi-2/loss': { body } });
+  apis.push(api);
+  expect(await orion(['plan', '--lose', 'pi-2', '--peers', api.url])).toMatchObject({
+    exitCode,
+    stdout: `volume/db has this fate\nwithout pi-2, every replica has a node${verdict}\n`,
+  });
+});
+
 test('programs get the answer as JSON or as names', async () => {
   const { exitCode, stdout } = await losing([housed, homeless], '-o', 'json');
   expect([exitCode, JSON.parse(stdout)]).toEqual([1, { placement: [housed, homeless] }]);

@@ -30,15 +30,21 @@ export async function orion(
   {
     input = '',
     isTerminal = false,
+    isInputTerminal = false,
     columns,
-  }: { readonly input?: string | Uint8Array; readonly isTerminal?: boolean; readonly columns?: number } = {},
+  }: {
+    readonly isInputTerminal?: boolean;
+    readonly input?: string | Uint8Array;
+    readonly isTerminal?: boolean;
+    readonly columns?: number;
+  } = {},
 ): Promise<Outcome> {
   const stdout = new Collector(isTerminal, columns);
   const stderr = new Collector(isTerminal, columns);
   const exitCode = await run(args, {
     ...Cli.defaultContext,
     env,
-    stdin: Readable.from([input]),
+    stdin: Object.assign(Readable.from([input]), { isTTY: isInputTerminal }),
     stdout,
     stderr,
     programs: { ...noPrograms, ...programs },

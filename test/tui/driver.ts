@@ -2,6 +2,7 @@
 
 import type { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
+import type { LossResponse } from '../../src/protocol/api/api.ts';
 import type { PlannedMove } from '../../src/protocol/api/rebalance.ts';
 import type { Canvas } from '../../src/views/model/canvas.ts';
 import { emptyMemory } from '../../src/views/model/memory.ts';
@@ -24,6 +25,8 @@ export class Driver {
   readonly effects: Effect[] = [];
   /** What the leader would move now. */
   moves: readonly PlannedMove[] = demoMoves;
+  /** What the loss of any node would mean. */
+  loss: LossResponse = { placement: demoPlacement };
   readonly #model: Model;
   #elapsedMs = 0;
 
@@ -56,7 +59,7 @@ export class Driver {
       if (effect.kind === 'revisions')
         this.take({ kind: 'revisions', service: effect.service, items: demoRevisions });
       if (effect.kind === 'loss')
-        this.take({ kind: 'loss', node: effect.node, response: { value: demoPlacement } });
+        this.take({ kind: 'loss', node: effect.node, response: { value: this.loss } });
       if (effect.kind === 'usage') this.#deliverUsage(effect.query);
       if (effect.kind === 'moves') this.take({ kind: 'moves', response: { value: this.moves } });
     }
@@ -120,7 +123,12 @@ export function requestsOf(effects: readonly Effect[]): readonly (readonly unkno
       calls.push([method, ...args]);
       return new Promise(() => undefined);
     };
-  const client = new Proxy({}, { get: (_, method) => record(method) }) as OrionClient;
+  const volume = (name: string): object =>
+    new Proxy({}, { get: (_, method) => record(`volume/${name} ${String(method)}`) });
+  const client = new Proxy(
+    {},
+    { get: (_, method) => (method === 'volume' ? volume : record(method)) },
+  ) as OrionClient;
   for (const effect of effects) if (effect.kind === 'write') void effect.write.send(client);
   return calls;
 }

@@ -9,6 +9,7 @@ import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { views } from '../../tui/model/views.ts';
 import { demoJobs } from './demo-jobs.ts';
+import { addVolumes } from './demo-volumes.ts';
 import { metadata, node } from './demo.ts';
 import { Driver } from './driver.ts';
 
@@ -79,6 +80,17 @@ const withJobs = (name: string, command: string, ...keys: readonly string[]): Sc
   },
 });
 
+const withVolumes = (name: string, command: string, keys = '', options = {}): Screen => ({
+  name,
+  options,
+  keys: '',
+  after: (driver) => {
+    addVolumes(driver);
+    driver.type(command);
+    driver.press(...keys.split(' ').filter((key) => key !== ''));
+  },
+});
+
 const screens: readonly Screen[] = [
   // Each view
   { name: 'pulse', keys: '0' },
@@ -99,6 +111,10 @@ const screens: readonly Screen[] = [
   withJobs('describe-job', ':describe sync'),
   withJobs('describe-run', ':jobs', 'enter', 'enter'),
   withJobs('why-job', ':jobs', 'w'),
+  withVolumes('volumes', ':volumes'),
+  withVolumes('wide-volumes', ':volumes', '', wide),
+  withVolumes('describe-volume', ':volumes', 'd'),
+  withVolumes('failover', ':volumes', 'G F'),
   { name: 'help', keys: '?' },
   { name: 'describe', keys: '2 down down down down d' },
   { name: 'yaml', keys: '7 y' },

@@ -59,7 +59,7 @@ export function Top(about: Partial<About>): VNode {
 }
 
 export function Plan({ subject }: About): VNode {
-  const response = useResponse(async () => (await client.planLoss(subject.name)).placement);
+  const response = useResponse(() => client.planLoss(subject.name));
   store.world.plans.losses.set(subject.name, response);
   return <List view={planView} label={`Placement without ${subject.name}`} subject={subject} />;
 }

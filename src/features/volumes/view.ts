@@ -20,7 +20,16 @@ const methods: Readonly<Record<CopyMethod, string>> = {
   pause: 'by reading the changed files',
 };
 
-const toneOf = ({ status }: Volume): Tone | undefined => (status.phase === 'ready' ? 'good' : undefined);
+const operationStates = { move: 'moving', restore: 'restoring', import: 'importing' } as const;
+
+function stateOf({ status: { phase, operation, outage } }: Volume): string {
+  if (operation !== undefined) return operationStates[operation.kind];
+  return outage === undefined ? phase : 'unavailable';
+}
+
+const tones: Readonly<Record<string, Tone>> = { ready: 'good', unavailable: 'bad' };
+
+const toneOf = (volume: Volume): Tone | undefined => tones[stateOf(volume)];
 
 const sizeOf = ({ status }: Volume): string =>
   status.sizeBytes === undefined ? '' : bytesOf(status.sizeBytes);
@@ -52,14 +61,13 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
   );
   const never = spec.backup === undefined ? '' : 'never';
   return [
-    { title: 'Phase', value: status.phase },
     { title: 'Activity', value: activityText(volume) },
     { title: 'Warnings', value: warnings.join('\n'), tone: 'warn' },
     { title: 'Failed', value: failures.join('\n'), tone: 'warn' },
     { title: 'Node', value: node ?? 'none yet: it gets that of the first replica that mounts it' },
     { title: 'Size', value: sizeOf(volume) },
     { title: 'Used by', value: status.usedBy.join(', ') || 'nothing' },
-    ...copyFacts(volume, when),
+    ...copyFacts(volume, nowMs),
     { title: 'Failover', value: failoverText(volume) },
     { title: 'Backup to', value: spec.backup?.to ?? 'nowhere' },
     { title: 'Last backup', value: backup ? `${when(backup.time)}, ${bytesOf(backup.sizeBytes)}` : never },
@@ -69,12 +77,12 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
   ];
 }
 
-function copyFacts({ spec, status }: Volume, when: (time: string) => string): readonly Fact[] {
+function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {
   const { copies, holders = [], pause, bytesPerDay } = status;
   const policy = policyOf(spec);
   const lacking = holders.filter((holder) => copies?.every(({ node }) => node !== holder));
   const lines = [
-    ...(copies ?? []).map(({ node, time }) => `${node}: ${when(time)}`),
+    ...(copies ?? []).map(({ node, time }) => `${node}: ${ageOf(time, nowMs)} old (${time})`),
     ...lacking.map((holder) => `${holder}: none yet`),
   ];
   const rate = bytesPerDay === undefined ? '' : `; writes ${bytesOf(bytesPerDay)} a day to each`;
@@ -86,7 +94,9 @@ function copyFacts({ spec, status }: Volume, when: (time: string) => string): re
     { title: 'Copies', value: copies === undefined ? '' : lines.join('\n') || 'none' },
     {
       title: 'Last pause',
-      value: pause ? `${duration(pause.milliseconds)} at ${when(pause.time)}, ${methods[pause.method]}` : '',
+      value: pause
+        ? `${duration(pause.milliseconds)}, to copy ${methods[pause.method]} ${ageOf(pause.time, nowMs)} ago`
+        : '',
     },
   ];
 }
@@ -98,11 +108,10 @@ function failoverText({ spec, status }: Volume): string {
   return `automatic after ${failover.afterSeconds}s, losing at most ${failover.maxAgeSeconds}s${waiting}`;
 }
 
-function outage({ metadata, status: { node, usedBy } }: Volume, world: World): Trouble | undefined {
-  if (node === undefined || usedBy.length === 0) return undefined;
-  const state = world.nodes.get(node)?.status.state ?? 'gone';
-  if (state === 'down' || state === 'gone')
-    return { tone: 'bad', state: [span('unavailable', 'bad')], why: `its node ${node} is ${state}` };
+function unavailability({ metadata, status }: Volume, world: World): Trouble | undefined {
+  const { node = '', outage, warnings = [] } = status;
+  if (outage !== undefined)
+    return { tone: 'bad', state: [span('unavailable', 'bad')], why: warnings[0] ?? outage };
   const failed = world
     .assignmentsOfNode(node)
     .find(
@@ -127,10 +136,15 @@ export const volumeView: KindView<Volume> = {
   empty: 'no volumes: "mounts: [{ volume: NAME }]" in a service creates one',
   columns: [
     nameColumn,
-    { title: 'PHASE', cell: ({ status }) => status.phase, tone: toneOf },
+    { title: 'STATE', cell: stateOf, tone: toneOf },
     { title: 'NODE', cell: ({ status }) => status.node ?? '' },
     { title: 'SIZE', cell: sizeOf, ui: { align: 'right', sort: ({ status }) => status.sizeBytes ?? -1 } },
-    { title: 'COPIES', cell: (one, { nowMs }) => copiesOf(one, nowMs), tone: (one) => risk(one)?.tone },
+    {
+      title: 'COPIES',
+      cell: (one, { nowMs }) => copiesOf(one, nowMs),
+      tone: (one) => risk(one)?.tone,
+      ui: { rigid: true },
+    },
     {
       title: 'PAUSE',
       cell: ({ status: { pause } }) => (pause ? `${Math.round(pause.milliseconds)}ms` : ''),
@@ -154,8 +168,8 @@ export const volumeView: KindView<Volume> = {
       isCut: true,
     },
   ],
-  state: (one) => span(one.status.phase, toneOf(one)),
+  state: (one) => span(stateOf(one), toneOf(one)),
   facts: (one, { nowMs }) => facts(one, nowMs),
   actions: volumeActions,
-  problem: (one, world) => outage(one, world) ?? risk(one),
+  problem: (one, world) => unavailability(one, world) ?? risk(one),
 };

@@ -1,8 +1,10 @@
 // Describes the work on a volume and the effect of a failover, for the CLI and both UIs.
 
-import type { Volume } from '../../model/objects.ts';
+import type { Node, Volume } from '../../model/objects.ts';
+import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { Progress, VolumeOperation, VolumeTask } from '../../model/volumes/status-schema.ts';
-import { ageOf, bytesOf } from '../text.ts';
+import type { PlannedVolume } from '../../protocol/api/dry-run.ts';
+import { bytesOf } from '../text.ts';
 
 type Copy = NonNullable<Volume['status']['copies']>[number];
 
@@ -44,27 +46,53 @@ export function activityText({ status }: Volume, steps?: number): string {
   return [tasks.map(({ kind }) => taskVerbs[kind]).join(', '), detail].filter(Boolean).join(': ');
 }
 
-/** The copy that a failover to `to` would use; by default the newest. A string says why there is no failover. */
-export function failoverCopy({ metadata, status }: Volume, isUp: boolean, to?: string): Copy | string {
-  const { name } = metadata;
-  const { node, copies } = status;
-  if (node === undefined) return `volume/${name} has no data yet`;
-  if (isUp) return `${node} is not down: move volume/${name} instead, which loses nothing`;
-  if (copies === undefined) return `the copies of volume/${name} are not known yet: try again`;
-  if (copies.length === 0) return `volume/${name} has no copy: wait for ${node}, or restore a backup`;
+/** Whether its services would wait for a user after the loss. */
+export const isUnavailable = ({ outcome }: PlannedVolume): boolean =>
+  outcome === 'waits' || outcome === 'lost';
+
+/**
+ * The copy that a failover to `to` would use; by default the newest on a node that is up. A string says why there is no failover.
+ * `nodeOf` returns undefined for a deleted node.
+ */
+export function failoverCopy(
+  { metadata, status }: Volume,
+  nodeOf: (name: string) => Node | undefined,
+  to?: string,
+): Copy | string {
+  const volume = `volume/${metadata.name}`;
+  const { node, outage, copies } = status;
+  const isUp = (name: string): boolean => nodeOf(name)?.status.state === 'ready';
+  if (outage === undefined) {
+    if (node === undefined || status.phase !== 'ready') return `${volume} has no data yet`;
+    return isUp(node)
+      ? `${node} is up: \`orion volume move ${metadata.name} NODE\` loses nothing`
+      : `${node} is not known to be down yet: try again in a few seconds`;
+  }
+  const usable = (copies ?? []).filter((copy) => isUp(copy.node));
+  if (usable.length === 0)
+    return `${volume} has no copy on a node that is up: bring a node with its data back, or restore a backup`;
   return (
-    copies.find((copy) => copy.node === (to ?? copy.node)) ??
-    `${to} has no copy of volume/${name}: choose ${copies.map((copy) => copy.node).join(' or ')}`
+    usable.find((copy) => copy.node === (to ?? copy.node)) ??
+    `${to} is not up, or has no copy of ${volume}: choose ${usable.map((copy) => copy.node).join(' or ')}`
   );
 }
 
 /** The sentences that a user confirms. */
-export function failoverWarning({ metadata, status }: Volume, copy: Copy, nowMs: number): readonly string[] {
-  const { node, usedBy } = status;
+export function failoverWarning(
+  { metadata, status: { node, usedBy } }: Volume,
+  copy: Copy,
+  { nodeOf, nowMs }: { readonly nodeOf: (name: string) => Node | undefined; readonly nowMs: number },
+): readonly string[] {
+  const isAway = node !== undefined && nodeOf(node)?.status.state !== 'ready';
   return [
-    `volume/${metadata.name} continues on ${copy.node}, from a copy that is ${ageOf(copy.time, nowMs)} old (${copy.time}).`,
-    ...(usedBy.length === 0 ? [] : [`The same applies to all other volumes of ${usedBy.join(', ')}.`]),
-    `Later writes are lost. If ${node} returns, it sets its data aside.`,
-    `If ${node} is only cut off, or boots without a leader, it may still write to its own directory.`,
+    `volume/${metadata.name} continues on ${copy.node}, from a copy that is ${secondsText(secondsSince(copy.time, nowMs))} old.`,
+    `Writes after ${copy.time} are lost.`,
+    ...(usedBy.length === 0 ? [] : [`Other volumes of ${usedBy.join(', ')} fail over with it.`]),
+    ...(isAway
+      ? [
+          `If ${node} is only cut off, or boots without a leader, it may still write to its own directory.`,
+          'When it is connected again, it sets that directory aside.',
+        ]
+      : []),
   ];
 }

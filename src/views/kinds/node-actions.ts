@@ -2,9 +2,11 @@
 
 import { parseDuration } from '../../lib/duration.ts';
 import { messageOf } from '../../lib/errors.ts';
-import type { Assignment, Node } from '../../model/objects.ts';
+import type { Assignment, Node, Volume } from '../../model/objects.ts';
+import { activeBindings } from '../../model/services/binding.ts';
 import { isReserving } from '../../model/services/replica.ts';
 import { parseLabelChanges } from '../explain/label-changes.ts';
+import { volumesOf } from '../explain/why-volumes.ts';
 import { go, type Outcome, say, type Text } from '../model/outcome.ts';
 import { lossText, movesText } from '../model/plans.ts';
 import { deleteAction, send, write } from '../model/questions.ts';
@@ -97,7 +99,7 @@ export function drain(world: World, nodes: readonly string[], time?: string): Ou
     return say(messageOf(error));
   }
   const lines = [
-    ...nodes.map((name) => drainLine(world, name)),
+    ...nodes.flatMap((name) => [drainLine(world, name), ...volumeLines(world, name)]),
     ...(time === undefined
       ? []
       : [{ text: `Replicas that are left after ${time} will be stopped.`, tone: 'bad' as const }]),
@@ -116,7 +118,10 @@ export function drain(world: World, nodes: readonly string[], time?: string): Ou
   if (node === undefined || nodes.length > 1) return { kind: 'ask', question };
   return {
     kind: 'ask',
-    question: { ...question, planned: ({ losses }) => ({ lines: lossText(losses.get(node)), writes: [] }) },
+    question: {
+      ...question,
+      planned: ({ losses }) => ({ lines: lossText(losses.get(node), carriedFrom(world, node)), writes: [] }),
+    },
     effects: [{ kind: 'loss', node }],
   };
 }
@@ -131,6 +136,31 @@ function drainLine(world: World, name: string): Text {
     text: `node/${name}: ${moving} will move${rest}; it stays cordoned`,
     tone: 'plain',
   };
+}
+
+const volumesOn = (world: World, node: string): readonly Volume[] =>
+  [...world.objects.Volume.values()].filter(({ status }) => status.node === node);
+
+function volumeLines(world: World, node: string): readonly Text[] {
+  const { length } = volumesOn(world, node);
+  if (length === 0) return [];
+  return [
+    {
+      text: `${plural(length, 'volume')} will move without loss, which restarts ${length === 1 ? 'its' : 'their'} services`,
+      tone: 'warn',
+    },
+  ];
+}
+
+/** The services that leave `node` with their volumes, or with those of their app. */
+function carriedFrom(world: World, node: string): ReadonlySet<string> {
+  const services = [...world.services.values()];
+  const volumes = volumesOn(world, node);
+  const carried = services.filter(
+    (one) =>
+      activeBindings(one).length === 0 && volumes.length > 0 && volumesOf(one, services, volumes).length > 0,
+  );
+  return new Set(carried.map(({ metadata }) => metadata.name));
 }
 
 /** Shows the planned moves for confirmation. During a rebalance, stops it. */

@@ -1,6 +1,6 @@
 // The actions on volumes. A row shows the progress of their work, and a message its result.
 
-import type { Volume } from '../../model/objects.ts';
+import type { Node, Volume } from '../../model/objects.ts';
 import { failoverCopy, failoverWarning } from '../explain/volume-text.ts';
 import type { Write } from '../model/messages.ts';
 import { type Outcome, say } from '../model/outcome.ts';
@@ -8,11 +8,10 @@ import { ask, deleteAction, line, send, write } from '../model/questions.ts';
 import type { World } from '../model/world.ts';
 import type { KindAction, Names } from './kind-view.ts';
 
-const isUp = ({ status }: Volume, world: World): boolean =>
-  world.nodes.get(status.node ?? '')?.status.state === 'ready';
+const isStranded = ({ status }: Volume): boolean => status.outage !== undefined;
 
-const isStranded = (volume: Volume, world: World): boolean =>
-  volume.status.phase === 'ready' && !isUp(volume, world);
+const isUp = (volume: Volume, world: World): boolean =>
+  !isStranded(volume) && world.nodes.get(volume.status.node ?? '')?.status.state === 'ready';
 
 const done = (): string => 'done';
 
@@ -54,10 +53,10 @@ export const volumeActions: readonly KindAction<Volume>[] = [
   {
     key: 'F',
     hint: 'failover',
-    description: 'continue from its newest copy while its node is down',
+    description: 'continue from its newest copy when its node or disk is lost',
     role: 'developer',
-    label: (one, world) => (isStranded(one, world) ? 'Fail over' : undefined),
-    urgentHint: (one, world) => (isStranded(one, world) ? 'failover' : undefined),
+    label: (one) => (isStranded(one) ? 'Fail over' : undefined),
+    urgentHint: (one) => (isStranded(one) ? 'failover' : undefined),
     run: onOne(failover),
   },
   deleteAction('Volume', () => 'its data and its copies are lost permanently'),
@@ -83,12 +82,13 @@ function move({ metadata: { name }, status }: Volume, world: World): Outcome {
 
 function failover(volume: Volume, world: World): Outcome {
   const { name } = volume.metadata;
-  const copy = failoverCopy(volume, isUp(volume, world));
+  const nodeOf = (node: string): Node | undefined => world.nodes.get(node);
+  const copy = failoverCopy(volume, nodeOf);
   if (typeof copy === 'string') return say(copy);
   const options = { to: copy.node, generation: copy };
   return ask(
     `Fail over volume/${name}`,
-    failoverWarning(volume, copy, world.volumesReadMs).map((text) => line(text)),
+    failoverWarning(volume, copy, { nodeOf, nowMs: world.volumesReadMs }).map((text) => line(text)),
     [
       write(
         `fail over volume/${name} to ${copy.node}`,

@@ -217,10 +217,10 @@ export class Feed {
   }
 
   loadLoss(node: string): void {
-    const deliver = (response: Fetched<LossResponse['placement']>): void =>
+    const deliver = (response: Fetched<LossResponse>): void =>
       this.#onInput({ kind: 'loss', node, response });
     this.#client.planLoss(node).then(
-      ({ placement }) => deliver({ value: placement }),
+      (value) => deliver({ value }),
       (error: unknown) => deliver({ error: failureText(error) }),
     );
   }

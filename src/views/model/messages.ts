@@ -42,7 +42,7 @@ export type Input =
   /** Without `error`, the stream is complete. */
   | { readonly kind: 'log.end'; readonly stream: number; readonly error: string | undefined }
   | { readonly kind: 'revisions'; readonly service: string; readonly items: readonly RevisionView[] }
-  | { readonly kind: 'loss'; readonly node: string; readonly response: Fetched<LossResponse['placement']> }
+  | { readonly kind: 'loss'; readonly node: string; readonly response: Fetched<LossResponse> }
   | { readonly kind: 'moves'; readonly response: Fetched<readonly PlannedMove[]> }
   /** All volumes, with their live status. */
   | { readonly kind: 'volumes'; readonly items: readonly Volume[] }

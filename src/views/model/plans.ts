@@ -7,24 +7,25 @@ import { Rebalance } from './rebalance.ts';
 import type { Fetched } from './response.ts';
 import { moveText, plural } from './wording.ts';
 
-type Placement = LossResponse['placement'];
-
 /** The most replicas or moves that a confirmation lists. */
 const listedMax = 8;
 
 export class Plans {
   /** By node. */
-  readonly losses = new Map<string, Fetched<Placement>>();
+  readonly losses = new Map<string, Fetched<LossResponse>>();
   moves: Fetched<readonly PlannedMove[]>;
   readonly rebalance = new Rebalance();
 }
 
-/** `1 replica fits no other node`, and for each why. */
-export function lossText(response: Fetched<Placement>): readonly Text[] {
+/** `1 replica fits no other node`, and for each why. `carried`: services that the plan is wrong about, since they move with a volume. */
+export function lossText(response: Fetched<LossResponse>, carried: ReadonlySet<string>): readonly Text[] {
   if (response === undefined) return [{ text: 'planning their placement', tone: 'dim' }];
   if ('error' in response) return [{ text: `cannot plan their placement: ${response.error}`, tone: 'warn' }];
-  const unplaced = response.value.filter(({ node }) => node === null);
-  if (unplaced.length === 0) return [{ text: 'every replica that moves fits on another node', tone: 'good' }];
+  const unplaced = response.value.placement.filter(
+    ({ node, service }) => node === null && !carried.has(service),
+  );
+  const which = carried.size === 0 ? 'every replica' : 'every other replica';
+  if (unplaced.length === 0) return [{ text: `${which} that moves fits on another node`, tone: 'good' }];
   const lines = unplaced.map(
     ({ service, index, reason = 'no node fits' }) => `  ${service}/${index}: ${reason}`,
   );

@@ -1,8 +1,8 @@
-// Plan: where the replicas of a node would go without it. Those that fit nowhere come first.
+// Plan: where the replicas and volumes of a node would go without it. Those that fit nowhere come first.
 
-import type { PlannedReplica } from '../../protocol/api/dry-run.ts';
-import { span } from '../model/cells.ts';
-import type { Ref } from '../model/refs.ts';
+import type { PlannedReplica, PlannedVolume } from '../../protocol/api/dry-run.ts';
+import { span, type Span } from '../model/cells.ts';
+import { type Ref, refOf } from '../model/refs.ts';
 import { emptyText, valueOf } from '../model/response.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
@@ -12,38 +12,61 @@ export const planView: View = {
   title: 'Plan without',
   aliases: ['lose', 'without'],
   about: 'node',
-  description: 'where the replicas of a node would go without it, and which would fit nowhere',
+  description: 'where the replicas and volumes of a node would go without it',
   body: (context) => {
     const { world, subject } = context;
     const response = world.plans.losses.get(subject?.name ?? '');
-    const rows = rowsOf(columns, (valueOf(response) ?? []).toSorted(unplacedFirst), (one) => ({
-      key: `${one.service}/${one.index}`,
-      ref: refOfReplica(one, context),
-    }));
+    const { placement = [], volumes = [] } = valueOf(response) ?? {};
+    const effects = [
+      ...placement.map((one) => effectOnReplica(one, context)),
+      ...volumes.map(effectOnVolume),
+    ];
+    const rows = rowsOf(columns, effects.toSorted(worstFirst), ({ name, ref }) => ({ key: name, ref }));
     const empty = emptyText(response, 'none of its replicas would have to move');
     return { kind: 'table', columns, rows, empty };
   },
 };
 
-const unplacedFirst = (a: PlannedReplica, b: PlannedReplica): number =>
-  Number(a.node !== null) - Number(b.node !== null);
-
-/** Undefined if the replica no longer exists. */
-function refOfReplica({ service, index }: PlannedReplica, { world }: ViewContext): Ref | undefined {
-  const found = world.assignmentsOfService(service).find(({ spec }) => spec.index === index);
-  return found === undefined ? undefined : { kind: 'Assignment', name: found.metadata.name };
+interface Effect {
+  readonly name: string;
+  readonly outcome: Span;
+  readonly why: string;
+  /** Undefined if the object no longer exists. */
+  readonly ref: Ref | undefined;
 }
 
-const columns: readonly Column<PlannedReplica>[] = [
-  { title: 'REPLICA', cell: ({ service, index }) => `${service}/${index}`, max: 40 },
-  {
-    title: 'WOULD GO TO',
-    rigid: true,
-    cell: ({ node }) => [node === null ? span('nowhere', 'bad') : span(node, 'good')],
-  },
-  {
-    title: 'WHY',
-    cell: ({ node, reason, app }) =>
-      node === null ? (reason ?? 'no node fits') : app === undefined ? '' : `with the app ${app}`,
-  },
+const worstFirst = (a: Effect, b: Effect): number =>
+  Number(b.outcome.tone === 'bad') - Number(a.outcome.tone === 'bad');
+
+function effectOnReplica(
+  { service, index, node, reason, app }: PlannedReplica,
+  { world }: ViewContext,
+): Effect {
+  const found = world.assignmentsOfService(service).find(({ spec }) => spec.index === index);
+  return {
+    name: `${service}/${index}`,
+    outcome: node === null ? span('nowhere', 'bad') : span(node, 'good'),
+    why: node === null ? (reason ?? 'no node fits') : app === undefined ? '' : `with the app ${app}`,
+    ref: found && refOf(found),
+  };
+}
+
+const volumeOutcomes: Readonly<Record<PlannedVolume['outcome'], Span>> = {
+  failsOver: span('its copy', 'warn'),
+  waits: span('waits', 'bad'),
+  lost: span('nowhere', 'bad'),
+  losesCopy: span('stays', 'warn'),
+};
+
+const effectOnVolume = ({ name, outcome, text }: PlannedVolume): Effect => ({
+  name: `volume/${name}`,
+  outcome: volumeOutcomes[outcome],
+  why: text,
+  ref: { kind: 'Volume', name },
+});
+
+const columns: readonly Column<Effect>[] = [
+  { title: 'NAME', cell: ({ name }) => name, max: 40 },
+  { title: 'WOULD GO TO', rigid: true, cell: ({ outcome }) => [outcome] },
+  { title: 'WHY', cell: ({ why }) => why },
 ];

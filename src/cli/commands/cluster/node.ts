@@ -9,7 +9,9 @@ import { exitFailed, exitInterrupted } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
+import { LiveLines, progressSteps } from '../../output/live-lines.ts';
 import { followDrain } from './drain-follow.ts';
+import { LeavingVolumes } from './drain-volumes.ts';
 
 abstract class NodeCommand extends OutputCommand {
   name = Option.String({ name: 'NAME' });
@@ -58,7 +60,7 @@ export class NodeDrainCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Move the replicas of a node to other nodes.',
     details:
-      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Volumes move with the services that mount them. Replicas that are bound to the node by a host directory, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
+      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Volumes move without loss, and their services stop for the last copy. Replicas that are bound to the node by a host directory, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
     examples: [
       ['Before pi-2 is switched off', '$0 node drain pi-2 --wait'],
       ['Stop what is left after ten minutes', '$0 node drain pi-2 --deadline 10m --wait'],
@@ -81,8 +83,13 @@ export class NodeDrainCommand extends NodeCommand {
     const services = this.wait ? [] : (await client.listAll('services')).items;
     await this.report(client.drain(this.name, { deadlineSeconds }), `is being drained${more}`);
     if (!this.wait) return this.#listBound(services);
-    const say = (text: string): void => this.say(text);
-    const end = await interruptible(({ signal }) => followDrain(client, this.name, { signal, say }));
+    const { stderr } = this.context;
+    const lines = new LiveLines(stderr);
+    const say = (text: string): void => lines.note(text);
+    const volumes = new LeavingVolumes(client, { node: this.name, lines, steps: progressSteps(stderr) });
+    const end = await interruptible(({ signal }) =>
+      followDrain(client, this.name, { signal, say, volumes }).finally(() => volumes.close()),
+    );
     if (end === 'drained') return;
     this.exitCode = end === 'stopped' ? exitInterrupted : exitFailed;
     this.say(

@@ -13,7 +13,7 @@ export class DeleteCommand extends OutputCommand {
     category: 'Services',
     description: 'Delete a service, a job, a route, a setting, a volume, or a node that is down.',
     details:
-      'Deleting a volume destroys its data, and asks for confirmation. Deleting a service or job keeps its volumes.',
+      'Deleting a volume destroys its data and copies, but not its backups, and asks for confirmation. Deleting a service or job keeps its volumes.',
     examples: [
       ['Stop and delete a service', '$0 delete service hello'],
       ['The same, as KIND/NAME', '$0 delete service/hello'],
@@ -47,7 +47,7 @@ export class DeleteCommand extends OutputCommand {
     if (usedBy.length > 0) throw new OrionError('CONFLICT', volumeInUse(name, usedBy));
     await confirm(
       this.context,
-      `this permanently deletes the volume ${name}${node === undefined ? '' : ` and its data on ${node}`}`,
+      `this permanently deletes the volume ${name}${node === undefined ? '' : `, its data on ${node}, and its copies`}`,
     );
   }
 }

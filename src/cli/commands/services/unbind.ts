@@ -12,7 +12,7 @@ export class UnbindCommand extends OutputCommand {
     category: 'Services',
     description: 'Let a service or job leave the node that has its data.',
     details:
-      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data. Without --to, the replica stays while it fits on its node, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those. For a member of an app, it applies to the whole app.',
+      'A replica with a writable mount or an image volume starts only on the node where it first ran. This command neither copies nor deletes data: for a service with a volume, use `volume move`. Without --to, the replica stays while it fits on its node, and otherwise starts on another one, where it is bound again. If some replicas are on nodes that are down or drained, it applies only to those. For a member of an app, it applies to the whole app.',
     examples: [
       ['Move a service after copying its data to pi-2', '$0 unbind db --to pi-2'],
       ['Start without the data after losing the node', '$0 unbind db'],

@@ -1,17 +1,18 @@
-// `orion volume failover NAME [--to NODE]`: continues from a copy while the volume's node is down.
+// `orion volume failover NAME [--to NODE]`: continues from a copy while the volume's node is down, or has lost the data.
 
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
+import type { Node } from '../../../model/objects.ts';
 import { failoverCopy, failoverWarning } from '../../../views/explain/volume-text.ts';
 import { confirm } from '../../confirm.ts';
-import { findObject } from '../inspect/observe.ts';
+import { objectsNow } from '../inspect/observe.ts';
 import { VolumeCommand } from './volume-command.ts';
 
 export class VolumeFailoverCommand extends VolumeCommand {
   static override paths = [['volume', 'failover']];
   static override usage = {
     category: 'Volumes',
-    description: 'Continue from a copy while the node of a volume is down.',
+    description: 'Continue from a copy when the node or disk of a volume is lost.',
     details:
       'States the age of the copy, and asks for confirmation: writes since then are lost. All volumes of a service or app fail over together. A node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
     examples: [
@@ -27,10 +28,11 @@ export class VolumeFailoverCommand extends VolumeCommand {
     this.outputFormat();
     const client = this.client();
     const volume = await client.get('volumes', this.name);
-    const owner = await findObject(client, 'nodes', volume.status.node ?? '');
-    const copy = failoverCopy(volume, owner?.status.state === 'ready', this.to);
+    const objects = await objectsNow(client, ['Node']);
+    const nodeOf = (name: string): Node | undefined => objects.get('Node', name);
+    const copy = failoverCopy(volume, nodeOf, this.to);
     if (typeof copy === 'string') throw new OrionError('CONFLICT', copy);
-    this.say(failoverWarning(volume, copy, Date.now()).join('\n'));
+    this.say(failoverWarning(volume, copy, { nodeOf, nowMs: Date.now() }).join('\n'));
     if (!this.yes) await confirm(this.context, `this fails over the volume ${this.name}`);
     const moved = await client.volume(this.name).failover({ to: copy.node, generation: copy });
     await this.report(moved, `failed over to ${copy.node}`);

@@ -29,6 +29,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
   const { uid: _uid, ...progress } = running.find(({ id }) => id !== undefined) ??
     running[0] ?? { uid: '', activity: '' };
   const copies = copiesOf(volume, facts);
+  const outage = outageOf(volume, groupIn(facts.view, volume), facts);
   const { sizeBytes, bytesPerDay, pause } = directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
   const warnings = [
     ...warningsOf(volume, copies, facts),
@@ -46,6 +47,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
       ...(bytesPerDay !== undefined && { bytesPerDay }),
       ...(pause !== undefined && { pause }),
       ...(running.length > 0 && { progress }),
+      ...(outage !== undefined && { outage }),
       ...(warnings.length > 0 && { warnings }),
     },
   };

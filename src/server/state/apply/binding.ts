@@ -187,7 +187,7 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
       (one) => one.node !== node && overlay.get('volume', one.name)?.status.phase === 'ready', // D7
     );
     if (volume === undefined) continue;
-    const message = `"${metadata.name}" mounts the volume "${volume.name}", which stays on ${volume.node}. To start without its data, mount a volume with another name.`;
+    const message = `"${metadata.name}" mounts the volume "${volume.name}", which is on ${volume.node}. \`orion volume move ${volume.name} NODE\` moves both. To start without its data, mount a volume with another name.`;
     return refused('CONFLICT', message);
   }
   const stranded = app === undefined ? strandedIndexes(overlay, owner) : []; // D5, D6

@@ -130,11 +130,11 @@ function namedMount(
     );
   } else if (external !== undefined) {
     findings.todo(
-      `The external volume ${external} belongs to Docker, and its data is not in the new volume ${volume}. To use that data, mount its directory as source: docker volume inspect ${external}`,
+      `The external volume ${external} belongs to Docker, and its data is not in the new volume ${volume}. To copy that data, stop its containers and run: orion volume import ${volume} --from NODE:docker:${external}`,
     );
   } else if (cluster?.volumes.has(volume) !== true) {
     findings.say(
-      `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import.`,
+      `The volume ${volume} is new: it has no data of Compose's volume ${engineName}, or of ${earlier} from an earlier import. \`orion volume import\` copies such data.`,
     );
   }
   return { volume, ...place, ...(subPath !== undefined && { subPath }) };

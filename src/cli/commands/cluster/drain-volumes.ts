@@ -1,0 +1,68 @@
+// Shows the volumes that leave a draining node. It polls, because watches do not carry their progress.
+
+import type { Volume } from '../../../model/objects.ts';
+import { activityText } from '../../../views/explain/volume-text.ts';
+import { objectName } from '../../kinds.ts';
+import type { LiveLines } from '../../output/live-lines.ts';
+import type { ObjectSource } from '../inspect/observe.ts';
+
+const pollMs = 500;
+
+interface Options {
+  readonly node: string;
+  readonly lines: Pick<LiveLines, 'show' | 'note'>;
+  /** As for `progressText`. */
+  readonly steps: number | undefined;
+}
+
+export class LeavingVolumes {
+  readonly #client: Pick<ObjectSource, 'listAll'>;
+  readonly #options: Options;
+  /** The names of those on the node. Undefined until a poll has succeeded. */
+  #left: ReadonlySet<string> | undefined;
+  #polling: Promise<void> = Promise.resolve();
+  #timer: ReturnType<typeof setTimeout> | undefined;
+  #isClosed = false;
+
+  constructor(client: Pick<ObjectSource, 'listAll'>, options: Options) {
+    this.#client = client;
+    this.#options = options;
+  }
+
+  /** Shows the current state, and keeps it current while the node has volumes. Never rejects. */
+  refresh(): Promise<void> {
+    this.#polling = this.#polling.then(() => this.#poll());
+    return this.#polling;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+    this.#options.lines.show([]);
+  }
+
+  async #poll(): Promise<void> {
+    clearTimeout(this.#timer);
+    if (this.#left?.size === 0) return;
+    // The watch of the node reports outages, and peers of earlier releases have no volumes.
+    const list = await this.#client.listAll('volumes').catch(() => undefined);
+    if (this.#isClosed) return;
+    if (list !== undefined) this.#show(list.items);
+    if (this.#left !== undefined) this.#timer = setTimeout(() => void this.refresh(), pollMs);
+  }
+
+  #show(volumes: readonly Volume[]): void {
+    const { node, lines, steps } = this.#options;
+    const nameOf = ({ metadata }: Volume): string => objectName('volume', metadata.name);
+    const left = volumes.filter(({ status }) => status.node === node);
+    lines.show(
+      left
+        .filter(({ status }) => status.operation !== undefined)
+        .map((one) => ({ key: nameOf(one), text: `${nameOf(one)}: ${activityText(one, steps)}` })),
+    );
+    for (const one of volumes)
+      if (this.#left?.has(nameOf(one)) === true && one.status.node !== node)
+        lines.note(`${nameOf(one)} moved to ${one.status.node}`);
+    this.#left = new Set(left.map(nameOf));
+  }
+}

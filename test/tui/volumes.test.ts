@@ -1,0 +1,97 @@
+// Volumes in the UIs. golden.test.ts has their screens.
+
+import { expect, onTestFinished, test, vi } from 'vitest';
+import type { OrionClient } from '../../src/client/client.ts';
+import { present } from '../../src/lib/assert.ts';
+import type { Volume } from '../../src/model/objects.ts';
+import { VolumeFeed } from '../../src/views/live/volume-feed.ts';
+import type { Input } from '../../src/views/model/messages.ts';
+import { addVolumes, demoVolumes } from './demo-volumes.ts';
+import { demoObjects } from './demo.ts';
+import { Driver, requestsOf } from './driver.ts';
+
+const db = present(demoVolumes[0], 'the demo has volumes');
+
+function showing(command: string): Driver {
+  const driver = Driver.live({ width: 110, height: 30 });
+  addVolumes(driver);
+  driver.type(command);
+  return driver;
+}
+
+function change(driver: Driver, status: Partial<Volume['status']>, resourceVersion: string): void {
+  const { stored } = db;
+  const metadata = { ...stored.metadata, resourceVersion };
+  const object = { ...stored, metadata, status: { ...stored.status, ...status } };
+  driver.take({ kind: 'changes', changes: [{ type: 'MODIFIED', object }], resourceVersion });
+}
+
+test('the live status outlasts a change from the watch, but not a new epoch', () => {
+  const driver = showing(':volumes');
+  change(driver, { usedBy: ['cron'] }, '18235');
+  expect(driver.row('cron')).toContain('pi-2:12s');
+  change(driver, { usedBy: ['cron'], node: 'pi-2', epoch: 2 }, '18236');
+  driver.take({ kind: 'volumes', items: [db.read] });
+  expect(driver.row('cron')).not.toContain('pi-2:12s');
+});
+
+test('a failover sends the generation that was confirmed, and is refused for an available volume', () => {
+  const driver = showing(':volumes');
+  expect(requestsOf(driver.press('F', 'y'))).toEqual([]);
+  expect(requestsOf(showing(':volumes').press('G', 'F', 'y'))).toMatchObject([
+    ['volume/spool failover', { to: 'pi-3', generation: { epoch: 1, number: 958 } }],
+  ]);
+});
+
+test('a move proposes a holder, and asks', () => {
+  const driver = showing(':volumes');
+  expect(requestsOf(driver.press('M', 'enter'))).toEqual([]);
+  expect(requestsOf(driver.press('y'))).toEqual([['volume/db move', 'pi-2']]);
+});
+
+test('an unavailable volume is a problem on the first page', () => {
+  expect(showing(':pulse').row('spool')).toMatch(/unavailable.*its node pi-5 is down/);
+});
+
+test('the plan without a node lists its volumes', () => {
+  const driver = showing(':nodes');
+  driver.loss = { placement: [], volumes: [{ name: 'db', outcome: 'lost', text: 'has no copy' }] };
+  driver.press('L');
+  expect(driver.row('volume/db')).toMatch(/nowhere +has no copy/);
+});
+
+test('the question of a drain does not claim that the users of a volume fit nowhere', () => {
+  const driver = showing(':nodes');
+  const api = demoObjects.find((one) => one.kind === 'Service' && one.metadata.name === 'api');
+  if (api?.kind !== 'Service') throw new Error('the demo has no service api');
+  const metadata = { ...api.metadata, resourceVersion: '18235' };
+  const object = { ...api, metadata, spec: { ...api.spec, volumes: [{ volume: 'db' }] } };
+  driver.take({ kind: 'changes', changes: [{ type: 'MODIFIED', object }], resourceVersion: '18235' });
+  driver.loss = { placement: [{ service: 'api', index: 0, node: null, reason: 'its data is on pi-1' }] };
+  driver.press('D');
+  expect(driver.text()).toContain('1 volume will move without loss');
+  expect(driver.text()).toContain('every other replica that moves fits');
+});
+
+test('the feed polls only while there are volumes, and survives a failed request', async () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const listAll = vi
+    .fn<() => Promise<{ items: Volume[] }>>()
+    .mockRejectedValueOnce(new Error('no leader'))
+    .mockResolvedValueOnce({ items: [db.read] })
+    .mockResolvedValue({ items: [] });
+  const inputs: Input[] = [];
+  const client = { listAll } as unknown as OrionClient;
+  const feed = new VolumeFeed(
+    () => client,
+    (input) => inputs.push(input),
+    new AbortController().signal,
+  );
+  feed.onObjects(demoObjects);
+  expect(listAll).toHaveBeenCalledTimes(0);
+  feed.onObjects([db.stored]);
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(listAll).toHaveBeenCalledTimes(3);
+  expect(inputs).toMatchObject([{ items: [db.read] }, { items: [] }]);
+});
