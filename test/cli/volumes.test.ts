@@ -23,10 +23,11 @@ const copies = [
 
 /** `down`: the nodes that are down. */
 function clusterWith(status: Partial<Volume['status']>, down: readonly string[]): Promise<FakeApi> {
-  const items = ['pi-1', 'pi-2', 'pi-3'].map((name): Node => {
+  const nodeOf = (name: string): Node => {
     const one = node(name, '10.0.0.1');
     return down.includes(name) ? { ...one, status: { ...one.status, state: 'down' } } : one;
-  });
+  };
+  const items = ['pi-1', 'pi-2', 'pi-3'].map(nodeOf);
   return apiWith({
     'GET /api/volumes/db': { body: volume('db', { copies, ...status }) },
     'GET /api/nodes': { body: { items, resourceVersion: '7' } },

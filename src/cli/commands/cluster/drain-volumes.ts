@@ -8,6 +8,8 @@ import type { ObjectSource } from '../inspect/observe.ts';
 
 const pollMs = 500;
 
+const nameOf = ({ metadata }: Volume): string => objectName('volume', metadata.name);
+
 interface Options {
   readonly node: string;
   readonly lines: Pick<LiveLines, 'show' | 'note'>;
@@ -53,7 +55,6 @@ export class LeavingVolumes {
 
   #show(volumes: readonly Volume[]): void {
     const { node, lines, steps } = this.#options;
-    const nameOf = ({ metadata }: Volume): string => objectName('volume', metadata.name);
     const left = volumes.filter(({ status }) => status.node === node);
     lines.show(
       left
