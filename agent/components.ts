@@ -56,6 +56,7 @@ import { openMemoryDirectory } from './users/memory-directory.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
 import { listBackups } from './volumes/backups/listing.ts';
+import { OrderFollower } from './volumes/orders/follower.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
 import { Volumes } from './volumes/volumes.ts';
 
@@ -130,6 +131,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     network.onReplicas();
     if (status.state === 'running') names?.onReplicaStart();
     tunnels.onReplicas();
+    volumes.onReplicas();
     masking.status(status, supervisor.placeOf(status.assignmentId)?.assigned, (masked) =>
       session.send(session.capabilities.has('health') ? masked : forFirstRelease(masked)),
     );
@@ -171,11 +173,25 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     assigned: () => supervisor.assigned,
     log,
   });
+  const volumeHost: OrderFollower = new OrderFollower({
+    directory: directory.path,
+    nodeId,
+    credentials,
+    insecure,
+    desired,
+    pausing,
+    assigned: () => supervisor.assigned,
+    isUsed: (name) => volumes.isUsed(name),
+    send: (state) => session.capabilities.has('copies') && session.send({ type: 'volumes.state', ...state }),
+    log,
+  });
   const volumes: Volumes = new Volumes({
     directory: directory.path,
     runtimes,
     user,
     assigned: () => supervisor.assigned,
+    running: () => supervisor.running.map(({ assigned }) => assigned),
+    orders: volumeHost,
     send: (message) => void (session.capabilities.has('volumes') && session.send(message)),
     log,
   });
@@ -277,12 +293,14 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       departure.onWelcome();
       hooks.onWelcome();
       volumes.report();
+      volumeHost.onWelcome();
       network.onWelcome();
       return undefined;
     },
     handlers: {
       assignments: (message) => {
         imageCleanup.onAssignments();
+        if (session.capabilities.has('copies')) volumeHost.onAssignments();
         return acceptance.onSet(message);
       },
       'images.unused': ({ ids }) => imageCleanup.onUnused(ids),
@@ -301,7 +319,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.keep': (message) => logs.pruneRuns(message),
       'logs.remove': (message) => logs.pruneRuns(message),
       'volumes.remove': (message) => volumes.onDeleted(message.volumes),
-      'volumes.orders': () => undefined,
+      'volumes.orders': (message) => volumeHost.onOrders(message, desired.clusterId ?? ''),
       'volumes.forget': () => undefined,
       'volumes.export': () => undefined,
       'backups.list': (message) =>
@@ -312,6 +330,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     onClosed: () => {
       streams.clear();
       tunnels.clear();
+      volumeHost.onSessionEnd();
     },
     log,
   });
@@ -350,6 +369,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     imageCleanup,
     cgroups,
     pausing,
+    volumeHost,
     eventLoops,
     secrets,
     masking,

@@ -78,6 +78,7 @@ async function start(agent: Components, users: Users): Promise<void> {
   agent.eventLoops.prune(agent.isAssigned);
   agent.secrets.prune(agent.isAssigned);
   agent.sources.start();
+  agent.volumeHost.start();
   agent.logs.start(() => agent.streams.pump());
   agent.accessLogs.start();
   agent.network.start();
@@ -110,6 +111,7 @@ async function shutDown(agent: Components): Promise<void> {
 }
 
 function close(agent: Components): void {
+  agent.volumeHost.close();
   agent.pausing.close();
   agent.inventory.close();
   agent.imageCleanup.close();

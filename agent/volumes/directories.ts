@@ -74,13 +74,16 @@ export class VolumeDirectories {
     });
   }
 
-  /** D1. Turns `directory`, which has a durable `data`, into the volume. The name must be free. */
+  /** D1. Turns `directory`, which has a durable `data`, into the volume, and removes its other files. The name must be free. */
   install(name: string, directory: string, marker: VolumeMarker): void {
     writeWhole(join(directory, markerName), marker);
     fs.chmodSync(directory, 0o700);
     fs.renameSync(directory, this.pathOf(name));
     syncDirectory(this.#root);
     syncDirectory(dirname(directory));
+    for (const entry of fs.readdirSync(this.pathOf(name)))
+      if (entry !== dataName && entry !== markerName)
+        fs.rmSync(join(this.pathOf(name), entry), { recursive: true });
   }
 
   /** D3. */

@@ -8,7 +8,7 @@
 // V4. The operations on one name run one at a time.
 // V5. The marker loses `isNew`, durably, before the first start. Until then another volume may replace the directory, but only
 //     while it is empty: an operator may have copied data into it.
-// V6. A replica waits while the orders hold its volume back (orders/copies.ts). From then until it has ended, it counts as a user.
+// V6. A replica waits while the orders hold its volume back (orders/follower.ts). From then until it has ended, it counts as a user.
 // V7. A held replica is prepared even if its volumes are still on another node. They are verified after its release.
 
 import * as fs from 'node:fs';
@@ -29,7 +29,7 @@ import { type Failure, failureIf, type Launch, type ReplicaStep } from '../repli
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { SystemUser } from '../users/users.ts';
 import { isEmpty, markerName, VolumeDirectories } from './directories.ts';
-import type { Copies } from './orders/copies.ts';
+import type { OrderFollower } from './orders/follower.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
 /** How often a waiting replica looks at its assignment. */
@@ -44,7 +44,7 @@ export interface VolumesOptions {
   /** All replicas on this node, running or not. */
   readonly assigned: () => readonly Assigned[];
   readonly running: () => readonly Assigned[];
-  readonly copies: Pick<Copies, 'awaitedBy' | 'refusalOf' | 'onUsers' | 'remove'>;
+  readonly orders: Pick<OrderFollower, 'awaitedBy' | 'refusalOf' | 'onUsers' | 'remove'>;
   readonly send: (message: Extract<AgentUp, { type: 'volumes' }>) => void;
   readonly log: Log;
 }
@@ -105,13 +105,19 @@ export class Volumes {
     this.#removeUnused();
   }
 
+  /** The state of a replica has changed. */
+  onReplicas(): void {
+    const { assigned, orders } = this.#options;
+    if (assigned().some(({ workload }) => workload.volumes !== undefined)) orders.onUsers();
+  }
+
   /** V7. */
   areAway({ held, workload, volumes: claims = [] }: Assigned): boolean {
     const isAway = ({ volume }: VolumeMount): boolean => {
       const claim = claims.find(({ name }) => name === volume);
       return (
         claim === undefined ||
-        (claim.isNew === undefined && this.#options.copies.awaitedBy(claim) !== undefined)
+        (claim.isNew === undefined && this.#options.orders.awaitedBy(claim) !== undefined)
       );
     };
     return held === true && workload.volumes?.some(isAway) === true;
@@ -125,14 +131,14 @@ export class Volumes {
 
   /** V6. The orders may change while a volume is provided, so all are verified again in the turn of the admission. */
   async #admit(launch: Launch): Promise<Failure | undefined> {
-    const { copies } = this.#options;
+    const { orders } = this.#options;
     for (;;) {
       const before = launch.latest().volumes ?? [];
       const failed = await this.#provideAll(launch);
       if (failed !== undefined || !launch.isWanted()) return failed;
       const assigned = launch.latest();
       const isSettled = before.every(
-        (claim) => (copies.awaitedBy(claim) ?? copies.refusalOf(claim)) === undefined,
+        (claim) => (orders.awaitedBy(claim) ?? orders.refusalOf(claim)) === undefined,
       );
       if (!isSettled || !isDeepStrictEqual(before, assigned.volumes)) continue;
       this.#admitted.set(assigned.assignmentId, assigned);
@@ -142,7 +148,7 @@ export class Volumes {
 
   #dismiss({ assignmentId, workload }: Assigned): void {
     this.#admitted.delete(assignmentId);
-    if (workload.volumes !== undefined) this.#options.copies.onUsers();
+    if (workload.volumes !== undefined) this.#options.orders.onUsers();
   }
 
   async #provideAll(launch: Launch): Promise<Failure | undefined> {
@@ -167,7 +173,7 @@ export class Volumes {
     const awaited = (): string | undefined => {
       const claim = launch.latest().volumes?.find(({ name }) => name === volume);
       if (claim === undefined || claim.isNew === true || !launch.isWanted()) return undefined;
-      return this.#options.copies.awaitedBy(claim);
+      return this.#options.orders.awaitedBy(claim);
     };
     const whileAwaited = async (what: string): Promise<void> => {
       while (awaited() === what) await sleep(pollMs);
@@ -192,7 +198,7 @@ export class Volumes {
         return `the volume ${name} was deleted, or is on another node: apply the manifest again to create a deleted one`;
       const { isNew, ...volume } = claim;
       if (isNew === undefined)
-        return this.#options.copies.refusalOf(volume) ?? this.#inTurn(name, () => this.#open(volume, seeder));
+        return this.#options.orders.refusalOf(volume) ?? this.#inTurn(name, () => this.#open(volume, seeder));
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
       const problem = await this.#inTurn(name, () => this.#create(volume, seeder));
       if (problem !== undefined) return problem;
@@ -275,7 +281,7 @@ export class Volumes {
     try {
       await this.#inTurn(volume.name, () => this.#directories.retire(volume));
       await this.#directories.purge(volume);
-      await this.#options.copies.remove(volume);
+      await this.#options.orders.remove(volume);
       this.#options.log(fields, 'volume removed');
       return true;
     } catch (error) {

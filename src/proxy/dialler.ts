@@ -11,11 +11,12 @@ import type { Duplex } from 'node:stream';
 import { connect as connectSecurely, type TLSSocket } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
 import type { NetworkRowOf } from '../model/network/network-rows.ts';
+import type { DiallingSecurity } from '../platform/pki/agent-dialling.ts';
 import type { Replica } from './balancer.ts';
 import { type Datagrams, type DatagramReader, framedDatagrams, openDatagrams } from './datagrams.ts';
 import type { LocalNodes } from './local-nodes.ts';
 import { askRelay, type Preamble } from './preamble.ts';
-import type { DiallingSecurity, RelaySecurity } from './relay-security.ts';
+import type { RelaySecurity } from './relay-security.ts';
 import { keepUnderlying } from './splice.ts';
 import type { NetworkTable } from './table.ts';
 

@@ -4,18 +4,10 @@
 //     apply to new connections.
 // C2. While the cluster is being secured, some agents have no credentials yet, so plain text stays allowed for a while.
 
-import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
+import { type DiallingSecurity, diallingWith } from '../platform/pki/agent-dialling.ts';
 import type { Credentials } from '../platform/pki/credentials.ts';
-import { presentedBy } from '../platform/pki/presented.ts';
-import { Trust } from '../platform/pki/trust.ts';
 import { type CredentialSource, credentialsFrom, credentialTextFrom } from './credentials.ts';
-
-export interface DiallingSecurity {
-  readonly context: SecureContext;
-  /** Why the other side is not the proxy of one of `nodes`, or undefined. */
-  readonly refusalOf: (socket: TLSSocket, nodes: readonly string[]) => string | undefined;
-}
 
 export class RelaySecurity {
   readonly #listeners = new Set<() => void>();
@@ -63,21 +55,4 @@ export class RelaySecurity {
     }
     this.#wasOpen = sources.length > 0 && this.#current === undefined;
   }
-}
-
-function diallingWith({ certificates, privateKey, authorities }: Credentials): DiallingSecurity {
-  const trust = new Trust(authorities);
-  return {
-    context: createSecureContext({ minVersion: 'TLSv1.3', cert: certificates.join('\n'), key: privateKey }),
-    refusalOf: (socket, nodes) => {
-      const presented = presentedBy(socket);
-      if (presented === undefined) return 'it has no certificate';
-      const verdict = trust.verify(presented);
-      if (verdict.kind === 'refused') return verdict.reason;
-      const { role, name } = verdict.identity;
-      return role === 'agent' && nodes.includes(name)
-        ? undefined
-        : `it has the certificate of ${role} ${name}`;
-    },
-  };
 }

@@ -154,6 +154,11 @@ export const suites: readonly Suite[] = [
     ['agent/volumes/', 'agent/runtimes/', 'agent/checks/', 'test/pausing/'],
     ['test/pausing/'],
   ),
+  tests(
+    'volumes',
+    ['agent/', 'src/features/', 'src/model/volumes/', 'src/server/', 'test/volumes/'],
+    ['test/volumes/'],
+  ),
   tests('proxy', ['src/proxy/', 'agent/network/'], filesIn('e2e', 'proxy-takeover')),
   tests(
     'cli',

@@ -41,17 +41,18 @@ export class CopierClient {
     });
   }
 
-  /** See `VolumeHost`. */
-  async withGenerations<Result>(
+  /** Runs `read` with this node's copies; `CopierCalls` has the terms. */
+  async borrow<Result>(
+    terms: 'hold' | 'take',
     volumes: readonly VolumeId[],
-    work: Work,
+    work: Work | undefined,
     read: (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<Result>,
   ): Promise<Result> {
     const id = randomUUID();
     let reading: Promise<Result> | undefined;
     this.#readers.set(id, async (held, signal) => void (await (reading = read(held, signal))));
     try {
-      await this.process.call('hold', { id, volumes }, work);
+      await this.process.call(terms, { id, volumes }, work);
       return await present(reading, 'the copier calls the reader before it returns');
     } finally {
       this.#readers.delete(id);

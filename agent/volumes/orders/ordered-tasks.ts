@@ -1,6 +1,7 @@
 // The tasks that the orders ask of this node (tasks.ts runs them).
 
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isOrionError } from '../../../src/lib/errors.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { VolumeLayout } from '../layout.ts';
 import type { CopyRequest, Generations } from '../replication/calls.ts';
@@ -49,8 +50,13 @@ function moveStepsOf({ volumes }: GroupOrder, context: TaskContext): Task[] {
   const operation = volumes.find((volume) => volume.operation?.kind === 'move')?.operation;
   if (operation === undefined) return [];
   const { id, to, step } = operation;
-  if (step === 'preparing')
-    return [{ id, step, volumes, run: (work) => copy({ volumes, to }, work, context) }];
+  // A pause that was too long does not matter: the last copy needs none.
+  const prepare = (work: Work): Promise<Generations> =>
+    copy({ volumes, to }, work, context).catch((error: unknown) => {
+      if (isOrionError(error, 'TIMEOUT')) return {};
+      throw error;
+    });
+  if (step === 'preparing') return [{ id, step, volumes, run: prepare }];
   // The orders hold new starts back, so a volume without users stays so.
   if (step === 'stopping' || volumes.some(({ name }) => context.isUsed(name))) return [];
   const run = async (work: Work): Promise<Generations> => {
@@ -66,7 +72,8 @@ async function copy(request: CopyRequest, work: Work, context: TaskContext): Pro
   for (const delayMs of retryDelaysMs) {
     try {
       return await context.copy(request, work);
-    } catch {
+    } catch (error) {
+      if (isOrionError(error, 'TIMEOUT', 'DISK_FULL')) throw error;
       await sleep(delayMs, undefined, { signal: work.signal });
     }
   }

@@ -35,8 +35,8 @@ export interface OwnershipOptions {
   /** Whether a program runs on the directory of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
   readonly copies: () => VolumeState['copies'];
-  /** Takes copies away from the copier. */
-  readonly release: (volumes: readonly VolumeId[]) => Promise<Generations>;
+  /** Calls `use` while the copier leaves these copies alone. */
+  readonly take: (volumes: readonly VolumeId[], use: (copies: Generations) => void) => Promise<void>;
   readonly onChange: () => void;
   readonly log: Log;
 }
@@ -135,11 +135,8 @@ export class Ownership {
     if (this.#retry !== undefined) return;
     for (const { uid } of volumes) this.#promoting.add(uid);
     void this.#options
-      .release(copied)
-      .then(
-        (generations) => this.#try(volumes, () => this.#promoteFrom(volumes, generations)),
-        (error: unknown) => this.#fail(volumes, error),
-      )
+      .take(copied, (generations) => this.#promoteFrom(volumes, generations))
+      .catch((error: unknown) => this.#fail(volumes, error))
       .then(() => {
         for (const { uid } of volumes) this.#promoting.delete(uid);
         this.#options.onChange();

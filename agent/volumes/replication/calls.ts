@@ -14,6 +14,8 @@ export interface CopierConfig {
   /** The groups of other nodes that this node receives. */
   readonly held: readonly GroupOrder[];
   readonly discard: VolumeOrders['discard'];
+  /** The uids of directories that have left for a move. Their indexes stay, so that they can become copies. */
+  readonly handedOver: readonly string[];
   /** Undefined in an insecure cluster. */
   readonly credentials: Credentials | undefined;
   /** Without credentials: whether plain text may leave this machine. */
@@ -29,8 +31,14 @@ export interface CopyRequest {
   readonly volumes: readonly VolumeId[];
   /** The target of a move, which alone gets this copy. Absent: all holders. */
   readonly to?: string;
-  /** The services have stopped, and wait for this copy. */
+  /** The services have stopped and wait for this copy, so it has no rate limit. */
   readonly isFinal?: boolean;
+}
+
+/** Copies that the copier passes to `read` of the agent, with this id. */
+export interface Loan {
+  readonly id: string;
+  readonly volumes: readonly VolumeId[];
 }
 
 export interface CopierCalls {
@@ -39,10 +47,10 @@ export interface CopierCalls {
   /** Resolves when the holders have a generation that began after the call. */
   copy(request: CopyRequest, work: Work): Promise<Generations>;
   job(job: { readonly name: JobName; readonly input: unknown }, work: Work): Promise<unknown>;
-  /** Calls `read` of the agent with this id, and keeps the directories unchanged until it returns. */
-  hold(request: { readonly id: string; readonly volumes: readonly VolumeId[] }, work: Work): Promise<void>;
-  /** Ends all work on these copies, and completes an interrupted update. Leaves out a volume without a whole copy. */
-  release(volumes: readonly VolumeId[]): Promise<Generations>;
+  /** Keeps the copies unchanged until `read` returns. */
+  hold(loan: Loan, work: Work): Promise<void>;
+  /** Ends all work on the copies, so that `read` can move them away. Leaves out a volume without a whole copy. */
+  take(loan: Loan): Promise<void>;
   /** Removes the copy of a deleted volume. */
   remove(volume: VolumeId): Promise<void>;
 }
@@ -53,6 +61,9 @@ export interface AgentCalls {
   read(request: { readonly id: string; readonly held: readonly HeldGeneration[] }, work: Work): Promise<void>;
   /** The methods of `Writers`, for volumes by name. A pause has an id. */
   mappedInodes(volumes: readonly string[]): Promise<string[]>;
-  pause(request: { readonly volumes: readonly string[]; readonly maxMs: number }): Promise<string>;
+  pause(
+    request: { readonly volumes: readonly string[]; readonly maxMs: number },
+    work: Work,
+  ): Promise<string>;
   resume(id: string): ReturnType<Pause['resume']>;
 }

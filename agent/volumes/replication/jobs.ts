@@ -1,15 +1,11 @@
 // The work that the agent hands to the copier process, because it needs much CPU time or blocks. Inputs and outputs are JSON.
 
-import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { copyTree } from '../copier/local-copy.ts';
-import type { VolumeLayout } from '../layout.ts';
 import type { Work } from '../orders/extension.ts';
 
 export interface JobContext extends Work {
-  readonly layout: VolumeLayout;
-  readonly log: Log;
   /**
    * Copies volumes of one group that this node owns, at one point in time and without their excluded paths, to `directory/UID/data`.
    * Pauses their services if it must. The files are durable afterwards.

@@ -4,7 +4,7 @@
 //     caller knows that the work has ended.
 // K2. When the link closes, the signal of every running handler is aborted.
 
-import { messageOf } from '../../../src/lib/errors.ts';
+import { type ErrorCode, isOrionError, messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { Work } from '../orders/extension.ts';
 
 /** Inputs and results are JSON. */
@@ -19,7 +19,7 @@ export type LinkMessage =
   | { readonly kind: 'abort'; readonly id: number }
   | { readonly kind: 'progress'; readonly id: number; readonly progress: InputOf<Work['onProgress']> }
   | { readonly kind: 'done'; readonly id: number; readonly output: unknown }
-  | { readonly kind: 'failed'; readonly id: number; readonly error: string };
+  | { readonly kind: 'failed'; readonly id: number; readonly error: string; readonly code?: ErrorCode };
 
 /** Progress is sent at most this often, unless the activity changes. */
 const progressMs = 250;
@@ -77,7 +77,7 @@ export class Link<Own extends Calls<Own>, Other extends Calls<Other>> {
       case 'done':
         return this.#pending.get(message.id)?.resolve(message.output);
       case 'failed':
-        return this.#pending.get(message.id)?.reject(new Error(message.error));
+        return this.#pending.get(message.id)?.reject(errorOf(message));
     }
   }
 
@@ -102,9 +102,17 @@ export class Link<Own extends Calls<Own>, Other extends Calls<Other>> {
       const output = await handler(input as never, { signal: controller.signal, onProgress });
       this.#send({ kind: 'done', id, output });
     } catch (error) {
-      this.#send({ kind: 'failed', id, error: messageOf(error) });
+      this.#send({
+        kind: 'failed',
+        id,
+        error: messageOf(error),
+        ...(isOrionError(error) && { code: error.code }),
+      });
     } finally {
       this.#running.delete(id);
     }
   }
 }
+
+const errorOf = ({ error, code }: Extract<LinkMessage, { kind: 'failed' }>): Error =>
+  code === undefined ? new Error(error) : new OrionError(code, error);

@@ -6,7 +6,7 @@
 // C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
 // C5. The first report waits for the copier, so that the leader never takes a holder for one without copies.
 
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -17,6 +17,7 @@ import { hasProc } from '../../runtimes/process/process-table.ts';
 import type { DesiredSet } from '../../session/desired.ts';
 import { removeAll, VolumeDirectories } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
+import { dataName } from '../paths.ts';
 import type { JobInput, JobName, JobOutput } from '../replication/jobs.ts';
 import { CopierClient, type CopierClientOptions } from './copier-client.ts';
 import type { VolumeExtension, VolumeHost, Work } from './extension.ts';
@@ -33,7 +34,7 @@ const retryMs = 1_000;
 /** Orders follow their assignments at once. A replica whose directory is not there waits this long for them. */
 const ordersMs = 5_000;
 
-export interface CopiesOptions extends Omit<CopierClientOptions, 'onChange'> {
+export interface FollowerOptions extends Omit<CopierClientOptions, 'onChange'> {
   readonly credentials: CredentialFile;
   readonly insecure: boolean;
   readonly desired: DesiredSet;
@@ -45,9 +46,9 @@ export interface CopiesOptions extends Omit<CopierClientOptions, 'onChange'> {
   readonly log: Log;
 }
 
-export class Copies implements VolumeHost {
+export class OrderFollower implements VolumeHost {
   readonly layout: VolumeLayout;
-  readonly #options: CopiesOptions;
+  readonly #options: FollowerOptions;
   readonly #directories: VolumeDirectories;
   readonly #orders: SavedOrders;
   readonly #copier: CopierClient;
@@ -65,7 +66,7 @@ export class Copies implements VolumeHost {
   #retry: NodeJS.Timeout | undefined;
 
   /** Throws CONFIG_INVALID if the saved orders are damaged. */
-  constructor(options: CopiesOptions) {
+  constructor(options: FollowerOptions) {
     const { directory, nodeId, isUsed, log } = options;
     const onChange = (): void => this.onChange();
     this.#options = options;
@@ -83,7 +84,10 @@ export class Copies implements VolumeHost {
       orders: () => this.orders(),
       isUsed,
       copies: () => this.#copier.state?.copies ?? [],
-      release: (volumes) => this.#copier.process.call('release', volumes),
+      take: (volumes, use) =>
+        this.#copier.borrow('take', volumes, undefined, async (held) =>
+          use(Object.fromEntries(held.map(({ uid, generation }) => [uid, generation]))),
+        ),
       onChange,
       log,
     });
@@ -162,8 +166,25 @@ export class Copies implements VolumeHost {
     return (await this.#copier.process.call('job', { name, input }, work)) as JobOutput<Name>;
   }
 
-  readonly withGenerations: VolumeHost['withGenerations'] = (volumes, work, read) =>
-    this.#copier.withGenerations(volumes, work, read);
+  readonly withGenerations: VolumeHost['withGenerations'] = (volumes, work, read) => {
+    const owned = this.#ownership.owned
+      .flatMap((group) => group.volumes)
+      .filter((one) => volumes.some(({ uid }) => uid === one.uid));
+    if (owned.length < volumes.length) return this.#copier.borrow('hold', volumes, work, read);
+    return this.layout.withScratch(async (directory) => {
+      const outdated = owned.find((volume) => !this.#ownership.has(volume));
+      if (outdated !== undefined) throw new Error(`the data of ${outdated.name} is not on this node`);
+      const { time } = await this.run('copyLocally', { volumes, directory }, work);
+      // No holder has this generation, so its number means nothing.
+      const held = owned.map(({ name, uid, epoch }) => ({
+        name,
+        uid,
+        data: join(directory, uid, dataName),
+        generation: { epoch, number: 1, time },
+      }));
+      return read(held, work.signal);
+    });
+  };
 
   /** C3, C4. What a replica with this claim must wait for, if anything. */
   awaitedBy(claim: VolumeEpoch): string | undefined {
@@ -236,6 +257,7 @@ export class Copies implements VolumeHost {
         owned,
         held,
         discard: discard.filter(({ uid }) => !ownedUids.includes(uid)),
+        handedOver: this.#directories.list().flatMap(({ uid, handedOver }) => (handedOver ? uid : [])),
         credentials: credentials.current,
         insecure,
       },
@@ -291,7 +313,7 @@ export class Copies implements VolumeHost {
       })),
       missing,
       copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
-      kept: this.layout.kept(),
+      kept: this.layout.kept().map(({ rollout: _rollout, ...kept }) => kept),
       fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
       progress: parts.flatMap((part) => part.progress ?? []),
       warnings: parts.flatMap((part) => part.warnings ?? []),

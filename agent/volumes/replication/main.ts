@@ -1,0 +1,95 @@
+// The copier: the process that reads, sends and receives the data of volumes, so that the agent never waits for that work.
+// Arguments: the agent's directory and the node's name. orders/copier-process.ts runs it.
+
+import type { Log } from '../../../src/lib/log.ts';
+import { Copies } from '../copier/copies.ts';
+import { Sender } from '../copier/sender.ts';
+import { VolumeDirectories } from '../directories.ts';
+import { VolumeLayout } from '../layout.ts';
+import type { HeldGeneration } from '../orders/extension.ts';
+import type { AgentCalls, CopierCalls, CopierConfig, Loan } from './calls.ts';
+import { Holding } from './holding.ts';
+import { jobs } from './jobs.ts';
+import { Link, type LinkMessage } from './link.ts';
+import { Owning } from './owning.ts';
+import { Transport } from './transport.ts';
+import { writersThrough } from './writers.ts';
+
+// All its work is crash-safe, and must not outlast the agent that checks its orders.
+process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
+if (!process.connected) process.exit(1);
+
+const [directory = '', nodeId = ''] = process.argv.slice(2);
+const layout = new VolumeLayout(directory);
+/** Messages wait here until the copies are loaded. */
+const early: unknown[] = [];
+const keepEarly = (message: unknown): void => void early.push(message);
+process.on('message', keepEarly);
+
+const copies = await Copies.open({ directory: layout.prepare('copies') });
+const sender = new Sender({ directory: layout.prepare('sending') });
+const log: Log = (fields, message) => tell('log', { fields, message });
+const transport = new Transport({ onChange, onConnection: (...call) => holding.receive(...call), log });
+const holding = new Holding({ nodeId, copies, onChange, log });
+const owning = new Owning({
+  sender,
+  transport,
+  layout,
+  directories: new VolumeDirectories(directory),
+  writersOf: (volumes) => writersThrough(link, volumes),
+  onChange,
+  log,
+});
+
+const lend =
+  ({ id }: Loan) =>
+  (held: readonly HeldGeneration[], signal?: AbortSignal): Promise<void> =>
+    link.call('read', { id, held }, signal && { signal });
+
+const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
+  (message) => process.send?.(message, undefined, undefined, () => {}),
+  {
+    configure(config: CopierConfig) {
+      transport.configure(config);
+      holding.configure(config);
+      owning.configure(config);
+      onChange();
+    },
+    copy: (request, work) => owning.copy(request, work),
+    job: ({ name, input }, work) =>
+      jobs[name](input as never, {
+        ...work,
+        copyLocally: (volumes, to) => owning.copyLocally(volumes, to, work),
+      }),
+    hold: (loan, { signal }) => holding.hold(loan.volumes, signal, lend(loan)),
+    take: (loan) => holding.take(loan.volumes, lend(loan)),
+    remove: ({ uid }) => holding.remove(uid),
+  },
+);
+
+let isReportDue = false;
+
+function onChange(): void {
+  if (isReportDue) return;
+  isReportDue = true;
+  // Before the result of a call that has caused the change.
+  queueMicrotask(() => {
+    isReportDue = false;
+    const [own, held] = [owning.state(), holding.state()];
+    const warnings = [...own.warnings, ...held.warnings, ...transport.warnings];
+    tell('state', {
+      ...own,
+      ...held,
+      warnings,
+      ...(transport.port !== undefined && { port: transport.port }),
+    });
+  });
+}
+
+function tell<Name extends 'log' | 'state'>(name: Name, input: Parameters<AgentCalls[Name]>[0]): void {
+  link.call(name, input as never).catch(() => {});
+}
+
+const onMessage = (message: unknown): void => link.onMessage(message as LinkMessage);
+process.on('message', onMessage).off('message', keepEarly);
+for (const message of early.splice(0)) onMessage(message);

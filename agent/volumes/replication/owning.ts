@@ -1,0 +1,280 @@
+// The copier as an owner: runs the regular and the requested copies of this node's groups (schedule.ts says what and when).
+//
+// U1. A volume is in one push at a time. A requested copy ends a regular one, and so does a change of the group.
+// U2. Only a directory with the marker of the volume is read: an empty mount point must not replace a copy.
+
+import { EventEmitter, once } from 'node:events';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { messageOf, OrionError } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { policyOf } from '../../../src/model/volumes/policy.ts';
+import type { Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import { copyGeneration } from '../copier/local-copy.ts';
+import type { Pushed, Sender } from '../copier/sender.ts';
+import type { VolumeDirectories } from '../directories.ts';
+import type { VolumeLayout } from '../layout.ts';
+import type { Work } from '../orders/extension.ts';
+import { dataName } from '../paths.ts';
+import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
+import { Figures } from './figures.ts';
+import { type Attempt, dueMsOf, isCopiedRegularly, type Plan, planOf } from './schedule.ts';
+import type { Transport } from './transport.ts';
+import type { TimedWriters } from './writers.ts';
+
+/** How long a requested copy waits for holders that have only just got their orders. */
+const portMs = 10_000;
+const progressMs = 1_000;
+/** A holder refuses a copy until it has its orders, so so many failures in a row are not reported. */
+const silentFailures = 2;
+
+interface OwningOptions {
+  readonly sender: Sender;
+  readonly transport: Pick<Transport, 'connect'>;
+  readonly layout: VolumeLayout;
+  readonly directories: VolumeDirectories;
+  readonly writersOf: (names: readonly string[]) => TimedWriters;
+  readonly onChange: () => void;
+  readonly log: Log;
+}
+
+/** A group with the same volumes in the same epochs. */
+interface Group {
+  order: GroupOrder;
+  readonly ended: AbortController;
+  last?: Attempt;
+  timer?: NodeJS.Timeout;
+  /** The regular copy in progress. */
+  regular?: AbortController | undefined;
+  progress?: Progress | undefined;
+  requests: number;
+  warnings: readonly string[];
+}
+
+const keyOf = ({ uid, epoch }: GroupOrder['volumes'][number]): string => `${uid}.${epoch}`;
+const uidsOf = (volumes: readonly VolumeId[]): string[] => volumes.map(({ uid }) => uid);
+
+export class Owning {
+  readonly #options: OwningOptions;
+  readonly #groups = new Map<string, Group>();
+  /** By uid and epoch. */
+  #figures = new Map<string, Figures>();
+  /** U1, by uid: the last work. */
+  readonly #turns = new Map<string, Promise<unknown>>();
+  readonly #events = new EventEmitter().setMaxListeners(0);
+
+  constructor(options: OwningOptions) {
+    this.#options = options;
+  }
+
+  configure({ owned, handedOver }: CopierConfig): void {
+    const orders = new Map(owned.map((order) => [order.volumes.map(keyOf).join(), order]));
+    for (const [key, group] of this.#groups) {
+      if (orders.has(key)) continue;
+      this.#groups.delete(key);
+      clearTimeout(group.timer);
+      group.ended.abort(new Error('the volume has changed its node, its data or its group'));
+    }
+    const sent = owned.flatMap(({ volumes, holders }) => (holders.length > 0 ? volumes : []));
+    this.#figures = new Map(
+      sent.map((one) => [keyOf(one), this.#figures.get(keyOf(one)) ?? new Figures(one)]),
+    );
+    for (const [key, order] of orders) {
+      const group = this.#groups.get(key) ?? {
+        order,
+        ended: new AbortController(),
+        requests: 0,
+        warnings: [],
+      };
+      this.#groups.set(key, group);
+      group.order = order;
+      if (order.holders.length === 0) group.warnings = [];
+      this.#schedule(group);
+    }
+    this.#events.emit('orders');
+    this.#forgetAllBut([...uidsOf(sent), ...handedOver]);
+  }
+
+  state(): Pick<CopierState, 'directories' | 'progress' | 'warnings'> {
+    const volumes = [...this.#groups.values()].flatMap((group) =>
+      group.order.volumes.map(({ uid }) => ({ uid, group })),
+    );
+    return {
+      directories: [...this.#figures.values()].map(({ report }) => report),
+      progress: volumes.flatMap(({ uid, group: { progress } }) => (progress ? { ...progress, uid } : [])),
+      warnings: volumes.flatMap(({ uid, group }) => group.warnings.map((message) => ({ uid, message }))),
+    };
+  }
+
+  async copy({ volumes, to, isFinal = false }: CopyRequest, work: Work): Promise<Generations> {
+    const group = this.#groupOf(volumes);
+    if (group === undefined) throw new OrionError('NOT_FOUND', 'its data is not on its node');
+    group.requests += 1;
+    this.#schedule(group);
+    try {
+      const signal = AbortSignal.any([work.signal, group.ended.signal]);
+      const plan = await this.#planWithPorts(group, to, signal);
+      const pushed = await this.#push(group, plan, { ...work, signal }, isFinal);
+      const [problem] = [...problemsOf(pushed), ...plan.holders.filter(isDeaf).map(deafnessOf)];
+      if (problem !== undefined) throw new OrionError('UNREACHABLE', problem);
+      return Object.fromEntries(
+        pushed.generations.map((generation, at) => [plan.volumes[at]?.uid ?? '', generation]),
+      );
+    } finally {
+      group.requests -= 1;
+      this.#schedule(group);
+    }
+  }
+
+  /** See `JobContext`. */
+  async copyLocally(volumes: readonly VolumeId[], directory: string, work: Work): Promise<{ time: string }> {
+    const order = this.#groupOf(volumes)?.order;
+    const sources = volumes.map((volume) => {
+      mkdirSync(join(directory, volume.uid), { mode: 0o700 });
+      const exclude = order?.volumes.find(({ uid }) => uid === volume.uid)?.exclude;
+      return { data: this.#dataOf(volume), to: join(directory, volume.uid, dataName), exclude };
+    });
+    const { time } = await copyGeneration(sources, {
+      writers: this.#options.writersOf(volumes.map(({ name }) => name)),
+      pauseMs: (order ?? policyOf({})).pauseSeconds * 1_000,
+      signal: work.signal,
+      onProgress: (doneBytes) => work.onProgress({ activity: 'copying on its node', doneBytes }),
+    });
+    return { time };
+  }
+
+  #groupOf(volumes: readonly VolumeId[]): Group | undefined {
+    const has = ({ order }: Group, uid: string): boolean => order.volumes.some((one) => one.uid === uid);
+    return [...this.#groups.values()].find((group) => volumes.every(({ uid }) => has(group, uid)));
+  }
+
+  /** U1. */
+  #schedule(group: Group): void {
+    clearTimeout(group.timer);
+    if (group.requests > 0 || group.order.holders.length === 0) return group.regular?.abort();
+    if (group.regular !== undefined || group.ended.signal.aborted || !isCopiedRegularly(group.order)) return;
+    const waitMs = Math.max(0, dueMsOf(group.order, group.last) - performance.now());
+    group.timer = setTimeout(() => void this.#copyRegularly(group), waitMs);
+  }
+
+  async #copyRegularly(group: Group): Promise<void> {
+    const { onChange } = this.#options;
+    group.regular = new AbortController();
+    let shownMs = performance.now();
+    const onProgress: Work['onProgress'] = (progress) => {
+      if (progress.doneBytes === 0 || performance.now() - shownMs < progressMs) return;
+      [group.progress, shownMs] = [progress, performance.now()];
+      onChange();
+    };
+    const signal = AbortSignal.any([group.regular.signal, group.ended.signal]);
+    await this.#push(group, planOf(group.order), { signal, onProgress }).catch(() => {}); // It has left a warning.
+    group.regular = undefined;
+    group.progress = undefined;
+    this.#schedule(group);
+    onChange();
+  }
+
+  async #planWithPorts(group: Group, to: string | undefined, signal: AbortSignal): Promise<Plan> {
+    const patience = new AbortController();
+    const timer = setTimeout(() => patience.abort(), portMs);
+    const waiting = AbortSignal.any([signal, patience.signal]);
+    while (planOf(group.order, to).holders.some(isDeaf) && !waiting.aborted)
+      await once(this.#events, 'orders', { signal: waiting }).catch(() => {});
+    clearTimeout(timer);
+    signal.throwIfAborted();
+    const plan = planOf(group.order, to);
+    if (plan.volumes.length > 0 && !plan.holders.every(isDeaf)) return plan;
+    throw new OrionError('UNREACHABLE', plan.holders.map(deafnessOf)[0] ?? 'no node holds a copy of it');
+  }
+
+  /** Records the outcome, unless it was aborted. */
+  #push(group: Group, plan: Plan, work: Work, isFinal = false): Promise<Pushed> {
+    return this.#inTurn(uidsOf(plan.volumes), async () => {
+      work.signal.throwIfAborted();
+      const { order } = group;
+      const { sender, transport, writersOf } = this.#options;
+      const holders = plan.holders.flatMap(({ node, address, port }) =>
+        port === undefined ? [] : { node, connect: () => transport.connect({ node, address, port }) },
+      );
+      const tried = holders.map(({ node }) => node);
+      const activity = `sending to ${tried.join(' and ')}`;
+      const writers = writersOf(plan.volumes.map(({ name }) => name));
+      const beganMs = performance.now();
+      const record = (problems: readonly string[], pushed?: Pushed): void => {
+        const costMs = Math.max(writers.pausedMs(), pushed?.checkCpuMs ?? 0);
+        const failures = problems.length === 0 ? 0 : (group.last?.failures ?? 0) + 1;
+        group.last = { beganMs, endedMs: performance.now(), costMs, failures, tried };
+        this.#report(group, plan, problems, pushed);
+      };
+      try {
+        const pushed = await sender.push({
+          volumes: plan.volumes.map((volume) => ({ ...volume, data: this.#dataOf(volume) })),
+          holders,
+          writers,
+          pauseMs: order.pauseSeconds * 1_000,
+          bytesPerSecond: isFinal ? Infinity : order.megabytesPerSecond * 1_000_000,
+          signal: work.signal,
+          onProgress: (doneBytes) => work.onProgress({ activity, doneBytes }),
+        });
+        record(problemsOf(pushed), pushed);
+        return pushed;
+      } catch (error) {
+        if (!work.signal.aborted) record([messageOf(error)]);
+        throw error;
+      }
+    });
+  }
+
+  #report(group: Group, { volumes }: Plan, problems: readonly string[], pushed: Pushed | undefined): void {
+    const { failures = 0, costMs = 0, endedMs = 0 } = group.last ?? {};
+    // After a costly failure, the next attempt is far away.
+    const shown = failures > silentFailures || (pushed === undefined && costMs > 0) ? problems : [];
+    const warnings = [
+      ...shown.map((problem) => `the last copy failed: ${problem}`),
+      ...(pushed?.warnings ?? []),
+    ];
+    if (warnings.some((warning) => !group.warnings.includes(warning)))
+      this.#options.log({ volumes: volumes.map(({ name }) => name), warnings }, 'a copy has warnings');
+    group.warnings = warnings;
+    if (pushed !== undefined)
+      for (const [at, { uid, epoch }] of volumes.entries())
+        this.#figures.get(`${uid}.${epoch}`)?.add(pushed, at, endedMs);
+    this.#options.onChange();
+  }
+
+  /** U2. */
+  #dataOf({ name, uid, epoch }: VolumeId & { readonly epoch?: number }): string {
+    const { directories } = this.#options;
+    const marker = directories.markerOf(name);
+    if (marker?.uid === uid && marker.epoch === (epoch ?? marker.epoch)) return directories.dataOf(name);
+    throw new OrionError('NOT_FOUND', `the directory of ${name} is missing or was replaced`);
+  }
+
+  #forgetAllBut(needed: readonly string[]): void {
+    const { layout, sender, log, onChange } = this.#options;
+    for (const uid of layout.entriesOf('sending').filter((entry) => !needed.includes(entry)))
+      this.#inTurn([uid], () => sender.forget(uid)).then(onChange, (error: unknown) =>
+        log({ uid, error: messageOf(error) }, 'failed to remove an index'),
+      );
+  }
+
+  /** U1. */
+  async #inTurn<Result>(uids: readonly string[], work: () => Promise<Result>): Promise<Result> {
+    const turn = Promise.allSettled(uids.map(async (uid) => this.#turns.get(uid))).then(work);
+    for (const uid of uids) this.#turns.set(uid, turn);
+    try {
+      return await turn;
+    } finally {
+      for (const uid of uids) if (this.#turns.get(uid) === turn) this.#turns.delete(uid);
+    }
+  }
+}
+
+const isDeaf = ({ port }: Plan['holders'][number]): boolean => port === undefined;
+
+const deafnessOf = ({ node }: Plan['holders'][number]): string => `${node} is not ready for copies`;
+
+const problemsOf = ({ holders }: Pushed): string[] =>
+  holders.flatMap(({ node, error }) => (error === undefined ? [] : `${node}: ${error}`));

@@ -1,0 +1,60 @@
+// What a copy of a group sends to whom, and when the next one is due. Pure.
+//
+// E1. During a move, the target alone gets copies, and gets all files. So each one shortens the last, and none undoes another.
+// E2. Pauses and checks take at most 2 % of the time, also those of a copy that fails.
+
+import { backoffMs } from '../../../src/lib/backoff.ts';
+import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+
+/** E2. */
+const stretch = 50;
+const retryBaseMs = 1_000;
+
+export interface Plan {
+  readonly volumes: readonly Pick<GroupOrder['volumes'][number], 'name' | 'uid' | 'epoch' | 'exclude'>[];
+  readonly holders: GroupOrder['holders'];
+}
+
+const moveOf = ({ volumes }: GroupOrder): GroupOrder['volumes'][number]['operation'] =>
+  volumes.find(({ operation }) => operation?.kind === 'move')?.operation;
+
+/** E1. */
+export function planOf(group: GroupOrder, to = moveOf(group)?.to): Plan {
+  const volumes = group.volumes
+    .filter(({ isCopied }) => isCopied || to !== undefined)
+    .map(({ name, uid, epoch, exclude }) => ({ name, uid, epoch, exclude: to === undefined ? exclude : [] }));
+  return { volumes, holders: group.holders.filter(({ node }) => node === (to ?? node)) };
+}
+
+/** False while there is nothing to send or nobody to take it, and while the last copy of a move has priority. */
+export function isCopiedRegularly(group: GroupOrder): boolean {
+  const { volumes, holders } = planOf(group);
+  const isStopped = (moveOf(group)?.step ?? 'preparing') !== 'preparing';
+  return volumes.length > 0 && holders.some(({ port }) => port !== undefined) && !isStopped;
+}
+
+export interface Attempt {
+  readonly beganMs: number;
+  readonly endedMs: number;
+  /** The longer of its pauses and of the CPU time of its check. */
+  readonly costMs: number;
+  /** The number of copies in a row, up to this one, that a holder did not take. */
+  readonly failures: number;
+  /** The holders that it was meant for. */
+  readonly tried: readonly string[];
+}
+
+/** E2. A holder that the last attempt has left out gets its copy at once. */
+export function dueMsOf(group: GroupOrder, last: Attempt | undefined): number {
+  if (last === undefined) return 0;
+  const { beganMs, endedMs, costMs, failures, tried } = last;
+  const everyMs = group.everySeconds * 1_000;
+  const isLeftOut = planOf(group).holders.some(
+    ({ node, port }) => port !== undefined && !tried.includes(node),
+  );
+  const wantedMs =
+    failures > 0
+      ? endedMs + backoffMs(failures - 1, 1, { baseMs: retryBaseMs, maxMs: everyMs })
+      : beganMs + everyMs;
+  return Math.max(isLeftOut ? 0 : wantedMs, beganMs + costMs * stretch);
+}

@@ -1,0 +1,144 @@
+// The connections between copiers.
+//
+// N1. In a secure cluster, both sides prove the name of their node with the agent's certificate.
+// N2. Plain text leaves or enters a machine only if its agent was started with --insecure.
+// N3. A node listens only while it holds copies.
+
+import { once } from 'node:events';
+import { connect, createServer, type Server, type Socket } from 'node:net';
+import { connect as connectWithTls } from 'node:tls';
+import { isDeepStrictEqual } from 'node:util';
+import { isLoopback } from '../../../src/lib/address.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Log } from '../../../src/lib/log.ts';
+import { type DiallingSecurity, diallingWith } from '../../../src/platform/pki/agent-dialling.ts';
+import type { Credentials } from '../../../src/platform/pki/credentials.ts';
+import { Entrance } from '../../../src/platform/pki/entrance.ts';
+import { verdictOf } from '../../../src/platform/pki/tls.ts';
+import { isErrno } from '../../files.ts';
+import type { CopierConfig, CopierState } from './calls.ts';
+
+const defaultPort = 9_060;
+/** Ports to try, for machines that run several agents. */
+const portsMax = 100;
+const connectionsMax = 256;
+const connectMs = 10_000;
+
+interface TransportOptions {
+  /** `from`: the caller's node; undefined in an insecure cluster. */
+  readonly onConnection: (socket: Socket, from: string | undefined) => void;
+  readonly onChange: () => void;
+  readonly log: Log;
+}
+
+export class Transport {
+  port: number | undefined;
+  warnings: CopierState['warnings'] = [];
+  readonly #options: TransportOptions;
+  #credentials: Credentials | undefined;
+  #dialling: DiallingSecurity | undefined;
+  #entrance = entranceOf(undefined);
+  #isInsecure = false;
+  #server: Server | undefined;
+
+  constructor(options: TransportOptions) {
+    this.#options = options;
+  }
+
+  configure({ credentials, insecure, held }: CopierConfig): void {
+    this.#isInsecure = insecure;
+    if (!isDeepStrictEqual(credentials, this.#credentials)) {
+      this.#credentials = credentials;
+      this.#dialling = credentials && diallingWith(credentials);
+      this.#entrance = entranceOf(credentials);
+    }
+    const uids = held.flatMap(({ volumes }) => volumes.map(({ uid }) => uid));
+    if (uids.length > 0) {
+      if (this.#server === undefined) void this.#listen(uids);
+      return;
+    }
+    this.#server?.close(); // N3
+    this.#server = undefined;
+    this.port = undefined;
+    this.warnings = [];
+  }
+
+  async connect({ node, address, port }: { node: string; address: string; port: number }): Promise<Socket> {
+    const security = this.#dialling;
+    if (security === undefined && !this.#allowsPlainText(address))
+      throw new Error(
+        'copies to another machine need TLS: run `orion cluster lock`, or pass --insecure to the agents',
+      );
+    const to = { host: address, port };
+    // N1: `refusalOf` verifies the certificate.
+    const secure =
+      security && connectWithTls({ ...to, secureContext: security.context, rejectUnauthorized: false });
+    const socket = (secure ?? connect(to)).setNoDelay(true);
+    const unreachable = new Error(`no response from port ${port} of ${address}: check its firewall`);
+    const timer = setTimeout(() => socket.destroy(unreachable), connectMs);
+    await once(socket, secure ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));
+    const refusal = secure && security.refusalOf(secure, [node]);
+    if (refusal === undefined) return socket;
+    socket.destroy();
+    throw new Error(`port ${port} of ${address} is not its copier: ${refusal}`);
+  }
+
+  async #listen(uids: readonly string[]): Promise<void> {
+    const server = createServer({ noDelay: true }, (socket) => this.#accept(socket));
+    server.maxConnections = connectionsMax;
+    this.#server = server;
+    try {
+      const port = await listenOnFreePort(server);
+      server.on('error', (error) =>
+        this.#options.log({ error: messageOf(error) }, 'failed to accept a copy'),
+      );
+      if (this.#server !== server) return void server.close();
+      this.port = port;
+      this.warnings = [];
+    } catch (error) {
+      if (this.#server !== server) return;
+      this.#server = undefined; // The next orders try again.
+      this.warnings = uids.map((uid) => ({
+        uid,
+        message: `a holder cannot listen for copies: ${messageOf(error)}`,
+      }));
+    }
+    this.#options.onChange();
+  }
+
+  #accept(raw: Socket): void {
+    raw.on('error', () => {});
+    const { remoteAddress = '' } = raw;
+    const isSecure = this.#credentials !== undefined;
+    this.#entrance.accept(raw, (socket) => {
+      socket.on('error', () => {});
+      const verdict = verdictOf(socket);
+      const from =
+        verdict?.kind === 'trusted' && verdict.identity.role === 'agent' ? verdict.identity.name : undefined;
+      const isAllowed = isSecure
+        ? from !== undefined
+        : this.#allowsPlainText(remoteAddress.replace(/^::ffff:/, ''));
+      if (isAllowed) this.#options.onConnection(socket, from);
+      else socket.destroy();
+    });
+  }
+
+  /** N2. */
+  #allowsPlainText(address: string): boolean {
+    return this.#isInsecure || isLoopback(address);
+  }
+}
+
+const entranceOf = (current: Credentials | undefined): Entrance =>
+  new Entrance({ credentials: { current, onChange: () => () => {} }, isConverting: () => false });
+
+async function listenOnFreePort(server: Server): Promise<number> {
+  for (let port = defaultPort; ; port++) {
+    try {
+      await once(server.listen({ port, exclusive: true }), 'listening');
+      return port;
+    } catch (error) {
+      if (!isErrno(error, 'EADDRINUSE') || port === defaultPort + portsMax - 1) throw error;
+    }
+  }
+}

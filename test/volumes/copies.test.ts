@@ -1,0 +1,61 @@
+// Copies, moves and failovers of a volume in a secure cluster of real processes.
+
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { notesService, VolumeRig } from './rig.ts';
+
+let rig: VolumeRig;
+
+beforeAll(async () => {
+  rig = await VolumeRig.start();
+});
+
+afterAll(() => rig.stop());
+
+const otherThan = (node: string | undefined): string => (node === 'node-1' ? 'node-2' : 'node-1');
+
+async function copyOf(name: string, file: string): Promise<string> {
+  const { metadata, status } = await rig.volume(name);
+  const { dataDir } = rig.agent(status.copies?.[0]?.node);
+  return readFileSync(join(dataDir, 'volumes', '.copies', metadata.uid, 'data', file), 'utf8');
+}
+
+test('a mount is enough to get a copy on another node', async () => {
+  await rig.apply('notes', [notesService('notes')]);
+  await rig.addNote('notes', 'one');
+  const { status } = await rig.untilCopied('notes');
+  expect(status.copies).toMatchObject([{ node: otherThan(status.node) }]);
+
+  expect(await rig.cli('volume', 'copy', 'notes')).toMatchObject({ exitCode: 0 });
+  expect(await copyOf('notes', 'notes')).toBe('one\n');
+});
+
+test('a move takes the last write along', async () => {
+  const from = (await rig.volume('notes')).status.node;
+  await rig.addNote('notes', 'two');
+  expect(await rig.cli('volume', 'move', 'notes', otherThan(from))).toMatchObject({ exitCode: 0 });
+
+  expect(await rig.notes('notes')).toEqual(['one', 'two']);
+  const { status } = await rig.untilCopied('notes');
+  expect(status).toMatchObject({ node: otherThan(from), epoch: 2, copies: [{ node: from }] });
+  await rig.cluster.until('the old directory is gone', () => !existsSync(rig.dataOf('notes', from)));
+});
+
+test('a failover continues from the copy, and the returning node keeps what was lost', async () => {
+  const from = (await rig.volume('notes')).status.node;
+  await rig.addNote('notes', 'lost');
+  await rig.pullPlug(from);
+  await rig.untilDown(from);
+  const outcome = await rig.cli('volume', 'failover', 'notes', '--yes');
+  expect(outcome).toMatchObject({ exitCode: 0 });
+  console.log(outcome);
+  expect(await rig.addNote('notes', 'three')).toEqual(['one', 'two', 'three']);
+
+  rig.agent(from).start();
+  await rig.untilCopied('notes');
+  const { entries } = await rig.client.volume('notes').history();
+  const kept = entries.find(({ reason }) => reason === 'failover');
+  expect(readFileSync(join(kept?.path ?? '', 'notes'), 'utf8')).toBe('one\ntwo\nlost\n');
+  console.log((await rig.cli('get', 'volumes')).stdout, rig.cluster.logs());
+});
