@@ -95,3 +95,13 @@ test('services that stay open to developers are listed', async () => {
     { state: 'warning', found: expect.stringContaining('backup (/etc)') },
   );
 });
+
+test('a missing restic is a fault only in a cluster with a backup target', async () => {
+  const cluster = { builds: {}, proxyProblems: [], openToDevelopers: [], hasBackupTargets: true };
+  expect(await find('restic', {})).toMatchObject({ state: 'good', found: expect.stringMatching(/^not/) });
+  expect(await find('restic', { cluster }, { '/usr/bin/restic': '' })).toMatchObject({ state: 'good' });
+  expect(await find('restic', { cluster })).toMatchObject({
+    state: 'wrong',
+    remedy: expect.stringContaining('apt install restic'),
+  });
+});

@@ -1,19 +1,17 @@
 // Carries out the leader's orders for restic: backups, restore tests, and the staging of restores.
 //
 // A1. Backups run one group at a time, and so do tests. Work whose order is gone is aborted, and has ended before the next begins.
-// A2. Only the order of a leader starts work, and backups end when no leader has been heard for `backupFenceMs`. So the leader knows
-//     when an earlier writer of a repository is gone.
+// A2. Only the order of a leader starts work. It goes on without a leader: restic's locks keep two writers of a repository apart.
 // A3. restic reads a generation whose uid is that of the order. It is held only while restic reads it.
 
 import { present } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
-import {
-  backupFenceMs,
-  type BackupOrder,
-  type BackupOrders,
-  type BackupOutcome,
-  type TestOrder,
+import type {
+  BackupOrder,
+  BackupOrders,
+  BackupOutcome,
+  TestOrder,
 } from '../../../src/protocol/agent/backup-orders.ts';
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { ExtensionState, Staging, VolumeExtension, VolumeHost, Work } from '../orders/extension.ts';
@@ -45,7 +43,6 @@ export class Backups implements VolumeExtension {
   /** A1: the last work of each kind. Neither rejects. */
   #backups = Promise.resolve();
   #tests = Promise.resolve();
-  readonly #silence = setTimeout(() => this.#onSilence(), backupFenceMs).unref();
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -72,11 +69,6 @@ export class Backups implements VolumeExtension {
     }
   }
 
-  /** A2. */
-  onLeaderContact(): void {
-    this.#silence.refresh();
-  }
-
   stage({ volume, source, data, ...work }: Staging): Promise<void> | undefined {
     if (source.kind !== 'backup') return undefined;
     const { host, directory } = this.#options;
@@ -97,13 +89,7 @@ export class Backups implements VolumeExtension {
   }
 
   close(): void {
-    clearTimeout(this.#silence);
     for (const { abort } of this.#tasks.values()) abort.abort(new Error('its agent has stopped'));
-  }
-
-  #onSilence(): void {
-    for (const { id } of this.#orders?.backups ?? [])
-      this.#tasks.get(id)?.abort.abort(new Error('the node has lost contact with the leader'));
   }
 
   #add({ id, volume: { name, uid } }: BackupOrder | TestOrder, activity: string): Task {
@@ -161,7 +147,7 @@ export class Backups implements VolumeExtension {
       const restic = resticFor(directory, order.repository);
       const earlier = await this.#attempt(task, ({ signal, onProgress }) => {
         onProgress({ activity: `opening the repository at ${order.repository.target}` });
-        return prepareRepository(restic, order, signal);
+        return prepareRepository(restic, signal);
       });
       if (task.result === undefined) runs.push({ order, task, restic, earlier });
     }

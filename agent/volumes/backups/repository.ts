@@ -3,7 +3,9 @@
 // R1. A snapshot is tagged with the uid of its volume, and retention touches only that uid. So a new volume never pushes out the
 //     backups of an earlier one of its name.
 // R2. Only an incomplete snapshot, or retention, removes a snapshot. Retention always keeps the newest.
-// R3. Locks are removed only if restic finds them stale: their process is gone, or has not renewed them for 30 minutes.
+// R3. Locks are removed only if restic finds them stale: their process is gone, or has not renewed them for 30 minutes. The leader
+//     knows the writers of its cluster, but not an operator's restic or a restored twin of the cluster, and a backup during a prune
+//     loses data.
 // R4. Readers take no lock, so a killed one leaves none, and the lock of a lost machine cannot block a restore.
 
 import * as fs from 'node:fs';
@@ -70,14 +72,12 @@ export async function listSnapshots(
 /** Creates the repository if it is missing. Returns its snapshots as {@link listSnapshots} found them. */
 export async function prepareRepository(
   restic: Restic,
-  { keep }: BackupOrder,
   signal: AbortSignal,
 ): Promise<readonly Snapshot[] | undefined> {
   const snapshots = await listSnapshots(restic, signal);
   const deadline = deadlineOf(signal, stalledMs, 'the target did not respond in time');
   try {
-    if (snapshots === undefined) await restic(['init'], deadline);
-    else if (keep !== undefined) await restic(['unlock'], deadline); // R3
+    await restic([snapshots === undefined ? 'init' : 'unlock'], deadline); // R3
     return snapshots;
   } finally {
     deadline.end();
@@ -106,6 +106,8 @@ export async function writeSnapshot(
   const isSuccessor = order.isYoung && earlier?.some((one) => one.uid !== uid) === true;
   const args = ['backup', '--json', '--cleanup-cache', '--host', host, '--tag', `${uidTag}${uid}`];
   if (isSuccessor) args.push('--tag', successorTag);
+  // A snapshot of btrfs keeps inodes and times, by which restic would skip a file that was changed through mmap.
+  if (order.isOnOwner) args.push('--force');
   args.push('--time', time.replace('T', ' ').replace('Z', ''), dataName);
   const deadline = deadlineOf(signal, stalledMs, 'the backup has made no progress for 30 minutes');
   const seen: { done: number; made?: Pick<BackupOutcome, 'snapshot' | 'sizeBytes'> } = { done: 0 };

@@ -15,6 +15,7 @@ export interface ClusterFacts {
   /** As this machine's agent reported them. */
   readonly proxyProblems: readonly string[];
   readonly openToDevelopers: readonly OpenObject[];
+  readonly hasBackupTargets?: boolean;
 }
 
 /** Undefined on a machine without a peer, or if the cluster does not respond, which other checks report. */
@@ -25,12 +26,13 @@ export async function askCluster(
   if (machine.role === 'agent') return undefined;
   try {
     const client = clientOfPeer(machine, directory);
-    const [stats, { status }, services, jobs, settings] = await Promise.all([
+    const [stats, { status }, services, jobs, settings, targets] = await Promise.all([
       client.stats(),
       client.get('nodes', machine.name),
       client.listAll('services'),
       client.listAll('jobs'),
       client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
+      client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
     ]);
     const peer = stats.cluster.peers.find(({ id }) => id === machine.name);
     const node = stats.nodes[machine.name];
@@ -42,6 +44,7 @@ export async function askCluster(
       },
       proxyProblems: status.proxy?.problems ?? [],
       openToDevelopers: openToDevelopers([...services.items, ...jobs.items], settings.items[0]?.spec.data),
+      ...(targets !== undefined && { hasBackupTargets: targets.items.length > 0 }),
     };
   } catch (error) {
     if (isOrionError(error)) return undefined;

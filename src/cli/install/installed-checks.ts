@@ -94,14 +94,28 @@ const npm: Check<Installation> = (machine) => {
   );
 };
 
+/** Whether the agent finds a program of this name. */
+const isOnPath = ({ agent, system }: Installation, name: string): boolean =>
+  (agent.environment['PATH']?.split(':') ?? []).some((directory) =>
+    fs.existsSync(join(system.root, directory, name)),
+  );
+
+/** Any node may get the copy of a volume, and then makes its backups. */
+const restic: Check<Installation> = (machine) => {
+  if (isOnPath(machine, 'restic')) return good('it is installed, for backups of volumes');
+  if (machine.cluster?.hasBackupTargets !== true)
+    return good('not installed: backups of volumes would need it on every node');
+  return wrong(
+    'the cluster has a backup target, but restic is not on the PATH of the agent',
+    'install it on every node, such as with `apt install restic`',
+  );
+};
+
 const engine: Check<Installation> = async (machine) => {
   const { agent, system } = machine;
   const sockets = engineSockets(agent.environment).map((path) => system.root + path);
   const present = sockets.filter((path) => fs.existsSync(path));
-  const directories = agent.environment['PATH']?.split(':') ?? [];
-  const isInstalled = (name: string): boolean =>
-    directories.some((directory) => fs.existsSync(join(system.root, directory, name)));
-  if (present.length === 0 && !['dockerd', 'podman'].some(isInstalled))
+  if (present.length === 0 && !['dockerd', 'podman'].some((name) => isOnPath(machine, name)))
     return good('neither Docker nor Podman is installed');
   const open = [
     ...rootSockets.map((path) => system.root + path),
@@ -220,4 +234,4 @@ const roles: Check<Installation> = ({ cluster }) => {
 };
 
 export const examineInstallation = (machine: Installation): Promise<readonly Finding[]> =>
-  runChecks({ users, home, npm, engine, proxy, builds, shutdown, limits, roles }, machine, upgrade);
+  runChecks({ users, home, npm, engine, restic, proxy, builds, shutdown, limits, roles }, machine, upgrade);

@@ -1,12 +1,10 @@
 // The commands of backups.
 
 import type { CommandResult } from '../../model/command.ts';
-import { overdueWarning } from '../../model/volumes/backups.ts';
-import { recordEvent } from '../../server/state/apply/event.ts';
-import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
+import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { withField } from '../../server/state/with-field.ts';
+import { recordSchedules } from './apply-schedules.ts';
 import { applyTargets, deleteTarget } from './apply-targets.ts';
 import type { BackupCommand } from './schema.ts';
 
@@ -27,36 +25,6 @@ function placeBackups(overlay: Overlay, { ids, node }: CommandOf<'backup.place'>
     if (task === undefined) continue;
     const placed = tasks.with(tasks.indexOf(task), { ...task, node, isPlaced: true });
     overlay.put('volume', { ...volume, status: { ...volume.status, tasks: placed } });
-  }
-  return { kind: 'done' };
-}
-
-function recordSchedules(
-  overlay: Overlay,
-  { name, uid, schedules }: CommandOf<'backup.schedule'>,
-): CommandResult {
-  const volume = overlay.get('volume', name);
-  if (volume?.metadata.uid !== uid) return stale(`the volume ${name} was deleted meanwhile`);
-  const status = withField(
-    volume.status,
-    'schedules',
-    Object.keys(schedules).length > 0 ? schedules : undefined,
-  );
-  overlay.put('volume', { ...volume, status });
-  for (const kind of ['backup', 'test'] as const) {
-    const isOverdue = schedules[kind]?.isOverdue;
-    if (isOverdue === undefined || isOverdue === (volume.status.schedules?.[kind]?.isOverdue ?? false))
-      continue;
-    const recovered =
-      kind === 'backup'
-        ? { reason: 'BackupRecovered', message: 'a backup has succeeded again' }
-        : { reason: 'RestoreTestRecovered', message: 'a restore test has succeeded again' };
-    recordEvent(overlay, {
-      regarding: { kind: 'Volume', name, uid },
-      type: isOverdue ? 'Warning' : 'Normal',
-      ...(isOverdue ? overdueWarning(status, kind) : recovered),
-      source: 'scheduler',
-    });
   }
   return { kind: 'done' };
 }

@@ -4,21 +4,28 @@
 // C1. A backup has the data of a moment after its request. So the owner first makes a copy, and a holder backs that up. Without a
 //     holder, or if the copy fails, the owner backs up a local generation.
 // C2. The backups of a group that are requested together are placed together, and so show one point in time.
+// C3. A scheduled test waits for a backup that is due or in progress. It then tests that one, and does not hold back its retention.
 
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Event, Volume } from '../../model/objects.ts';
-import { backupWarnings, copyIdOf, hasCollapsed } from '../../model/volumes/backups.ts';
+import {
+  backupWarnings,
+  copyIdOf,
+  hasCollapsed,
+  type ScheduledKind,
+  scheduledKinds,
+} from '../../model/volumes/backups.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
-import { hasCurrentCopy, isCopied, isServed } from '../../server/control/volumes/copies.ts';
+import { hasCurrentCopy, isCopied, isDown, isServed } from '../../server/control/volumes/copies.ts';
 import { groupsIn } from '../../server/control/volumes/groups.ts';
 import type { VolumeStates } from '../../server/control/volumes/states.ts';
 import { same } from '../../server/state/same.ts';
 import { backupLimits } from './limits.ts';
 import { type BackupFacts, backupOrderOf, collapseOf, testOrderOf } from './orders.ts';
-import { isDue, scheduledKinds, scheduleStateOf } from './schedules.ts';
+import { isDue, scheduleStateOf } from './schedules.ts';
 
 export interface BackupControllerOptions extends BackupFacts {
   readonly states: VolumeStates;
@@ -82,10 +89,12 @@ export class BackupController extends LeaderLoop {
       return [{ kind: 'backup.schedule', fence: { term }, name, uid, schedules }];
     if (!isServed(group, states) || group.volumes.some((one) => one.status.operation !== undefined))
       return [];
-    return scheduledKinds
-      .filter((kind) => status.tasks?.some((one) => one.kind === kind) !== true && isDue(volume, kind, nowMs))
-      .filter((kind) => kind === 'backup' || status.backup?.target === spec.backup?.to)
-      .map((task) => ({ kind: 'volume.startTask', name, id: newId(), task }));
+    const isRunning = (kind: ScheduledKind): boolean =>
+      status.tasks?.some((one) => one.kind === kind) === true;
+    if (isRunning('backup')) return []; // C3
+    const task = scheduledKinds.find((kind) => !isRunning(kind) && isDue(volume, kind, nowMs));
+    const isUntestable = task === 'test' && status.backup?.target !== spec.backup?.to;
+    return task === undefined || isUntestable ? [] : [{ kind: 'volume.startTask', name, id: newId(), task }];
   }
 
   /** C1, C2. */
@@ -124,6 +133,7 @@ export class BackupController extends LeaderLoop {
       return result.error === undefined
         ? { backup: result.backup }
         : { error: `on ${task.node}, ${result.error}` };
+    if (isDown(task.node, this.#options.view)) return { error: `the node ${task.node} is down` };
     const order = (task.kind === 'test' ? testOrderOf : backupOrderOf)(this.#options, volume, task);
     return typeof order === 'string' ? { error: order } : undefined;
   }

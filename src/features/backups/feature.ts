@@ -12,17 +12,14 @@ export const backupFeature = {
   routes: { spec: backupSpec, serve: backupRoutes },
   start: ({ peer, dispatcher, onEvent, clock, log }) => {
     const { view } = peer;
-    const facts = {
-      view,
-      states: dispatcher.volumes.states,
-      deliver: stableDelivery(view, dispatcher.deliver),
-    };
+    const facts = { view, deliver: stableDelivery(view, dispatcher.deliver) };
     dispatcher.volumes.addOrders((node) => {
       const restic = backupOrdersFor(facts, node);
       return restic === undefined ? {} : { restic };
     });
     const controller = new BackupController({
       ...facts,
+      states: dispatcher.volumes.states,
       propose: (term, body) => peer.proposeAsLeader(term, body),
       wallMs: () => clock.wallMs(),
       newId: randomId,

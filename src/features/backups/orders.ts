@@ -1,21 +1,15 @@
 // Derives each node's orders for restic from the tasks and operations of volumes.
 //
 // O1. A node gets the secrets of a target only while it has work there.
-// O2. A volume has one backup task, so its repository has one writer. An earlier writer that has lost the leader ends its restic
-//     within `backupFenceMs`. Until then, and while a restore or a test reads the repository, no lock and no backup is removed.
+// O2. Restores and tests take no lock on a repository. So no backup is removed while one of them reads it.
 
 import type { Service, Volume } from '../../model/objects.ts';
 import { workloadWith } from '../../model/services/references.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
+import { wasFilled } from '../../model/volumes/backups.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
-import {
-  backupFenceMs,
-  type BackupOrder,
-  type BackupOrders,
-  type TestOrder,
-} from '../../protocol/agent/backup-orders.ts';
-import type { VolumeStates } from '../../server/control/volumes/states.ts';
+import type { BackupOrder, BackupOrders, TestOrder } from '../../protocol/agent/backup-orders.ts';
 import { assignedSet } from '../../server/dispatcher/assigned.ts';
 import { sealedRepository } from '../../server/dispatcher/backup-lists.ts';
 import { type Deliver, secretDelivery } from '../../server/dispatcher/secrets.ts';
@@ -24,7 +18,6 @@ import { backupLimits } from './limits.ts';
 
 export interface BackupFacts {
   readonly view: View;
-  readonly states: Pick<VolumeStates, 'current' | 'silentMs'>;
   readonly deliver: Deliver;
 }
 
@@ -62,16 +55,14 @@ export function backupOrderOf(
   const repository = sealedRepository(facts, { node, target: spec.backup.to, volume: name });
   if (repository === undefined) return unsealed(spec.backup.to, node);
   const { daily = 0, weekly = 0, monthly = 0 } = spec.backup.keep ?? defaultKeep;
-  const wasFilled = status.results?.some(
-    ({ kind, error }) => (kind === 'restore' || kind === 'import') && error === undefined,
-  );
   return {
     id,
     volume: { name, uid },
     repository,
-    ...(isOnlyUser(facts, name) && { keep: { daily, weekly, monthly } }),
+    ...(!isRead(facts.view, name) && { keep: { daily, weekly, monthly } }),
+    isOnOwner: node === status.node,
     expectedBytes: collapseOf(volume, since)?.fromBytes ?? status.backup?.sizeBytes ?? 0,
-    isYoung: wasFilled !== true && Date.parse(since) - Date.parse(metadata.createdAt) < backupLimits.youngMs,
+    isYoung: !wasFilled(status) && Date.parse(since) - Date.parse(metadata.createdAt) < backupLimits.youngMs,
   };
 }
 
@@ -86,15 +77,9 @@ export function collapseOf(
     : undefined;
 }
 
-/** O2. The margin is for restic to end. */
-function isOnlyUser({ view, states }: BackupFacts, name: string): boolean {
-  const isUnfenced = [...view.nodes.values()].some(
-    ({ metadata: { name: node }, status }) =>
-      status.capabilities?.includes('copies') === true &&
-      !states.current.has(node) &&
-      states.silentMs(node) < backupFenceMs * 1.5,
-  );
-  const isRead = [...view.table('volume').values()].some((volume) => {
+/** O2. */
+function isRead(view: View, name: string): boolean {
+  return [...view.table('volume').values()].some((volume) => {
     const { operation, tasks = [] } = volume.status;
     if (operation?.source?.kind === 'backup' && operation.source.volume === name) return true;
     return (
@@ -102,7 +87,6 @@ function isOnlyUser({ view, states }: BackupFacts, name: string): boolean {
       volumeNamesOf(testedService(view, volume)?.spec ?? {}).includes(name)
     );
   });
-  return !isUnfenced && !isRead;
 }
 
 /** Or why there can be none. */

@@ -1,6 +1,7 @@
 // The routes that start a backup or a restore test, and that delete a target.
 
 import type { FastifyInstance } from 'fastify';
+import { type ScheduledKind, scheduledKinds } from '../../model/volumes/backups.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { queryOf } from '../../server/api/request.ts';
 import { deleteRoute } from '../../server/api/resources/deleting.ts';
@@ -8,7 +9,6 @@ import { deletion } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, type Route, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
 import { operationBegun } from '../volumes/operation-routes.ts';
-import { type ScheduledKind, scheduledKinds } from './schedules.ts';
 
 const taskRoute = (kind: ScheduledKind, summary: string, description: string): Route => ({
   method: 'post',

@@ -7,11 +7,9 @@
 import { plainExpression, zoneIn } from '../../model/jobs/cron-forms.ts';
 import { ticksBetween } from '../../model/jobs/schedule.ts';
 import type { Volume } from '../../model/objects.ts';
+import type { ScheduledKind } from '../../model/volumes/backups.ts';
 import type { ScheduleState } from '../../model/volumes/status-schema.ts';
 import { backupLimits } from './limits.ts';
-
-export const scheduledKinds = ['backup', 'test'] as const;
-export type ScheduledKind = (typeof scheduledKinds)[number];
 
 const defaultSchedule = '0 3 * * *';
 
@@ -25,10 +23,7 @@ export function scheduleStateOf(
   const schedule = kind === 'test' ? backup?.test?.schedule : backup && (backup.schedule ?? defaultSchedule);
   if (schedule === undefined || status.phase !== 'ready') return undefined;
   const stored = status.schedules?.[kind];
-  const result = status.results?.find((one) => one.kind === kind);
-  const known = stored?.schedule === schedule ? stored.since : new Date(nowMs).toISOString();
-  const since =
-    result !== undefined && result.error === undefined && result.time > known ? result.time : known;
+  const since = stored?.schedule === schedule ? stored.since : new Date(nowMs).toISOString();
   const dueMs = tickAfter(schedule, Date.parse(since));
   const graceMs = within(
     tickAfter(schedule, dueMs) - dueMs,
@@ -36,10 +31,7 @@ export function scheduleStateOf(
     backupLimits.graceMsMax,
   );
   // Only a success ends the alarm, not a new schedule.
-  const wasOverdue =
-    stored?.isOverdue === true &&
-    (result === undefined || result.error !== undefined || result.time <= stored.since);
-  return { schedule, since, isOverdue: wasOverdue || nowMs > dueMs + graceMs };
+  return { schedule, since, isOverdue: stored?.isOverdue === true || nowMs > dueMs + graceMs };
 }
 
 /** S1. After a failure, the retry or the next tick starts a run, whichever is first. */

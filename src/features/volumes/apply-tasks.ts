@@ -8,6 +8,7 @@ import type { VolumeResult, VolumeTask } from '../../model/volumes/status-schema
 import { type CommandOf, notFound, refused } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
+import { recordSuccess } from '../backups/apply-schedules.ts';
 import { volumeLimits } from './limits.ts';
 
 type Status = Volume['status'];
@@ -68,11 +69,9 @@ export function endTask(overlay: Overlay, { id, error, backup }: CommandOf<'volu
       time,
       ...(error !== undefined && { error }),
     });
-    const achieved = error === undefined && {
-      ...(task.kind === 'backup' && backup !== undefined && { backup }),
-      ...(task.kind === 'test' && { test: { time } }),
-    };
-    overlay.put('volume', { ...volume, status: { ...status, ...achieved } });
+    const ended = { ...volume, status };
+    if (error !== undefined || task.kind === 'copy') overlay.put('volume', ended);
+    else recordSuccess(overlay, ended, task.kind, backup);
   }
   return { kind: 'done' };
 }

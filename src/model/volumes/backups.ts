@@ -3,6 +3,9 @@
 import type { BackupTarget, Volume } from '../objects.ts';
 import type { VolumeTask } from './status-schema.ts';
 
+export const scheduledKinds = ['backup', 'test'] as const;
+export type ScheduledKind = (typeof scheduledKinds)[number];
+
 /** The names of its secrets. */
 export const secretsOfTarget = ({ spec }: BackupTarget): readonly string[] =>
   spec.credentials === undefined ? [spec.password] : [spec.password, spec.credentials];
@@ -30,13 +33,17 @@ export const copyIdOf = ({ id }: VolumeTask): string => `${id}.copy`;
 
 type Status = Pick<Volume['status'], 'backup' | 'test' | 'schedules' | 'results'>;
 
+/** Whether a restore or an import has given the volume its data. */
+export const wasFilled = ({ results = [] }: Status): boolean =>
+  results.some(({ kind, error }) => (kind === 'restore' || kind === 'import') && error === undefined);
+
 /** `reason` is that of its event. */
 export interface BackupWarning {
   readonly reason: string;
   readonly message: string;
 }
 
-export function overdueWarning(status: Status, kind: 'backup' | 'test'): BackupWarning {
+export function overdueWarning(status: Status, kind: ScheduledKind): BackupWarning {
   const [reason, noun] =
     kind === 'backup' ? ['BackupOverdue', 'backup'] : ['RestoreTestOverdue', 'restore test'];
   const last = status[kind]?.time;
@@ -48,14 +55,14 @@ export function overdueWarning(status: Status, kind: 'backup' | 'test'): BackupW
 /** What is wrong with the backups of a volume. */
 export function backupWarnings(status: Status): readonly BackupWarning[] {
   const { collapse, sizeBytes = 0, isSuccessor, retentionError } = status.backup ?? {};
-  const warnings = (['backup', 'test'] as const)
+  const warnings = scheduledKinds
     .filter((kind) => status.schedules?.[kind]?.isOverdue === true)
     .map((kind) => overdueWarning(status, kind));
   if (collapse !== undefined) {
     const message = `its backup shrank from ${collapse.fromBytes} to ${sizeBytes} bytes: check its data; no backup is removed for 7 days`;
     warnings.push({ reason: 'BackupCollapsed', message });
   }
-  if (isSuccessor === true) {
+  if (isSuccessor === true && !wasFilled(status)) {
     const message =
       'it was created empty, but its repository has backups of an earlier volume of its name: see `orion volume history`';
     warnings.push({ reason: 'EarlierBackups', message });

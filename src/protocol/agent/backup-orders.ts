@@ -4,9 +4,6 @@ import { z } from 'zod';
 import { volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
 
-/** An agent ends its backups when it has had no contact with a leader for this long. */
-export const backupFenceMs = 120_000;
-
 const namedSecretSchema = deliveredSecretSchema.extend({ name: z.string() });
 
 /** The repository of one volume name. */
@@ -22,8 +19,10 @@ const backupOrderSchema = z.strictObject({
   id: z.string(),
   volume: volumeIdSchema,
   repository: repositorySchema,
-  /** Absent: another restic may be at work there, so the agent removes neither locks nor backups. */
+  /** Absent: a restore or a test reads the repository, so the agent removes no backup. */
   keep: z.strictObject({ daily: z.int(), weekly: z.int(), monthly: z.int() }).optional(),
+  /** The data is a local generation of the volume, not a copy. */
+  isOnOwner: z.boolean(),
   /** From earlier backups. A much smaller one suspends retention. */
   expectedBytes: z.number(),
   /** It is young and was never restored, so it may be the empty successor of a lost volume. */

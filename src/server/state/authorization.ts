@@ -154,11 +154,14 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
       view,
       command.volumes.map(({ name }) => name),
     );
+  // The client chooses the version, so new content need not change the object.
+  if (command.kind === 'secret.put') return reasonForValue(view, 'Secret', command.sealed.name);
   if (!('name' in command)) return undefined;
   if (command.kind === 'volume.begin') {
     const names = [command.name, ...(command.operation === 'move' ? [] : Object.keys(command.sources))];
     return protectionOfVolumes(view, names);
   }
+  if (command.kind === 'volume.startTask') return protectionOfVolumes(view, [command.name]);
   if (command.kind.startsWith('service.')) {
     const { app } = ownerNamed(view, command.name)?.spec ?? {};
     const actsOnApp =
@@ -175,19 +178,28 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
 
 function reasonForChange(view: View, { before, after }: RowChange): string | undefined {
   const row = after ?? before;
-  const target = row?.kind === 'Secret' ? targetUsing(view, row.metadata.name) : undefined;
-  if (target !== undefined || row?.kind === 'BackupTarget')
-    return `The backup target "${target ?? row?.metadata.name}" and its secrets control restic, which runs as root. This needs the role admin.`;
-  if (row?.kind === 'Setting' || row?.kind === 'Secret') {
-    // Services that use it get a new revision, so they are already among the changes.
-    const users = [...view.table('job').values()].filter((job) => uses(job, row.kind, row.metadata.name));
-    return users.map((job) => protectionOf(view, job)).find((one) => one !== undefined);
-  }
+  if (row?.kind === 'BackupTarget') return controlsRestic(row.metadata.name);
+  if (row?.kind === 'Setting' || row?.kind === 'Secret')
+    return reasonForValue(view, row.kind, row.metadata.name);
+  // Its spec has the command of a restore test, which runs in its service, and decides which backups stay.
+  if (before?.kind === 'Volume' && after?.kind === 'Volume' && !same(before.spec, after.spec))
+    return protectionOfVolumes(view, [after.metadata.name]);
   if (row?.kind !== 'Service' && row?.kind !== 'Job') return undefined;
   const [old, next] = [before, after] as readonly (Owner | undefined)[];
   if (old !== undefined && next !== undefined && same(askedOf(old), askedOf(next))) return undefined;
   return protectionOf(view, old) ?? (next && reasonForSpec(view, next, old));
 }
+
+/** Services that use it get a new revision, so they are among the changes. */
+function reasonForValue(view: View, kind: 'Setting' | 'Secret', name: string): string | undefined {
+  const target = kind === 'Secret' ? targetUsing(view, name) : undefined;
+  if (target !== undefined) return controlsRestic(target);
+  const users = [...view.table('job').values()].filter((job) => uses(job, kind, name));
+  return users.map((job) => protectionOf(view, job)).find((one) => one !== undefined);
+}
+
+const controlsRestic = (target: string): string =>
+  `The backup target "${target}" and its secrets control restic, which runs as root. This needs the role admin.`;
 
 const askedOf = (owner: Owner): object => [
   owner.spec,

@@ -2,6 +2,7 @@
 
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
+import { backupWarnings } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
@@ -33,6 +34,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
   const { sizeBytes, bytesPerDay, pause } = directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
   const warnings = [
     ...warningsOf(volume, copies, facts),
+    ...(volume.spec.backup === undefined ? [] : backupWarnings(status).map(({ message }) => message)),
     ...reports.flatMap((state) =>
       state.warnings.filter(({ uid }) => uid === metadata.uid).map(({ message }) => message),
     ),

@@ -1,0 +1,42 @@
+// restic in the version of this machine and in a current one, and an S3 server. `.ci/run` installs them.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { builtPath } from '../../src/platform/helper-programs.ts';
+import { findProgram } from '../agent/containers/engine.ts';
+import { freePorts } from '../e2e/ports.ts';
+import { until } from '../e2e/until.ts';
+
+function fromConda(name: string): string | undefined {
+  const path = join(process.env['ORION_TEST_PROGRAMS'] ?? builtPath('../.orion/runtimes'), name, 'bin', name);
+  return existsSync(path) ? path : undefined;
+}
+
+export const systemRestic = findProgram('restic');
+export const currentRestic = fromConda('restic');
+export const rclone = fromConda('rclone');
+
+const accessKey = 'orion-tests';
+export const secretKey = 'the-secret-key-of-s3';
+export const s3Credentials = `AWS_ACCESS_KEY_ID=${accessKey}\nAWS_SECRET_ACCESS_KEY=${secretKey}\n`;
+
+/** Serves `directory` until the test ends. Returns the location of a bucket, as restic writes it. */
+export async function serveS3(directory: string): Promise<string> {
+  const [port] = await freePorts(1);
+  const address = `127.0.0.1:${port}`;
+  mkdirSync(join(directory, 'backups'), { recursive: true });
+  const server = spawn(rclone ?? 'rclone', ['serve', 's3', '--config', '', '--addr', address, directory], {
+    env: { RCLONE_AUTH_KEY: `"${accessKey},${secretKey}"` },
+    stdio: 'ignore',
+  });
+  const exited = once(server, 'exit');
+  onTestFinished(async () => {
+    server.kill('SIGKILL');
+    await exited;
+  });
+  await until('rclone listens', () => fetch(`http://${address}/`).catch(() => undefined));
+  return `s3:http://${address}/backups`;
+}

@@ -1,0 +1,134 @@
+// The real state, orders and controller of backups, with a model of the agents' restic.
+
+import { expect } from 'vitest';
+import { BackupController } from '../../src/features/backups/controller.ts';
+import { backupOrdersFor } from '../../src/features/backups/orders.ts';
+import type { CommandBody, CommandResult } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { type BackupOrders, backupOrdersSchema } from '../../src/protocol/agent/backup-orders.ts';
+import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import { CopyWorld, mounting } from './copy-world.ts';
+import { drained } from './world.ts';
+
+export const nas = { name: 'nas', repository: 's3:https://nas.lan/orion', password: 'key' };
+
+export const secret = (name: string): CommandBody => ({
+  kind: 'secret.put',
+  sealed: { name, version: 'v1', data: '', key: '', generation: 1 },
+  bytes: 1,
+});
+
+export function manifest(spec: object, name = 'shop'): CommandBody {
+  const text = JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name }, spec });
+  return { kind: 'manifest.apply', manifests: parseManifests(text, 'json'), prune: false };
+}
+
+/** The service `db` on the volumes, whose backups go to `nas` unless they say otherwise. */
+export const shop = (volumes: Readonly<Record<string, object>>, service: object = {}): CommandBody =>
+  manifest({
+    services: [{ name: 'db', image: 'db:1', ...mounting(...Object.keys(volumes)), ...service }],
+    volumes: Object.entries(volumes).map(([name, spec]) => ({ name, backup: { to: 'nas' }, ...spec })),
+  });
+
+export class BackupWorld {
+  readonly world: CopyWorld;
+  /** What restic finds. */
+  sizeBytes = 1e6;
+  error: string | undefined;
+  /** The agents do not end their backups and tests. */
+  isSlow = false;
+  /** `kind volume@node` of each order that an agent has ended. */
+  readonly runs: string[] = [];
+  readonly warnings: string[] = [];
+  readonly #controller: BackupController;
+  readonly #results = new Map<string, VolumeState['results'][number]>();
+  #ids = 0;
+
+  private constructor(world: CopyWorld) {
+    this.world = world;
+    this.#controller = new BackupController({
+      ...world.facts,
+      deliver,
+      propose: async (_term, body) => ({ result: world.run(body) }),
+      wallMs: () => world.lab.time,
+      newId: () => this.#newId(),
+      onEvent: ({ reason, message }) => this.warnings.push(`${reason}: ${message}`),
+      onError: (error) => world.errors.push(error),
+    });
+    this.#controller.start(1);
+  }
+
+  /** A secure cluster with the target `nas`, at noon. The service runs on n1. */
+  static async with(...app: Parameters<typeof shop>): Promise<BackupWorld> {
+    const world = await CopyWorld.with({ services: {} });
+    const authority = { certificate: '', fingerprint: '', expires: '' };
+    const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
+    world.run({ kind: 'security.found', mode: 'locked', ...keys, machines: [] });
+    world.run(secret('key'));
+    const backups = new BackupWorld(world);
+    await backups.at('01T12:00');
+    for (const body of [manifest({ backupTargets: [nas] }, 'targets'), shop(...app)])
+      expect(world.run(body)).toMatchObject({ kind: 'applied' });
+    await backups.pass(5);
+    return backups;
+  }
+
+  request(task: 'backup' | 'test', name = 'data'): CommandResult {
+    return this.world.run({ kind: 'volume.startTask', name, id: this.#newId(), task });
+  }
+
+  orders(node: string): BackupOrders | undefined {
+    return backupOrdersSchema.optional().parse(backupOrdersFor({ ...this.world.facts, deliver }, node));
+  }
+
+  /** Sets the clock to a day and time of January 2030, such as `02T03:00`, and lets a run end. */
+  async at(time: string): Promise<void> {
+    this.world.lab.time = Date.parse(`2030-01-${time}Z`);
+    await this.pass(4);
+  }
+
+  async pass(seconds: number): Promise<void> {
+    const { world } = this;
+    for (let second = 0; second < seconds; second += 1) {
+      await world.pass(1);
+      for (const [node, state] of world.states.current)
+        world.states.onReport(node, { ...state, results: [...state.results, ...this.#resultsOf(node)] });
+      this.#controller.tick();
+      await drained();
+    }
+    expect(world.errors).toEqual([]);
+  }
+
+  #newId(): string {
+    this.#ids += 1;
+    return `task-${this.#ids}`;
+  }
+
+  #resultsOf(node: string): VolumeState['results'] {
+    const { backups = [], tests = [] } = this.isSlow ? {} : (this.orders(node) ?? {});
+    return [...backups, ...tests].map((order) => {
+      const { id, volume } = order;
+      const known = this.#results.get(id);
+      if (known !== undefined) return known;
+      this.runs.push(`${'service' in order ? 'test' : 'backup'} ${volume.name}@${node}`);
+      const backup = {
+        snapshot: this.runs.length.toString(16).padStart(8, '0'),
+        time: new Date(this.world.lab.time).toISOString(),
+        sizeBytes: this.sizeBytes,
+        target: 'nas',
+        isSuccessor: false,
+        isNewRepository: false,
+      };
+      const ending = this.error === undefined ? !('service' in order) && { backup } : { error: this.error };
+      const result = { id, uid: volume.uid, ...ending };
+      this.#results.set(id, result);
+      return result;
+    });
+  }
+}
+
+const deliver = (node: string, name: string): { version: string; data: string; key: string } => ({
+  version: 'v1',
+  data: name,
+  key: `for-${node}`,
+});
