@@ -55,6 +55,7 @@ import { UsageMeter } from './usage/meter.ts';
 import { openMemoryDirectory } from './users/memory-directory.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
+import { Backups } from './volumes/backups/backups.ts';
 import { listBackups } from './volumes/backups/listing.ts';
 import { OrderFollower } from './volumes/orders/follower.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
@@ -195,6 +196,9 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     send: (message) => void (session.capabilities.has('volumes') && session.send(message)),
     log,
   });
+  volumeHost.extend(
+    new Backups({ directory: directory.path, host: volumeHost, runtimes, sources, masking, log }),
+  );
   const ports = new PortBook();
   const healthFiles = new HealthFiles(directory.path, log);
   const shared = { runtimes, lease, ports, logs, records, healthFiles, pausing };

@@ -1,10 +1,12 @@
 // The commands of backups.
 
 import type { CommandResult } from '../../model/command.ts';
-import type { CommandOf } from '../../server/state/apply/validate.ts';
+import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { recordSchedules } from './apply-schedules.ts';
+import { withField } from '../../server/state/with-field.ts';
 import { applyTargets, deleteTarget } from './apply-targets.ts';
 import type { BackupCommand } from './schema.ts';
 
@@ -25,6 +27,30 @@ function placeBackups(overlay: Overlay, { ids, node }: CommandOf<'backup.place'>
     if (task === undefined) continue;
     const placed = tasks.with(tasks.indexOf(task), { ...task, node, isPlaced: true });
     overlay.put('volume', { ...volume, status: { ...volume.status, tasks: placed } });
+  }
+  return { kind: 'done' };
+}
+
+function recordSchedules(
+  overlay: Overlay,
+  { name, uid, schedules }: CommandOf<'backup.schedule'>,
+): CommandResult {
+  const volume = overlay.get('volume', name);
+  if (volume?.metadata.uid !== uid) return stale(`the volume ${name} was deleted meanwhile`);
+  const status = withField(
+    volume.status,
+    'schedules',
+    Object.keys(schedules).length > 0 ? schedules : undefined,
+  );
+  overlay.put('volume', { ...volume, status });
+  for (const kind of scheduledKinds) {
+    if (schedules[kind]?.isOverdue === true && volume.status.schedules?.[kind]?.isOverdue !== true)
+      recordEvent(overlay, {
+        regarding: { kind: 'Volume', name, uid },
+        type: 'Warning',
+        ...overdueWarning(status, kind),
+        source: 'scheduler',
+      });
   }
   return { kind: 'done' };
 }

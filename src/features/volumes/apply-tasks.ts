@@ -2,13 +2,14 @@
 
 import type { CommandResult } from '../../model/command.ts';
 import type { Volume } from '../../model/objects.ts';
+import type { ScheduledKind } from '../../model/volumes/backups.ts';
 import { groupOf, groupsOf, holdersOf } from '../../model/volumes/groups.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import type { VolumeResult, VolumeTask } from '../../model/volumes/status-schema.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, refused } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
-import { recordSuccess } from '../backups/apply-schedules.ts';
 import { volumeLimits } from './limits.ts';
 
 type Status = Volume['status'];
@@ -74,6 +75,37 @@ export function endTask(overlay: Overlay, { id, error, backup }: CommandOf<'volu
     else recordSuccess(overlay, ended, task.kind, backup);
   }
   return { kind: 'done' };
+}
+
+const recoveries = {
+  backup: { reason: 'BackupRecovered', message: 'a backup has succeeded again' },
+  test: { reason: 'RestoreTestRecovered', message: 'a restore test has succeeded again' },
+} as const;
+
+/** Restarts the schedule of a backup or a test, and ends its alarm. */
+function recordSuccess(
+  overlay: Overlay,
+  volume: Volume,
+  kind: ScheduledKind,
+  backup: Volume['status']['backup'],
+): void {
+  const { time } = overlay;
+  const { schedules } = volume.status;
+  const state = schedules?.[kind];
+  const status = {
+    ...volume.status,
+    ...(kind === 'test' ? { test: { time } } : backup && { backup }),
+    ...(state && { schedules: { ...schedules, [kind]: { ...state, since: time, isOverdue: false } } }),
+  };
+  overlay.put('volume', { ...volume, status });
+  if (state?.isOverdue !== true) return;
+  const { name, uid } = volume.metadata;
+  recordEvent(overlay, {
+    regarding: { kind: 'Volume', name, uid },
+    type: 'Normal',
+    ...recoveries[kind],
+    source: 'scheduler',
+  });
 }
 
 /** `status` after the end of the task or operation `result.id`. */

@@ -19,7 +19,7 @@ import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 import { until } from '../e2e/until.ts';
-import { currentRestic, systemRestic } from './tools.ts';
+import { currentRestic, systemRestic } from './backup-tools.ts';
 
 const password = 'the-password-of-restic';
 const work = { signal: new AbortController().signal, onProgress: (): void => {} };
