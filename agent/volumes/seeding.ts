@@ -15,6 +15,7 @@ import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
 import type { SystemUser } from '../users/users.ts';
+import { createDataDirectory, isOnBtrfs } from './copier/subvolumes.ts';
 import { isDirectory, isEmpty, removeAll, syncDirectory, type VolumeDirectories } from './directories.ts';
 import { dataName } from './paths.ts';
 
@@ -36,18 +37,31 @@ export async function seed(directory: string, seeder: Seeder): Promise<Pick<Volu
   const { assigned, runtime, user } = seeder;
   const data = join(directory, dataName);
   if (runtime.copyFromImage === undefined) {
-    fs.mkdirSync(data, 0o755);
+    await createDataDirectory(data);
     if (user !== undefined) fs.chownSync(data, user.uid, user.gid);
     return {};
   }
+  await runtime.createMountSource(assigned, data);
+  if (isOnBtrfs(data)) await recreate(data, createDataDirectory);
   await copyImage(seeder, directory);
-  return isRoot() && isEmpty(data) ? { emptyFor: [assigned.service] } : {};
+  if (!isRoot() || !isEmpty(data)) return {};
+  // S3 needs a plain directory: no file can be renamed into a subvolume. Its copies use reflinks instead of snapshots.
+  if (isOnBtrfs(data)) await recreate(data, (path) => fs.promises.mkdir(path));
+  return { emptyFor: [assigned.service] };
 }
 
-/** S1, S2. Creates `data` in `staged`. False if the image has nothing for it: it then belongs to the container's user. */
+/** Replaces an empty directory, and keeps its owner and mode. */
+async function recreate(directory: string, create: (path: string) => Promise<void>): Promise<void> {
+  const { uid, gid, mode } = fs.lstatSync(directory);
+  fs.rmdirSync(directory);
+  await create(directory);
+  fs.chownSync(directory, uid, gid);
+  fs.chmodSync(directory, mode);
+}
+
+/** S1, S2. Fills `data` in `staged`. False if the image has nothing for it. */
 async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): Promise<boolean> {
   const directory = join(staged, dataName);
-  await runtime.createMountSource(assigned, directory);
   if (mount.target === undefined || mount.subPath !== undefined) return false;
   if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);
   if ((await runtime.copyFromImage?.(assigned, { path: mount.target, directory })) !== true) return false;
@@ -73,6 +87,7 @@ export async function seedLate(
       runtime.copyFromImage !== undefined && mount.subPath === undefined && mount.readOnly !== true;
     if (!mayFill || emptyFor.includes(assigned.service)) return marker;
     await directories.stage(mount.volume, async (staged) => {
+      await runtime.createMountSource(assigned, join(staged, dataName));
       if (!(await copyImage(seeder, staged))) return;
       fs.renameSync(join(staged, dataName), incoming);
       syncDirectory(dirname(incoming));

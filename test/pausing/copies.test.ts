@@ -63,10 +63,7 @@ async function startCopying(make: (directory: string) => Database): Promise<Copy
   const copies = await Copies.open({ directory: at('copies'), reserveBytes: 0 });
   const holder = createServer((socket) => void copies.receive(socket, () => {}).catch(() => {})); // `push` reports it.
   await once(holder.listen(at('holder')), 'listening');
-  onTestFinished(async () => {
-    holder.close();
-    await copies.close();
-  });
+  onTestFinished(() => void holder.close());
   const sender = new Sender({ directory: at('sending'), reserveBytes: 0 });
   let copied = 0;
   return {

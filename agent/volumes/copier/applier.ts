@@ -4,15 +4,15 @@
 // A2. The tree is durable when `applyPass` resolves.
 
 import * as fs from 'node:fs';
-import { assert, unreachable } from '../../../src/lib/assert.ts';
+import { assert, present, unreachable } from '../../../src/lib/assert.ts';
 import { isErrno } from '../../files.ts';
 import { writeAttributes } from './attributes.ts';
 import { zeroBlock } from './blocks.ts';
-import type { Change } from './changes.ts';
+import { type Change, spaceOf } from './changes.ts';
 import { type Entry, isBelow, parentOf, separator, shown } from './entry.ts';
 import { syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
-import { requireTool, toolHandlePath } from './tools.ts';
+import { requireTool, syncFileSystem, toolHandlePath } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
@@ -21,17 +21,30 @@ const { O_CREAT, O_EXCL, O_NOFOLLOW, O_WRONLY } = fs.constants;
 
 export const isRoot = (): boolean => process.getuid?.() === 0;
 
-/** Throws {@link Damage} if `root` lacks something that the changes build on. */
+type Apply = (change: Change) => Promise<void>;
+
+/** For changes whose space was not checked before. */
+export const claiming =
+  (apply: Apply, work: Work): Apply =>
+  (change) => {
+    work.claim(spaceOf(change));
+    return apply(change);
+  };
+
+/** `openedFile` is the file that was put last. Throws {@link Damage} if `root` lacks something that the changes build on. */
 export function applyPass<T>(
   root: string,
   work: Work,
-  feed: (apply: (change: Change) => Promise<void>) => Promise<T>,
+  feed: (apply: Apply, openedFile: () => number) => Promise<T>,
 ): Promise<T> {
   return Tree.with(root, (tree) =>
     Tree.with(root, async (linked) => {
       const applier = new Applier(tree, linked, work);
       try {
-        const result = await feed((change) => applier.apply(change));
+        const result = await feed(
+          (change) => applier.apply(change),
+          () => applier.openedFile(),
+        );
         await applier.finish(root);
         return result;
       } finally {
@@ -77,8 +90,12 @@ class Applier {
   async finish(root: string): Promise<void> {
     await this.#finishUpTo('');
     await writeAttributes(this.#tree, this.#withoutAttributes, this.#work);
-    if (this.#unsynced.length > copierLimits.fileSyncsMax) await requireTool('sync', ['-f', root]);
+    if (this.#unsynced.length > copierLimits.fileSyncsMax) await syncFileSystem(root);
     else for (const path of this.#unsynced) await syncFile(this.#tree.at(path));
+  }
+
+  openedFile(): number {
+    return present(this.#file, 'a file was put last');
   }
 
   closeFile(): void {
@@ -89,10 +106,8 @@ class Applier {
   async #moveTo(path: string): Promise<void> {
     await this.#finishUpTo(path);
     const parent = this.#unfinished.at(-1);
-    assert(
-      path === '' || (parent?.kind === 'directory' && parent.path === parentOf(path)),
-      'a change follows its directory',
-    );
+    if (path !== '' && (parent?.kind !== 'directory' || parent.path !== parentOf(path)))
+      throw new Damage(`the change of ${shown(path)} does not follow its directory`);
   }
 
   async #finishUpTo(path: string): Promise<void> {
@@ -155,7 +170,7 @@ class Applier {
   #write(block: number, data: Buffer): void {
     const position = block * blockBytes;
     const length = Math.min(blockBytes, (this.#unfinished.at(-1)?.size ?? 0) - position);
-    assert(this.#file !== undefined && length > 0, 'a block is in the last file');
+    if (this.#file === undefined || length <= 0) throw new Damage('a block is outside of its file');
     writeAll(this.#file, data.length === 0 ? zeroBlock.subarray(0, length) : data, position);
   }
 

@@ -20,14 +20,17 @@ interface Opened {
 
 /** Sets `attributes` in each of `entries`. */
 export function readAttributes(tree: Tree, entries: readonly Entry[], work: Work): Promise<void> {
-  return inspect(tree, entries, work, (files) => {
+  const open = (entry: Entry): number | undefined => tree.handleOfEntry(entry);
+  return inspect(entries, open, work, (files, isKnown) => {
+    if (!isKnown) work.warn('extended attributes and ACLs are not copied: install getfattr (package attr)');
     for (const { entry, lines } of files) entry.attributes = lines.join('\n');
   });
 }
 
 /** Also removes those that a file had before, or has inherited from a default ACL. */
 export function writeAttributes(tree: Tree, entries: readonly Entry[], work: Work): Promise<void> {
-  return inspect(tree, entries, work, async (files) => {
+  const open = ({ path }: Entry): number | undefined => tree.handleOf(path);
+  return inspect(entries, open, work, async (files) => {
     const wrong = files.filter(({ entry, lines }) => entry.attributes !== lines.join('\n'));
     const surplus = new Map<string, Opened[]>();
     for (const file of wrong) {
@@ -52,7 +55,7 @@ const escaped = (name: string): string =>
 async function set(files: readonly Opened[], args: string[], input: string, work: Work): Promise<void> {
   if (files.length === 0) return;
   const result = await runTool('setfattr', args, { handles: files.map(({ handle }) => handle), input });
-  const error = result === undefined ? 'setfattr is not installed' : result.error;
+  const error = result === undefined ? 'install setfattr (package attr)' : result.error;
   if (error === undefined) return;
   if (error.includes('No space left')) throw Object.assign(new Error(error), { code: 'ENOSPC' });
   const [, handle = '3', reason = error] = /\/fd\/(\d+): (.*)/.exec(error) ?? [];
@@ -61,20 +64,20 @@ async function set(files: readonly Opened[], args: string[], input: string, work
 }
 
 async function inspect(
-  tree: Tree,
   entries: readonly Entry[],
+  open: (entry: Entry) => number | undefined,
   work: Work,
-  use: (files: readonly Opened[]) => Promise<void> | void,
+  use: (files: readonly Opened[], isKnown: boolean) => Promise<void> | void,
 ): Promise<void> {
   const waiting = entries.filter(({ kind }) => kind !== 'symlink' && kind !== 'link');
   while (waiting.length > 0) {
     const files: Opened[] = [];
     try {
       for (const entry of waiting.splice(0, copierLimits.attributeFilesMax)) {
-        const handle = tree.handleOf(entry.path);
+        const handle = open(entry);
         if (handle !== undefined) files.push({ entry, handle, lines: [] });
       }
-      if (files.length > 0 && (await query(files, work))) await use(files);
+      if (files.length > 0) await use(files, await query(files));
     } finally {
       for (const { handle } of files) fs.closeSync(handle);
     }
@@ -83,15 +86,12 @@ async function inspect(
 }
 
 /** Fills `lines`. False without getfattr. */
-async function query(files: readonly Opened[], work: Work): Promise<boolean> {
+async function query(files: readonly Opened[]): Promise<boolean> {
   const options = ['--absolute-names', '--dump', '--encoding=hex', `--match=${copiedNames}`];
   const result = await runTool('getfattr', [...options, ...files.map((_, at) => toolHandlePath(at))], {
     handles: files.map(({ handle }) => handle),
   });
-  if (result === undefined) {
-    work.warn('extended attributes and ACLs are not copied: install getfattr (package attr)');
-    return false;
-  }
+  if (result === undefined) return false;
   // Errors mean that an attribute has vanished meanwhile, or that the file system has none.
   for (const section of result.output.split('\n\n')) {
     const [title = '', ...lines] = section.split('\n');

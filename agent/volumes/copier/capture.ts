@@ -19,11 +19,10 @@ import { copierLimits } from './limits.ts';
 import { inputOf, runPass, type Target } from './pass.ts';
 import { compareStamps, type Index, type Outset, type Scan } from './scan.ts';
 import { chooseStill, CloneRefused, type Delivery, type StillMethod, stills } from './stills.ts';
+import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 import type { Writers } from './writers.ts';
-
-export type { CopyOptions } from './work.ts';
 
 /** One copy of one volume. */
 export interface Destination {
@@ -87,6 +86,11 @@ export async function capture(
   return { captured, indexes };
 }
 
+export async function outsetOf(writers: Writers | undefined): Promise<Outset> {
+  const timeMs = Date.now();
+  return { timeMs, mapped: (await writers?.mappedInodes()) ?? new Set() };
+}
+
 class Capture {
   readonly volumes: readonly Volume[];
   checkCpuMs = 0;
@@ -107,14 +111,14 @@ class Capture {
   }
 
   async reachMoment(): Promise<Moment> {
-    const { timeMs, changed } = await this.#check();
-    if (changed.length === 0) return { timeMs, method: 'unchanged', pauseMs: 0 };
+    const { outset, changed } = await this.#check();
+    if (changed.length === 0) return { timeMs: outset.timeMs, method: 'unchanged', pauseMs: 0 };
     const { pausing, scratch } = this.#options;
     fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
-    const directories = this.volumes.map(({ data }) => data);
-    const method = await chooseStill(directories, scratch, this.#work);
-    const needsDraft = method === 'pause' || this.volumes.some(({ isSent }) => !isSent);
+    const scans = this.volumes.map((volume) => ({ data: volume.data, scan: this.#scanOf(volume, outset) }));
+    const { method, isShort } = await chooseStill(scans, scratch);
+    const needsDraft = !isShort || this.volumes.some(({ isSent }) => !isSent);
     try {
       const quiet = needsDraft ? await this.#draftUntilQuiet(changed) : undefined;
       return quiet ?? (await this.#pause(method, pausing));
@@ -131,9 +135,10 @@ class Capture {
     for (let drafts = 0; drafts < copierLimits.draftsMax; drafts++) {
       this.#sentBytes = 0;
       for (const volume of volumes) await this.#draft(volume);
-      const { timeMs, changed, isMapped } = await this.#check();
+      const { outset, changed, isMapped } = await this.#check();
       // A mapped file may have changed and changed back between its two reads.
-      if (changed.length === 0) return isMapped ? undefined : { timeMs, method: 'quiet', pauseMs: 0 };
+      if (changed.length === 0)
+        return isMapped ? undefined : { timeMs: outset.timeMs, method: 'quiet', pauseMs: 0 };
       const isShrinking =
         this.#sentBytes > copierLimits.draftBytesMin && this.#sentBytes < previousBytes * 0.75;
       if (!isShrinking && this.#options.pausing !== undefined) break;
@@ -142,8 +147,8 @@ class Capture {
     return undefined;
   }
 
-  /** Finds the volumes whose destinations do not have their data of `timeMs`. */
-  async #check(): Promise<{ timeMs: number; changed: Volume[]; isMapped: boolean }> {
+  /** Finds the volumes whose destinations do not have their data of `outset`. */
+  async #check(): Promise<{ outset: Outset; changed: Volume[]; isMapped: boolean }> {
     const before = process.cpuUsage();
     const outset = await this.#outset();
     const changed: Volume[] = [];
@@ -162,7 +167,7 @@ class Capture {
     }
     const { user, system } = process.cpuUsage(before);
     this.checkCpuMs = Math.max(this.checkCpuMs, (user + system) / 1_000);
-    return { timeMs: outset.timeMs, changed, isMapped };
+    return { outset, changed, isMapped };
   }
 
   async #draft(volume: Volume): Promise<void> {
@@ -177,6 +182,8 @@ class Capture {
 
   async #pause(method: StillMethod, pausing: NonNullable<CaptureOptions['pausing']>): Promise<Moment> {
     const work = this.#work;
+    // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.
+    if (method !== 'pause') await syncFileSystem(this.#options.scratch);
     const outset = await this.#outset();
     const givenUp = new OrionError(
       'TIMEOUT',
@@ -227,9 +234,8 @@ class Capture {
     volume.isSent = true;
   }
 
-  async #outset(): Promise<Outset> {
-    const timeMs = Date.now();
-    return { timeMs, mapped: (await this.#options.pausing?.writers.mappedInodes()) ?? new Set() };
+  #outset(): Promise<Outset> {
+    return outsetOf(this.#options.pausing?.writers);
   }
 
   #scanOf({ exclude, index }: Volume, outset: Outset): Omit<Scan, 'tree'> {

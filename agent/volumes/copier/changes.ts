@@ -60,9 +60,10 @@ export function decodeChange(body: Buffer): Change {
 export const isCopyable = (size: number): boolean =>
   Number.isInteger(size) && size >= 0 && size <= copierLimits.fileBytesMax;
 
+const isName = (name: string): boolean => !['', '.', '..'].includes(name) && !name.includes('/');
+
 function validate(path: string): string {
   const [root, ...names] = path.split('\0');
-  const isName = (name: string): boolean => !['', '.', '..'].includes(name) && !name.includes('/');
   if (root === '' && names.length > 0 && names.every(isName)) return path;
   throw new OrionError('MALFORMED', `invalid path ${shown(path)}`);
 }

@@ -13,15 +13,13 @@ import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { syncDirectory } from '../directories.ts';
 import { Access } from './access.ts';
 import { Channel } from './channel.ts';
-import { shown } from './entry.ts';
-import { summarize } from './index-file.ts';
-import { filesOf, readRecord } from './journal.ts';
-import { copierLimits } from './limits.ts';
+import { filesOf } from './journal.ts';
 import { receiveGroup } from './receiver.ts';
+import type { Sender } from './sender.ts';
 import { Shelf } from './shelf.ts';
-import { requireTool } from './tools.ts';
-import { findDifferences } from './verify.ts';
-import { Damage, rateLimit, Work } from './work.ts';
+import { syncFileSystem } from './tools.ts';
+import { verifyCopy } from './verify.ts';
+import { Work } from './work.ts';
 
 export type StoredCopy = VolumeId & { readonly epoch: number };
 export type WholeCopy = VolumeId & { readonly generation: Generation };
@@ -39,6 +37,7 @@ export class Copies {
   readonly #access = new Access();
   /** The copies that are being taken or removed. */
   readonly #leaving = new Set<string>();
+  readonly #verifications = new Set<{ readonly uid: string; readonly left: AbortController }>();
 
   private constructor(options: CopiesOptions) {
     this.#options = options;
@@ -107,7 +106,7 @@ export class Copies {
     return { copies: uids.map((uid) => this.#whole(uid)), release: this.#access.pin(uids) };
   }
 
-  /** Lets `use` move `data` away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
+  /** Waits for the pins, lets `use` move `data` or its parent away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
   take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
     return this.#leave(uid, async () => {
       await this.#shelf.settle([uid]);
@@ -116,83 +115,64 @@ export class Copies {
     });
   }
 
-  /** Moves in the directory of a former owner. It is whole after the next push, which sends only the differences. */
-  adopt({ name, uid, epoch }: StoredCopy, data: string): Promise<void> {
-    return this.#leave(uid, async () => {
+  /**
+   * Moves in the directory of a volume that this node has handed over, as a whole copy. False, and nothing changes, unless it is
+   * exactly the `generation` that `from` sent last.
+   */
+  async adopt(
+    { name, uid, generation }: WholeCopy,
+    data: string,
+    from: Pick<Sender, 'indexOf'>,
+  ): Promise<boolean> {
+    const sent = await from.indexOf(uid, generation, data);
+    if (sent === undefined) return false;
+    const { file, key, digest } = sent;
+    // Its services may have left unwritten data.
+    await syncFileSystem(data);
+    await this.#leave(uid, async () => {
       await this.#shelf.settle([uid]);
       await this.#shelf.remove(uid);
-      // Its services may have left unwritten pages, and a commit syncs only what it changes.
-      await requireTool('sync', ['-f', data]);
-      this.#shelf.save({ name, uid, epoch });
       const files = filesOf(this.#options.directory, uid);
-      fs.renameSync(data, files.data);
-      syncDirectory(files.home);
-      syncDirectory(dirname(data));
+      this.#shelf.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
+        fs.linkSync(file, files.index);
+        syncDirectory(files.home);
+        fs.renameSync(data, files.data);
+        syncDirectory(files.home);
+        syncDirectory(dirname(data));
+      });
     });
+    return true;
   }
 
   discard(uid: string): Promise<void> {
     return this.#leave(uid, async () => {
-      // It must work on a full disk, too.
+      // On a full disk, its journal can be finished only once the copy is gone.
       await this.#shelf.settle([uid]).catch(() => {});
       await this.#shelf.remove(uid);
+      await this.#shelf.settle([uid]).catch(() => {});
     });
   }
 
   /**
    * Reads a copy, and describes its damage if it has any. It is then not listed until the next push has repaired it. Pushes go on
-   * meanwhile, and wait only while the files that differed are read again.
+   * meanwhile, and wait only while the files that differed are read again. Ends early if the copy is taken or discarded.
    */
   async verify(
     uid: string,
-    { signal, bytesPerSecond = Infinity }: { signal?: AbortSignal | undefined; bytesPerSecond?: number } = {},
+    options: { readonly signal?: AbortSignal | undefined; readonly bytesPerSecond?: number } = {},
   ): Promise<string | undefined> {
-    const { data, index } = filesOf(this.#options.directory, uid);
-    const work = new Work(this.#options.directory, { signal });
-    const key = this.#shelf.records.get(uid)?.whole?.key;
-    if (key === undefined) return undefined;
-    const limit = rateLimit(bytesPerSecond, signal);
-    const suspects = await findDifferences({ data, index, key, only: undefined, limit, work }).catch(
-      () => undefined,
-    );
-    signal?.throwIfAborted();
-    const isComplete = suspects !== undefined && suspects.length < copierLimits.suspectsMax;
-    return this.#access.write([uid], { isUrgent: false }, async () => {
-      await this.#shelf.settle([uid]);
-      const whole = this.#shelf.records.get(uid)?.whole;
-      if (whole === undefined) return undefined;
-      try {
-        if ((await summarize(index, work)).digest !== whole.digest) throw new Damage('its index is damaged');
-        if (suspects?.length === 0) return undefined;
-        const only = isComplete ? new Set(suspects) : undefined;
-        const [path] = await findDifferences({
-          data,
-          index,
-          key: whole.key,
-          only,
-          limit: rateLimit(Infinity),
-          work,
-        });
-        if (path !== undefined) throw new Damage(`${shown(path)} differs from what was received`);
-        return undefined;
-      } catch (error) {
-        if (!(error instanceof Damage)) throw error;
-        this.#shelf.markDamaged(uid);
-        return error.message;
-      }
-    });
-  }
-
-  /** Aborts all transfers, and saves the times of unchanged copies. */
-  close(): Promise<void> {
-    const { directory } = this.#options;
-    return this.#access.write([...this.#shelf.records.keys()], { isUrgent: true }, async () => {
-      for (const record of this.#shelf.records.values()) {
-        const isSaved =
-          readRecord(directory, record.uid)?.whole?.generation.time === record.whole?.generation.time;
-        if (!isSaved && this.#shelf.isSettled([record.uid])) this.#shelf.save(record);
-      }
-    });
+    const verification = { uid, left: new AbortController() };
+    const signal = AbortSignal.any([verification.left.signal, ...(options.signal ? [options.signal] : [])]);
+    this.#verifications.add(verification);
+    try {
+      const { bytesPerSecond = Infinity } = options;
+      return await verifyCopy(uid, { shelf: this.#shelf, access: this.#access, signal, bytesPerSecond });
+    } catch (error) {
+      if (verification.left.signal.aborted) return undefined;
+      throw error;
+    } finally {
+      this.#verifications.delete(verification);
+    }
   }
 
   #whole(uid: string): OpenCopy {
@@ -202,6 +182,7 @@ export class Copies {
   }
 
   #leave(uid: string, task: () => Promise<void>): Promise<void> {
+    for (const verification of this.#verifications) if (verification.uid === uid) verification.left.abort();
     return this.#access.write([uid], { isUrgent: true }, async () => {
       this.#leaving.add(uid);
       try {

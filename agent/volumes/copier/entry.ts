@@ -23,7 +23,8 @@ export interface Entry {
   readonly target: string;
   /** With `ctimeNs`, shows the owner whether the entry has changed. Neither is part of a generation. */
   readonly inode: bigint;
-  readonly ctimeNs: bigint;
+  /** -1 if it matches nothing (T3 in tree.ts). */
+  ctimeNs: bigint;
   /** In the form of attributes.ts. */
   attributes: string;
   /** Of each block. Empty while a file is not read yet. */

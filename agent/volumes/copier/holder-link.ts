@@ -13,7 +13,7 @@ import { rateLimit, type Work } from './work.ts';
 
 export interface Holder {
   readonly node: string;
-  connect(): Promise<Duplex>;
+  readonly connect: () => Promise<Duplex>;
 }
 
 /** What a holder has of one volume. */

@@ -1,13 +1,13 @@
 // One volume during a transfer to this holder.
 //
 // I1. Changes to a whole copy go to the journal. Any other copy has nothing to lose, and takes them directly: the first copy needs no
-//     second space, and an interrupted one, a damaged one or a former owner's directory is the base of the next.
+//     second space, and an interrupted or damaged one is the base of the next.
 // I2. The holder derives its new index from its old one and the data that has arrived. Its digest must equal the owner's.
 
 import * as fs from 'node:fs';
-import { assert, present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { applyPass } from './applier.ts';
+import { isEmpty } from '../directories.ts';
+import { applyPass, claiming } from './applier.ts';
 import { blockCountOf, hashBytes, Hasher } from './blocks.ts';
 import { type Change, decodeChange, spaceOf } from './changes.ts';
 import type { Channel, Offer } from './channel.ts';
@@ -15,7 +15,9 @@ import { type Entry, isBelow } from './entry.ts';
 import { readFrames, writeFrames } from './frames.ts';
 import { IndexReader, writeIndex } from './index-file.ts';
 import { type CopyRecord, filesOf, type Journal } from './journal.ts';
+import { copierLimits } from './limits.ts';
 import { inputOf, runPass } from './pass.ts';
+import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -31,9 +33,10 @@ export class Incoming {
   readonly whole: CopyRecord['whole'];
   /** Of what it has with all passes so far. */
   digest: string;
-  /** The passes in the journal, and the most space that applying them takes. */
+  /** The passes in the journal, and the most space and inodes that applying them takes. */
   passes = 0;
   spaceBytes = 0;
+  newFiles = 0;
   readonly #transfer: Transfer;
   readonly #data: string;
   #index: string;
@@ -65,17 +68,12 @@ export class Incoming {
   async receivePass(): Promise<void> {
     const { journal, work } = this.#transfer;
     journal.create();
-    if (this.whole === undefined) {
-      return applyPass(this.#data, work, (apply) =>
-        this.#receive((change) => {
-          work.claim(spaceOf(change));
-          return apply(change);
-        }),
-      );
-    }
+    if (this.whole === undefined)
+      return applyPass(this.#data, work, (apply) => this.#receive(claiming(apply, work)));
     return writeFrames(journal.passFile(this.offer.uid, this.passes++), work, (add) =>
       this.#receive((change, body) => {
         this.spaceBytes += spaceOf(change);
+        if (change.kind === 'put' && change.isNew) this.newFiles++;
         add(body);
       }),
     );
@@ -83,6 +81,8 @@ export class Incoming {
 
   async #indexFiles(): Promise<void> {
     const { journal, work } = this.#transfer;
+    // An interrupted transfer has left unwritten data, and a pass syncs only what it changes.
+    if (this.whole === undefined && !isEmpty(this.#data)) await syncFileSystem(this.#data);
     journal.create();
     this.#index = journal.indexFile(this.offer.uid);
     const outset = { timeMs: 0, mapped: new Set<bigint>() };
@@ -134,13 +134,16 @@ class Merger {
 
   async merge(change: Change): Promise<void> {
     if (change.kind === 'block') {
-      const { hashes } = present(this.#open, 'a block follows its file');
-      assert(change.block * hashBytes < hashes.length, 'a block is in its file');
-      this.#hasher.hash(change.data).copy(hashes, change.block * hashBytes);
+      const { blockBytes } = copierLimits;
+      const length = Math.min(blockBytes, (this.#open?.size ?? 0) - change.block * blockBytes);
+      if (this.#open === undefined || length <= 0 || ![0, length].includes(change.data.length))
+        throw new OrionError('MALFORMED', 'a block does not fit its file');
+      this.#hasher.hash(change.data).copy(this.#open.hashes, change.block * hashBytes);
       return;
     }
     const path = change.kind === 'put' ? change.entry.path : change.path;
-    assert(this.#lastPath === undefined || this.#lastPath < path, 'changes are in order');
+    if (this.#lastPath !== undefined && this.#lastPath >= path)
+      throw new OrionError('MALFORMED', 'changes are out of order');
     this.#lastPath = path;
     await this.copyBefore(path);
     const known = this.#base.take(path);

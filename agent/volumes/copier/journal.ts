@@ -13,6 +13,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
+import { messageOf } from '../../../src/lib/errors.ts';
 import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
 import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
 import { readWhole, writeWhole } from '../../files.ts';
@@ -22,7 +23,7 @@ import { applyPass } from './applier.ts';
 import { decodeChange } from './changes.ts';
 import { keySchema } from './channel.ts';
 import { readFrames, syncFile } from './frames.ts';
-import { Damage, Work } from './work.ts';
+import { isDamage, Work } from './work.ts';
 
 const recordSchema = volumeEpochSchema.extend({
   whole: z.object({ generation: generationSchema, key: keySchema, digest: z.string() }).optional(),
@@ -68,6 +69,11 @@ export class Journal {
     return join(this.path, `${uid}.index`);
   }
 
+  /** The volumes of which it has files. */
+  uids(): string[] {
+    return fs.readdirSync(this.path).map((name) => name.replace(/\..*/, ''));
+  }
+
   async sync(): Promise<void> {
     this.create();
     for (const name of fs.readdirSync(this.path)) await syncFile(join(this.path, name));
@@ -98,8 +104,8 @@ export class Journal {
         for (let pass = 0; pass < passes; pass++) await this.#applyPass(record.uid, pass, work);
         if (fs.existsSync(this.indexFile(record.uid))) fs.renameSync(this.indexFile(record.uid), index);
       } catch (error) {
-        if (!(error instanceof Damage)) throw error;
-        work.warn(error.message);
+        if (!isDamage(error)) throw error;
+        work.warn(messageOf(error));
         applied = { ...record, whole: undefined };
       }
       writeRecord(directory, applied);

@@ -2,6 +2,8 @@
 //
 // L1. A generation is recorded before any holder may commit it, so one number never stands for two states.
 // L2. The index is only a cache. Without it, the next copy reads all files.
+// L3. After a restart, files that had changed shortly before the last copy are read again. A power cut may have undone their data,
+//     but not their time stamps.
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
@@ -14,6 +16,7 @@ import { newKey } from './blocks.ts';
 import { keySchema } from './channel.ts';
 import { syncFile } from './frames.ts';
 import { summarize } from './index-file.ts';
+import { copierLimits } from './limits.ts';
 import type { Index } from './scan.ts';
 import { Damage, type Work } from './work.ts';
 
@@ -44,7 +47,8 @@ export async function readLedger(directory: string, work: Work): Promise<Ledger>
     ledger = { key, last: { epoch, number, digest }, index: undefined };
     const file = join(directory, record.index);
     const summary = await summarize(file, work);
-    const outset = { timeMs, mapped: new Set(record.mapped.map(BigInt)) };
+    // L3.
+    const outset = { timeMs: timeMs - copierLimits.writebackMs, mapped: new Set(record.mapped.map(BigInt)) };
     return summary.digest === digest ? { ...ledger, index: { ...summary, file, outset } } : ledger;
   } catch (error) {
     if (error instanceof Damage || isOrionError(error, 'CONFIG_INVALID')) return ledger;
@@ -62,8 +66,8 @@ export async function updateLedger(
   const { key, last } = previous;
   const isKept = index.file === previous.index?.file;
   if (isKept && last?.epoch === epoch && last.number === number) return { key, last, index };
-  if (fs.mkdirSync(directory, { recursive: true, mode: 0o700 }) !== undefined)
-    syncDirectory(join(directory, '..'));
+  fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+  if (last === undefined) syncDirectory(join(directory, '..'));
   const file = isKept ? index.file : join(directory, `index.${randomHex(8)}`);
   await syncFile(index.file);
   fs.renameSync(index.file, file);

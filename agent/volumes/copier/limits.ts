@@ -20,6 +20,10 @@ export const copierLimits = {
   sliceMs: 10,
   /** A younger time stamp proves nothing: clocks are coarse, and a write sets it before it copies its data. */
   settleMs: 2_000,
+  /** How long data may stay in the page cache. A power cut can lose it, and keep its time stamp. */
+  writebackMs: 600_000,
+  /** With more changed files, a draft sends them first, since each reflink takes time in the pause. */
+  clonesMax: 128,
   /** Drafts repeat while they shrink and send more than `draftBytesMin`, so that little is left for the pause. */
   draftsMax: 5,
   draftBytesMin: 32 * MiB,
@@ -28,6 +32,10 @@ export const copierLimits = {
   /** The default reserve is the smaller of these. */
   reserveBytes: 1_024 * MiB,
   reserveShare: 0.1,
+  /** Replaces `reserveBytes` for an owner, whose files are few and temporary: a volume must be able to leave a disk that fills up. */
+  ownerReserveBytes: 256 * MiB,
+  /** The reserve of inodes is the smaller of this and `reserveShare`. */
+  reserveFiles: 4_096,
   /** How much is written between two checks of the free space. */
   reserveStepBytes: MiB,
   warningsMax: 8,

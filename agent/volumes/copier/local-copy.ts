@@ -6,11 +6,17 @@ import { dirname, join, sep } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { removeAll, syncDirectory } from '../directories.ts';
-import { applyPass } from './applier.ts';
+import { applyPass, claiming } from './applier.ts';
 import { newKey } from './blocks.ts';
-import { capture, type Captured, type CaptureOptions, type Source } from './capture.ts';
-import { spaceOf } from './changes.ts';
+import { capture, type Captured, type CaptureOptions, outsetOf, type Source } from './capture.ts';
+import type { Change } from './changes.ts';
+import { type Entry, pathFrom } from './entry.ts';
+import type { Summary } from './index-file.ts';
+import { type PassOptions, runPass } from './pass.ts';
+import { type Outset, scanEntries } from './scan.ts';
+import { cloneFile, CloneRefused, hasReflinks } from './stills.ts';
 import { createDataDirectory } from './subvolumes.ts';
+import { handlePath, Tree } from './tree.ts';
 import { type CopyOptions, Work } from './work.ts';
 import type { Writers } from './writers.ts';
 
@@ -43,8 +49,7 @@ async function copyLocally(
   const work = new Work(dirname(first), options);
   const scratch = fs.mkdtempSync(`${first}.scratch.`);
   try {
-    for (const { to } of volumes) await createDataDirectory(to);
-    const sources = volumes.map((volume) => sourceOf(volume, work));
+    const sources = await prepare(volumes, { pausing, scratch, work });
     const { captured } = await capture(sources, { pausing, scratch, work });
     for (const { to } of volumes) syncDirectory(dirname(to));
     return captured;
@@ -53,6 +58,82 @@ async function copyLocally(
     throw error;
   } finally {
     await removeAll(scratch);
+  }
+}
+
+/** Creates the directories, with reflinks of all files if it can. Throws DISK_FULL before it copies any data that cannot fit. */
+async function prepare(volumes: readonly LocalCopy[], options: CaptureOptions): Promise<Source[]> {
+  const { pausing, scratch, work } = options;
+  const sizes = [];
+  for (const volume of volumes) sizes.push({ volume, ...(await measure(volume, work)) });
+  work.totalBytes = sizes.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
+  const files = sizes.reduce((sum, { entries }) => sum + entries, 0);
+  work.requireSpace(0, files);
+  const canClone = hasReflinks(scratch);
+  const sources: Source[] = [];
+  let neededBytes = 0;
+  for (const { volume, usedBytes } of sizes) {
+    const key = newKey();
+    const outset = await outsetOf(pausing?.writers);
+    const file = join(scratch, `cloned.${sources.length}`);
+    const cloned = canClone ? await cloneTree(volume, { key, file, work, outset }) : undefined;
+    if (cloned === undefined) {
+      neededBytes += usedBytes;
+      work.requireSpace(neededBytes, files);
+      await createDataDirectory(volume.to);
+    }
+    sources.push(sourceOf(volume, { key, index: cloned && { ...cloned, file, outset } }, work));
+  }
+  return sources;
+}
+
+const measure = (
+  { data, exclude = [] }: LocalCopy,
+  work: Work,
+): Promise<Record<'entries' | 'sizeBytes' | 'usedBytes', number>> =>
+  Tree.with(data, async (tree) => {
+    let [entries, sizeBytes] = [0, 0];
+    for (const { size } of tree.walk(new Set(exclude.map(pathFrom)), work)) {
+      entries++;
+      sizeBytes += size;
+      if (work.isDue) await work.breathe();
+    }
+    return { entries, sizeBytes, usedBytes: tree.usedBytes };
+  });
+
+/**
+ * A draft whose files share their blocks with the originals. It hashes the clones, so that later passes write only the blocks that
+ * have changed since. Undefined, and without `to`, if the file system refuses.
+ */
+async function cloneTree(
+  { data, to, exclude = [] }: LocalCopy,
+  { outset, ...options }: Omit<PassOptions, 'targets'> & { readonly outset: Outset },
+): Promise<Summary | undefined> {
+  const { work } = options;
+  const scan = { excluded: new Set(exclude.map(pathFrom)), previous: undefined, outset, work };
+  await createDataDirectory(to);
+  try {
+    return await Tree.with(data, (tree) =>
+      applyPass(to, work, (apply, openedFile) => {
+        const open = (entry: Entry): number | undefined => {
+          const original = tree.openFile(entry);
+          if (original === undefined) return undefined;
+          cloneFile(original, handlePath(openedFile()));
+          fs.ftruncateSync(openedFile(), entry.size);
+          fs.fchmodSync(openedFile(), 0o600);
+          return fs.openSync(handlePath(openedFile()), 'r');
+        };
+        const put = claiming(apply, work);
+        const send = (change: Change): Promise<void> | undefined =>
+          change.kind === 'block' ? undefined : put(change);
+        const targets = [{ base: undefined, send }];
+        return runPass({ batches: scanEntries({ ...scan, tree }), open }, { ...options, targets });
+      }),
+    );
+  } catch (error) {
+    if (!(error instanceof CloneRefused)) throw error;
+    await removeAll(to);
+    return undefined;
   }
 }
 
@@ -65,21 +146,20 @@ function validate({ data, to }: LocalCopy): void {
     );
 }
 
-const sourceOf = ({ data, to, exclude = [] }: LocalCopy, work: Work): Source => ({
+const sourceOf = (
+  { data, to, exclude = [] }: LocalCopy,
+  { key, index }: Pick<Source, 'key' | 'index'>,
+  work: Work,
+): Source => ({
   data,
   exclude,
-  key: newKey(),
-  index: undefined,
+  key,
+  index,
   destinations: [
     {
-      base: undefined,
-      take: (pass) =>
-        applyPass(to, work, (apply) =>
-          pass((change) => {
-            work.claim(spaceOf(change));
-            return apply(change);
-          }),
-        ),
+      // Without a digest, since a draft may mix several moments.
+      base: index && { file: index.file, digest: '' },
+      take: (pass) => applyPass(to, work, (apply) => pass(claiming(apply, work))),
     },
   ],
 });

@@ -35,7 +35,7 @@ export interface PassOptions {
 
 export const inputOf = (scan: Scan): PassInput => ({
   batches: scanEntries(scan),
-  open: ({ path }) => scan.tree.openFile(path),
+  open: (entry) => scan.tree.openFile(entry),
 });
 
 export async function runPass(input: PassInput, { key, targets, file, work }: PassOptions): Promise<Summary> {

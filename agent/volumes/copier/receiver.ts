@@ -55,7 +55,7 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   const record = isDirectory(data) ? shelf.records.get(uid) : undefined;
   if (record?.whole !== undefined && record.epoch > epoch)
     throw new OrionError('CONFLICT', `its copy of ${name} is of the later epoch ${record.epoch}`);
-  if (record === undefined) shelf.save({ name, uid, epoch });
+  if (record === undefined) shelf.add({ name, uid, epoch });
   if (!isDirectory(data)) {
     await createDataDirectory(data);
     syncDirectory(home);
@@ -91,7 +91,9 @@ async function commit(
     return;
   }
   await journal.sync();
-  work.requireSpace(volumes.reduce((sum, { spaceBytes }) => sum + spaceBytes, 0));
+  const total = (field: 'spaceBytes' | 'newFiles'): number =>
+    volumes.reduce((sum, volume) => sum + volume[field], 0);
+  if (total('spaceBytes') > 0) work.requireSpace(total('spaceBytes'), total('newFiles'));
   admit();
   for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, reception);
   shelf.commit(journal, planned);

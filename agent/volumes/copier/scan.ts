@@ -37,6 +37,9 @@ const isMapped = ({ previous, outset }: Scan, { kind, inode }: Entry): boolean =
 const settledNsOf = ({ previous }: Scan): bigint =>
   BigInt((previous?.outset.timeMs ?? 0) - copierLimits.settleMs) * 1_000_000n;
 
+const isUnchanged = (scan: Scan, known: Entry, entry: Entry, settledNs: bigint): boolean =>
+  hasSameStamp(known, entry) && entry.ctimeNs < settledNs && !isMapped(scan, entry);
+
 /** All entries with their attributes, in batches. Only unchanged files have hashes. */
 export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[], void> {
   const { tree, work } = scan;
@@ -47,11 +50,7 @@ export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[],
   try {
     for (const entry of tree.walk(scan.excluded, work)) {
       const known = index.take(entry.path);
-      const isSame =
-        known !== undefined &&
-        hasSameStamp(known, entry) &&
-        entry.ctimeNs < settledNs &&
-        !isMapped(scan, entry);
+      const isSame = known !== undefined && isUnchanged(scan, known, entry, settledNs);
       batch.push(isSame ? known : entry);
       if (!isSame) changed.push(entry);
       if (work.isDue) await work.breathe();
@@ -62,6 +61,25 @@ export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[],
     }
     await readAttributes(tree, changed, work);
     yield batch;
+  } finally {
+    index.close();
+  }
+}
+
+/** How many files a pass would read. */
+export async function countChangedFiles(scan: Scan): Promise<number> {
+  const { tree, work } = scan;
+  const settledNs = settledNsOf(scan);
+  const index = new IndexReader(scan.previous?.file);
+  let count = 0;
+  try {
+    for (const entry of tree.walk(scan.excluded, work)) {
+      const known = index.take(entry.path);
+      if (entry.kind === 'file' && (known === undefined || !isUnchanged(scan, known, entry, settledNs)))
+        count++;
+      if (work.isDue) await work.breathe();
+    }
+    return count;
   } finally {
     index.close();
   }

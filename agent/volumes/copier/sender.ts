@@ -6,11 +6,15 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { assert, present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
+import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { removeAll } from '../directories.ts';
 import { capture, type Captured } from './capture.ts';
 import { type Holder, HolderLink } from './holder-link.ts';
 import { type Ledger, readLedger, updateLedger } from './ledger.ts';
+import { copierLimits } from './limits.ts';
+import { compareStamps } from './scan.ts';
+import { Tree } from './tree.ts';
 import { type CopyOptions, Work } from './work.ts';
 import type { Writers } from './writers.ts';
 
@@ -40,6 +44,12 @@ export interface Pushed extends Captured {
   readonly holders: readonly { readonly node: string; readonly error?: string }[];
 }
 
+export interface SentIndex {
+  readonly file: string;
+  readonly key: string;
+  readonly digest: string;
+}
+
 export class Sender {
   readonly #directory: string;
   readonly #reserveBytes: number | undefined;
@@ -62,11 +72,8 @@ export class Sender {
     fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
     const ended = new AbortController();
     const abort = (): void => ended.abort(push.signal?.reason);
-    const work = new Work(this.#directory, {
-      ...push,
-      signal: ended.signal,
-      reserveBytes: this.#reserveBytes,
-    });
+    const options = { ...push, signal: ended.signal, reserveBytes: this.#reserveBytes };
+    const work = new Work(this.#directory, options, copierLimits.ownerReserveBytes);
     const onFailure = (): void => {
       if (links.some(({ error }) => error === undefined)) return;
       ended.abort(
@@ -90,6 +97,18 @@ export class Sender {
       ended.abort();
       await removeAll(scratch).finally(() => uids.forEach((uid) => this.#busy.delete(uid)));
     }
+  }
+
+  /** The index of `data`, if all of it is still as it was when `generation` was sent. */
+  async indexOf(uid: string, generation: Generation, data: string): Promise<SentIndex | undefined> {
+    const work = new Work(this.#directory, {});
+    const { key, last, index } = await this.#ledgerOf(uid, work);
+    if (index === undefined || last === undefined || compareGenerations(last, generation) !== 0)
+      return undefined;
+    const stamps = await Tree.with(data, (tree) =>
+      compareStamps({ tree, excluded: new Set(), previous: index, outset: index.outset, work }),
+    );
+    return stamps === 'changed' ? undefined : { file: index.file, key, digest: index.digest };
   }
 
   /** Removes what it keeps for a volume that was deleted or has moved away. */

@@ -33,38 +33,31 @@ export class Shelf {
     this.directory = directory;
   }
 
-  /** Removes all that a crash has left unfinished. */
+  /** Finishes or removes all that a crash has left unfinished. */
   async load(): Promise<void> {
     fs.mkdirSync(this.directory, { recursive: true, mode: 0o700 });
-    for (const name of fs.readdirSync(this.directory)) {
-      const path = join(this.directory, name);
-      if (name.startsWith('.')) {
-        const journal = new Journal(path);
-        const commit = name.startsWith(journalPrefix) ? journal.readCommit() : undefined;
-        if (commit === undefined) await removeAll(path);
-        else this.#unapplied.add({ journal, commit });
-      } else {
-        const record = isDirectory(filesOf(this.directory, name).data) ? this.#read(name) : undefined;
-        if (record === undefined) await removeAll(path);
-        else this.records.set(name, record);
-      }
+    const names = fs.readdirSync(this.directory);
+    const journals = names.filter((name) => name.startsWith(journalPrefix));
+    for (const name of names.filter((other) => !journals.includes(other))) {
+      if (name.startsWith('.') || !isDirectory(filesOf(this.directory, name).data))
+        await removeAll(join(this.directory, name));
+      else this.#loadRecord(name);
     }
-    for (const { commit } of this.#unapplied)
-      for (const { record } of commit) if (this.records.has(record.uid)) this.records.set(record.uid, record);
+    for (const name of journals) await this.#loadJournal(new Journal(join(this.directory, name)));
     // On a full disk, the next use tries again and reports it.
-    await this.settle([...this.records.keys()]).catch(() => {});
+    for (const unapplied of this.#unapplied) await this.#apply(unapplied, () => {}).catch(() => {});
   }
 
   newJournal(): Journal {
     return new Journal(join(this.directory, journalPrefix + randomHex(8)));
   }
 
-  save(record: CopyRecord): void {
-    if (
-      fs.mkdirSync(filesOf(this.directory, record.uid).home, { recursive: true, mode: 0o700 }) !== undefined
-    )
-      syncDirectory(this.directory);
+  /** Creates the directory of a copy. `fill` adds what must be durable before the copy counts. */
+  add(record: CopyRecord, fill: () => void = () => {}): void {
+    fs.mkdirSync(filesOf(this.directory, record.uid).home, { recursive: true, mode: 0o700 });
+    syncDirectory(this.directory);
     writeRecord(this.directory, record);
+    fill();
     this.records.set(record.uid, record);
   }
 
@@ -130,13 +123,30 @@ export class Shelf {
     );
   }
 
-  /** A copy with a damaged record is of no known generation. */
-  #read(uid: string): CopyRecord | undefined {
+  /** Files without a valid record are of no known generation. They stay, as the base of the next transfer. */
+  #loadRecord(uid: string): void {
     try {
-      return readRecord(this.directory, uid);
+      const record = readRecord(this.directory, uid);
+      if (record !== undefined) this.records.set(uid, record);
     } catch (error) {
-      if (isOrionError(error, 'CONFIG_INVALID')) return undefined;
-      throw error;
+      if (!isOrionError(error, 'CONFIG_INVALID')) throw error;
     }
+  }
+
+  async #loadJournal(journal: Journal): Promise<void> {
+    try {
+      const commit = journal.readCommit();
+      if (commit !== undefined) {
+        this.#unapplied.add({ journal, commit });
+        for (const { record } of commit)
+          if (this.records.has(record.uid)) this.records.set(record.uid, record);
+        return;
+      }
+    } catch (error) {
+      if (!isOrionError(error, 'CONFIG_INVALID')) throw error;
+      // It may be partly applied.
+      for (const uid of journal.uids()) this.markDamaged(uid);
+    }
+    await removeAll(journal.path);
   }
 }

@@ -1,18 +1,21 @@
 // The three ways to preserve a paused volume, so that its changes can be sent after the pause. All write only to the scratch directory.
+//
+// Why pause for a snapshot: btrfs writes out cached data first, and takes the snapshot afterwards. Without a pause it shows what a power
+// cut would have left, and the volumes of a group show different moments.
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../../src/lib/errors.ts';
+import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
 import { decodeChange, encodeChange } from './changes.ts';
 import { decodeEntry, encodeEntry, type Entry, isUnread, shown } from './entry.ts';
 import { readFrames, writeFrames } from './frames.ts';
 import type { Summary } from './index-file.ts';
+import { copierLimits } from './limits.ts';
 import { inputOf, type PassOptions, runPass } from './pass.ts';
-import { type Scan, scanEntries } from './scan.ts';
+import { countChangedFiles, type Scan, scanEntries } from './scan.ts';
 import { createSnapshot, dropSnapshot, isSubvolume } from './subvolumes.ts';
 import { handlePath, Tree } from './tree.ts';
-import type { Work } from './work.ts';
 
 export type StillMethod = Exclude<CopyMethod, 'quiet'>;
 
@@ -35,20 +38,26 @@ export const stills: Record<StillMethod, (options: StillOptions) => Promise<Deli
   pause: spoolChangedBlocks,
 };
 
-/** The cheapest method that the file system of `directories` and `scratch` has. */
+/** The cheapest method that the file system of `volumes` and `scratch` has, and whether its pause is short without a draft. */
 export async function chooseStill(
-  directories: readonly string[],
+  volumes: readonly Pick<StillOptions, 'data' | 'scan'>[],
   scratch: string,
-  work: Work,
-): Promise<StillMethod> {
-  if (!hasReflinks(scratch)) return 'pause';
-  if (!directories.every(isSubvolume)) return 'reflink';
-  // A snapshot would show them as empty directories.
-  for (const directory of directories) if (await hasMounts(directory, work)) return 'reflink';
-  return 'snapshot';
+): Promise<{ readonly method: StillMethod; readonly isShort: boolean }> {
+  if (!hasReflinks(scratch)) return { method: 'pause', isShort: false };
+  let canSnapshot = true;
+  let changedFiles = 0;
+  for (const { data, scan } of volumes) {
+    await Tree.with(data, async (tree) => {
+      changedFiles += await countChangedFiles({ ...scan, tree });
+      // A snapshot would show mounts and nested subvolumes as empty directories.
+      canSnapshot &&= isSubvolume(data) && !tree.hasMounts;
+    });
+  }
+  if (canSnapshot) return { method: 'snapshot', isShort: true };
+  return { method: 'reflink', isShort: changedFiles <= copierLimits.clonesMax };
 }
 
-function hasReflinks(scratch: string): boolean {
+export function hasReflinks(scratch: string): boolean {
   const probe = join(scratch, 'probe');
   fs.writeFileSync(probe, 'probe');
   try {
@@ -59,22 +68,19 @@ function hasReflinks(scratch: string): boolean {
   }
 }
 
-const hasMounts = (directory: string, work: Work): Promise<boolean> =>
-  Tree.with(directory, async (tree) => {
-    for (const _ of tree.walk(new Set(), work)) if (work.isDue) await work.breathe();
-    return tree.hasMounts;
-  });
-
 /** A snapshot keeps inode numbers and times, so the previous index applies to it. */
 async function takeSnapshot(options: StillOptions): Promise<Delivery> {
   const { data, place, scan } = options;
   await createSnapshot(data, place).catch((error: unknown) => {
     throw new CloneRefused(messageOf(error));
   });
-  return (targets) =>
-    Tree.with(place, (tree) => runPass(inputOf({ ...scan, tree }), { ...options, targets })).finally(() =>
-      dropSnapshot(place),
-    );
+  return async (targets) => {
+    try {
+      return await Tree.with(place, (tree) => runPass(inputOf({ ...scan, tree }), { ...options, targets }));
+    } finally {
+      await dropSnapshot(place);
+    }
+  };
 }
 
 async function cloneChangedFiles(options: StillOptions): Promise<Delivery> {
@@ -86,7 +92,7 @@ async function cloneChangedFiles(options: StillOptions): Promise<Delivery> {
     writeFrames(listing, work, async (add) => {
       for await (const batch of scanEntries({ ...scan, tree })) {
         for (const entry of batch) {
-          if (isUnread(entry)) clone(tree, entry, join(place, String(cloned++)));
+          if (isUnread(entry)) cloneFile(openPaused(tree, entry), join(place, String(cloned++)));
           add(encodeEntry(entry));
           if (work.isDue) await work.breathe();
         }
@@ -101,8 +107,8 @@ async function cloneChangedFiles(options: StillOptions): Promise<Delivery> {
   return (targets) => runPass({ batches: batches(), open }, { ...options, targets });
 }
 
-function clone(tree: Tree, { path }: Entry, to: string): void {
-  const file = openPaused(tree, path);
+/** Gives `to` the content of `file` without copying it, and closes `file`. */
+export function cloneFile(file: number, to: string): void {
   try {
     fs.copyFileSync(handlePath(file), to, fs.constants.COPYFILE_FICLONE_FORCE);
   } catch (error) {
@@ -117,7 +123,7 @@ async function spoolChangedBlocks(options: StillOptions): Promise<Delivery> {
   const summary = await Tree.with(data, (tree) =>
     writeFrames(place, work, (add) =>
       runPass(
-        { batches: scanEntries({ ...scan, tree }), open: ({ path }) => openPaused(tree, path) },
+        { batches: scanEntries({ ...scan, tree }), open: (entry) => openPaused(tree, entry) },
         { ...options, targets: [{ base: scan.previous?.file, send: (change) => add(encodeChange(change)) }] },
       ),
     ),
@@ -131,10 +137,11 @@ async function spoolChangedBlocks(options: StillOptions): Promise<Delivery> {
   };
 }
 
-function openPaused(tree: Tree, path: string): number {
-  const file = tree.openFile(path);
+function openPaused(tree: Tree, entry: Entry): number {
+  const file = tree.openFile(entry);
   if (file !== undefined) return file;
-  throw new Error(
-    `${shown(path)} vanished while the services were paused: another program writes to the volume`,
+  throw new OrionError(
+    'BUSY',
+    `${shown(entry.path)} vanished while the services were paused: another program writes to the volume`,
   );
 }

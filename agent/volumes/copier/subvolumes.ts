@@ -7,7 +7,7 @@ import { requireTool, runTool } from './tools.ts';
 const btrfsType = 0x9123683e;
 const subvolumeInode = 256;
 
-const isOnBtrfs = (path: string): boolean =>
+export const isOnBtrfs = (path: string): boolean =>
   process.getuid?.() === 0 && fs.statfsSync(path).type >>> 0 === btrfsType;
 
 export const isSubvolume = (path: string): boolean =>

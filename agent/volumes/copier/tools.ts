@@ -41,3 +41,5 @@ export async function requireTool(...call: Parameters<typeof runTool>): Promise<
   if (result === undefined) throw new Error(`${call[0]} is not installed`);
   if (result.error !== undefined) throw new Error(result.error);
 }
+
+export const syncFileSystem = (path: string): Promise<void> => requireTool('sync', ['-f', path]);

@@ -3,6 +3,8 @@
 // T1. No symbolic link below the root is followed. Each directory is opened relative to its open parent. Node has no openat, so paths
 //     lead through /proc/self/fd.
 // T2. Only regular files are opened for reading, since opening a FIFO blocks, and opening a device can have effects.
+// T3. An entry is read only from the inode that the walk found. If its path leads elsewhere by then, it loses its stamp: a directory
+//     that is renamed and renamed back would otherwise leave wrong content under a stamp that is still valid.
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
@@ -25,6 +27,10 @@ const kindsByType = new Map<number, Entry['kind']>([
 
 export const handlePath = (handle: number): string => `/proc/self/fd/${handle}`;
 
+const typeOf = (stats: fs.BigIntStats): number => Number(stats.mode) & S_IFMT;
+
+const inodeOf = (stats: fs.BigIntStats): bigint => BigInt.asUintN(64, stats.ino);
+
 export class Tree {
   readonly #root: string;
   readonly #rootHandle: number;
@@ -32,6 +38,8 @@ export class Tree {
   readonly #open: { readonly path: string; readonly handle: number }[] = [];
   /** Whether a walk has met another file system, or a nested subvolume. */
   hasMounts = false;
+  /** The disk space of the files that walks have met. */
+  usedBytes = 0;
 
   private constructor(root: string) {
     if (process.platform !== 'linux') throw new OrionError('INVALID', 'copies of volumes need Linux');
@@ -60,13 +68,24 @@ export class Tree {
     return this.#unlessGone(path, () => fs.openSync(this.at(path), pathOnly | O_NOFOLLOW));
   }
 
-  /** T2. Undefined if `path` is no file any more. */
-  openFile(path: string): number | undefined {
-    const handle = this.handleOf(path);
+  /** T3. Like {@link handleOf}, for an entry of a walk. */
+  handleOfEntry(entry: Entry): number | undefined {
+    const handle = this.handleOf(entry.path);
+    if (handle !== undefined) {
+      const stats = fs.fstatSync(handle, { bigint: true });
+      if (inodeOf(stats) === entry.inode && kindsByType.get(typeOf(stats)) === entry.kind) return handle;
+      fs.closeSync(handle);
+    }
+    entry.ctimeNs = -1n;
+    return undefined;
+  }
+
+  /** T2, T3. Opens a file of a walk for reading. */
+  openFile(entry: Entry): number | undefined {
+    const handle = this.handleOfEntry(entry);
     if (handle === undefined) return undefined;
     try {
-      if (!fs.fstatSync(handle).isFile()) return undefined;
-      return this.#unlessGone(path, () => fs.openSync(handlePath(handle), 'r'));
+      return this.#unlessGone(entry.path, () => fs.openSync(handlePath(handle), 'r'));
     } finally {
       fs.closeSync(handle);
     }
@@ -86,10 +105,11 @@ export class Tree {
     for (let path: string | undefined = ''; path !== undefined; path = nextPath(levels)) {
       if (path !== '' && excluded.has(path)) continue;
       const found = this.#inspect(path);
+      if (found === undefined && path === '') throw new Error(`cannot read ${this.#root}: is /proc mounted?`);
       if (found === undefined) continue;
       const { stats, target } = found;
       if (stats.dev !== device) this.hasMounts = true;
-      const type = Number(stats.mode) & S_IFMT;
+      const type = typeOf(stats);
       const kind = kindsByType.get(type);
       if (kind === undefined) {
         if (type !== S_IFSOCK) work.warn(`the device file ${shown(path)} is not copied`);
@@ -98,6 +118,8 @@ export class Tree {
       if (levels.length > copierLimits.depthMax || path.length > copierLimits.pathBytesMax)
         throw new OrionError('TOO_LARGE', `${shown(path.slice(0, 200))}… is nested too deeply; exclude it`);
       const first = kind === 'file' ? links.firstPathOf(path, stats) : undefined;
+      if (kind === 'file' && first === undefined)
+        this.usedBytes += Math.min(Number(stats.size), Number(stats.blocks) * 512);
       yield first === undefined ? entryOf(path, kind, stats, target) : linkEntry(path, first);
       if (kind === 'directory') levels.push({ path, names: this.namesIn(path) });
     }
@@ -107,8 +129,7 @@ export class Tree {
     return this.#unlessGone(path, () => {
       const name = this.at(path);
       const stats = fs.lstatSync(name, { bigint: true });
-      const isSymlink = (Number(stats.mode) & S_IFMT) === S_IFLNK;
-      return { stats, target: isSymlink ? fs.readlinkSync(name, 'latin1') : '' };
+      return { stats, target: typeOf(stats) === S_IFLNK ? fs.readlinkSync(name, 'latin1') : '' };
     });
   }
 
@@ -175,7 +196,7 @@ const entryOf = (path: string, kind: Entry['kind'], stats: fs.BigIntStats, targe
   mtimeUs: Number(stats.mtimeNs / 1_000n),
   size: kind === 'file' ? Number(stats.size) : 0,
   target,
-  inode: BigInt.asUintN(64, stats.ino),
+  inode: inodeOf(stats),
   ctimeNs: stats.ctimeNs,
   attributes: '',
   hashes: noBytes,

@@ -1,16 +1,57 @@
 // Compares the files of a copy with its index. Times and attributes are left out, since not every file system can keep them.
+//
+// The first reading is slow, and lets pushes change the copy. So a difference counts only if a second reading without them confirms it.
 
 import * as fs from 'node:fs';
-import { isErrno } from '../../files.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
+import type { Access } from './access.ts';
 import { isRoot } from './applier.ts';
 import { hashAt, Hasher } from './blocks.ts';
-import type { Entry } from './entry.ts';
-import { IndexReader } from './index-file.ts';
+import { type Entry, shown } from './entry.ts';
+import { IndexReader, summarize } from './index-file.ts';
+import { filesOf } from './journal.ts';
 import { copierLimits } from './limits.ts';
+import type { Shelf } from './shelf.ts';
 import { Tree } from './tree.ts';
-import type { Work } from './work.ts';
+import { Damage, isDamage, rateLimit, Work } from './work.ts';
 
-export interface Verification {
+export interface VerifyOptions {
+  readonly shelf: Shelf;
+  readonly access: Access;
+  readonly signal: AbortSignal;
+  readonly bytesPerSecond: number;
+}
+
+/** Marks a damaged copy, and describes the damage. */
+export async function verifyCopy(uid: string, options: VerifyOptions): Promise<string | undefined> {
+  const { shelf, access, signal, bytesPerSecond } = options;
+  const { data, index } = filesOf(shelf.directory, uid);
+  const work = new Work(shelf.directory, { signal });
+  const key = shelf.records.get(uid)?.whole?.key;
+  if (key === undefined) return undefined;
+  const slowly = { data, index, key, only: undefined, limit: rateLimit(bytesPerSecond, signal), work };
+  const suspects = await findDifferences(slowly).catch(() => undefined);
+  signal.throwIfAborted();
+  const isComplete = suspects !== undefined && suspects.length < copierLimits.suspectsMax;
+  const again = { ...slowly, only: isComplete ? new Set(suspects) : undefined, limit: rateLimit(Infinity) };
+  return access.write([uid], { isUrgent: false }, async () => {
+    await shelf.settle([uid]);
+    const whole = shelf.records.get(uid)?.whole;
+    if (whole === undefined) return undefined;
+    try {
+      if ((await summarize(index, work)).digest !== whole.digest) throw new Damage('its index is damaged');
+      const [path] = suspects?.length === 0 ? [] : await findDifferences({ ...again, key: whole.key });
+      if (path !== undefined) throw new Damage(`${shown(path)} differs from what was received`);
+      return undefined;
+    } catch (error) {
+      if (!isDamage(error)) throw error;
+      shelf.markDamaged(uid);
+      return messageOf(error);
+    }
+  });
+}
+
+interface Verification {
   readonly data: string;
   readonly index: string;
   readonly key: string;
@@ -21,7 +62,7 @@ export interface Verification {
 }
 
 /** The paths that differ, at most `suspectsMax`. */
-export function findDifferences(verification: Verification): Promise<string[]> {
+function findDifferences(verification: Verification): Promise<string[]> {
   const { only, work } = verification;
   const hasher = new Hasher(verification.key);
   const index = new IndexReader(verification.index);
@@ -42,7 +83,8 @@ export function findDifferences(verification: Verification): Promise<string[]> {
       const known = index.take(entry.path);
       const mustRead = entry.size > 0 && only?.has(entry.path) !== false;
       if (known === undefined || !isAlike(known, entry)) paths.push(entry.path);
-      else if (mustRead && !(await hasContent(tree, known, hasher, verification))) paths.push(entry.path);
+      else if (mustRead && !(await hasContent(tree, entry, known, hasher, verification)))
+        paths.push(entry.path);
       if (work.isDue) await work.breathe();
     }
     noteMissing(undefined);
@@ -58,11 +100,12 @@ const isAlike = (a: Entry, b: Entry): boolean =>
 
 async function hasContent(
   tree: Tree,
+  entry: Entry,
   known: Entry,
   hasher: Hasher,
   { limit, work }: Verification,
 ): Promise<boolean> {
-  const file = tree.openFile(known.path);
+  const file = tree.openFile(entry);
   if (file === undefined) return false;
   try {
     for (const { block, data, hash } of hasher.read(file, known.size)) {
@@ -71,9 +114,6 @@ async function hasContent(
       await work.breathe();
     }
     return true;
-  } catch (error) {
-    if (isErrno(error, 'EIO')) return false;
-    throw error;
   } finally {
     fs.closeSync(file);
   }

@@ -6,12 +6,13 @@ import * as fs from 'node:fs';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { MiB } from '../../../src/lib/limits.ts';
+import { isErrno } from '../../files.ts';
 import { copierLimits } from './limits.ts';
 
 export interface CopyOptions {
   readonly signal?: AbortSignal | undefined;
-  /** With the bytes read so far. A file that changes is read more than once. */
-  readonly onProgress?: ((doneBytes: number) => void) | undefined;
+  /** With the bytes read so far, and for a local copy the bytes in all. */
+  readonly onProgress?: ((doneBytes: number, totalBytes?: number) => void) | undefined;
   /** The free space that copies leave to the Raft log and the services. Default: 1 GiB, or 10 % of a smaller disk. */
   readonly reserveBytes?: number | undefined;
 }
@@ -19,8 +20,19 @@ export interface CopyOptions {
 /** A file of the engine, or a copy, is not as it was written. */
 export class Damage extends Error {}
 
+/** Whether an error in a holder's files will repeat. A lack of space, memory or descriptors passes. */
+export const isDamage = (error: unknown): boolean =>
+  error instanceof Damage ||
+  isErrno(error, 'ENOENT', 'ENOTDIR', 'EISDIR', 'EEXIST', 'ENOTEMPTY', 'ELOOP', 'EIO', 'EPERM', 'EACCES') ||
+  isErrno(error, 'EFBIG', 'EMLINK', 'ENAMETOOLONG', 'EINVAL');
+
+const inMiB = (bytes: number): string => `${Math.ceil(bytes / MiB)} MiB`;
+
 export class Work {
+  /** The bytes to read, if they are known. */
+  totalBytes: number | undefined;
   readonly #directory: string;
+  readonly #reserveBytesMax: number;
   readonly #options: CopyOptions;
   readonly #warnings = new Set<string>();
   #sliceEndMs = 0;
@@ -29,7 +41,8 @@ export class Work {
   #grantedBytes = 0;
 
   /** `directory` is on the file system that the work writes to. */
-  constructor(directory: string, options: CopyOptions) {
+  constructor(directory: string, options: CopyOptions, reserveBytesMax: number = copierLimits.reserveBytes) {
+    this.#reserveBytesMax = reserveBytesMax;
     this.#directory = directory;
     this.#options = options;
   }
@@ -53,7 +66,8 @@ export class Work {
     await setImmediate();
     this.#options.signal?.throwIfAborted();
     if (this.#deadline !== undefined && performance.now() > this.#deadline.atMs) throw this.#deadline.error;
-    this.#options.onProgress?.(this.#readBytes);
+    // A file that changes is read more than once.
+    this.#options.onProgress?.(Math.min(this.#readBytes, this.totalBytes ?? Infinity), this.totalBytes);
     this.#sliceEndMs = performance.now() + copierLimits.sliceMs;
   }
 
@@ -74,23 +88,29 @@ export class Work {
   /** Called before each write. Throws DISK_FULL. */
   claim(bytes: number): void {
     if (bytes > this.#grantedBytes) {
-      this.#grantedBytes = Math.max(bytes, copierLimits.reserveStepBytes);
-      this.requireSpace(this.#grantedBytes);
+      const stepBytes = Math.max(bytes, copierLimits.reserveStepBytes);
+      this.requireSpace(stepBytes);
+      this.#grantedBytes = stepBytes;
     }
     this.#grantedBytes -= bytes;
   }
 
-  /** Throws DISK_FULL unless `bytes` fit next to the reserve. */
-  requireSpace(bytes: number): void {
-    const { bavail, blocks, bsize } = fs.statfsSync(this.#directory);
+  /** Throws DISK_FULL unless `bytes` and `files` fit next to the reserve. */
+  requireSpace(bytes: number, files = 0): void {
+    const { reserveShare, reserveFiles } = copierLimits;
+    const disk = fs.statfsSync(this.#directory);
+    const freeBytes = disk.bavail * disk.bsize;
     const reserve =
-      this.#options.reserveBytes ??
-      Math.min(copierLimits.reserveBytes, blocks * bsize * copierLimits.reserveShare);
-    if (bavail * bsize - bytes >= reserve) return;
-    throw new OrionError(
-      'DISK_FULL',
-      `not enough space in ${this.#directory}: copies leave ${Math.ceil(reserve / MiB)} MiB free; free some space`,
-    );
+      this.#options.reserveBytes ?? Math.min(this.#reserveBytesMax, disk.blocks * disk.bsize * reserveShare);
+    const full = (reason: string): Error =>
+      new OrionError('DISK_FULL', `not enough space in ${this.#directory}: ${reason}; free some space`);
+    if (freeBytes - bytes < reserve)
+      throw full(
+        `${inMiB(freeBytes)} are free, the copy needs ${inMiB(bytes)} more and leaves ${inMiB(reserve)}`,
+      );
+    // btrfs has no fixed number of inodes, and reports 0.
+    if (disk.files > 0 && disk.ffree - files < Math.min(reserveFiles, disk.files * reserveShare))
+      throw full('too few inodes are left');
   }
 }
 

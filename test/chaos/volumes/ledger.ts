@@ -159,7 +159,6 @@ export const hasEnded = ({ operation, tasks = [] }: Volume['status'], id: string
 async function contentsOf(directory: string): Promise<Contents> {
   const copies = await Copies.open({ directory });
   const whole = copies.list();
-  await copies.close();
   const dataOf = (name: string): string => {
     const copy = whole.find((one) => one.name === name);
     if (copy === undefined) throw new Error(`there is no whole copy of ${name}`);
