@@ -135,6 +135,10 @@ export const suites: readonly Suite[] = [
   tests('dashboard', ['web/', 'src/views/', 'test/web/'], filesIn('web', 'dashboard session')),
   withVariable('ROLLOUTS=5', tests('hosts-rollouts', 'never', filesIn('hosts', 'rollouts'))),
   { ...withVariable('COPIES=200', tests('copies-200', 'never', ['test/pausing/copies.test.ts'])), files: [] },
+  {
+    ...withVariable('COPIER_RUNS=150 CRASH_STRIDE=1', tests('copier-all', 'never', ['test/copier/'])),
+    files: [],
+  },
   withVariable('CHANGES=1', tests('hosts-changes', 'never', filesIn('hosts', 'changes'))),
   tests(
     'api',
@@ -158,6 +162,11 @@ export const suites: readonly Suite[] = [
     'volumes',
     ['agent/', 'src/features/', 'src/model/volumes/', 'src/server/', 'test/volumes/'],
     ['test/volumes/'],
+  ),
+  tests(
+    'copier',
+    ['agent/volumes/copier/', 'agent/volumes/directories.ts', 'test/copier/'],
+    ['test/copier/'],
   ),
   tests('proxy', ['src/proxy/', 'agent/network/'], filesIn('e2e', 'proxy-takeover')),
   tests(

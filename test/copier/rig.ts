@@ -5,11 +5,13 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Duplex } from 'node:stream';
-import { Copies } from '../../../agent/volumes/copier/copies.ts';
-import type { Holder } from '../../../agent/volumes/copier/holder-link.ts';
-import { type Push, type Pushed, Sender, type SentVolume } from '../../../agent/volumes/copier/sender.ts';
-import type { Pause, Writers } from '../../../agent/volumes/copier/writers.ts';
-import { removeAll } from '../../../agent/volumes/directories.ts';
+import { onTestFinished, vi } from 'vitest';
+import { Copies } from '../../agent/volumes/copier/copies.ts';
+import type { Holder } from '../../agent/volumes/copier/holder-link.ts';
+import { type Push, type Pushed, Sender, type SentVolume } from '../../agent/volumes/copier/sender.ts';
+import { Tree } from '../../agent/volumes/copier/tree.ts';
+import type { Pause, Writers } from '../../agent/volumes/copier/writers.ts';
+import { removeAll } from '../../agent/volumes/directories.ts';
 
 export const isRoot = process.getuid?.() === 0;
 
@@ -18,13 +20,32 @@ export const hasTools = (...tools: string[]): boolean =>
 
 export const canCompare = hasTools('rsync', 'getfattr', 'setfacl');
 
-/** What rsync would change to make `copy` equal to `original`. */
-export function differences(original: string, copy: string, ...options: string[]): string[] {
+/** What rsync would change to make `copy` equal to `original`, and what it overlooks: microseconds, and surplus hard links. */
+export function differences(original: string, copy: string): string[] {
   const flags = ['-aHAX', '--numeric-ids', '--dry-run', '--checksum', '--delete', '--itemize-changes'];
-  const output = execFileSync('rsync', [...flags, ...options, `${original}/`, `${copy}/`], {
-    encoding: 'utf8',
+  const output = execFileSync('rsync', [...flags, `${original}/`, `${copy}/`], { encoding: 'utf8' });
+  const expected = new Set(detailsOf(original));
+  const unexpected = detailsOf(copy).filter((details) => !expected.has(details));
+  return [...output.split('\n').filter((line) => line !== ''), ...unexpected];
+}
+
+const detailsOf = (root: string): string[] =>
+  [root, ...entriesBelow(root)].map((path) => {
+    const stats = fs.lstatSync(bytes(path), { bigint: true });
+    return `${path.slice(root.length)}: ${stats.mtimeNs / 1_000n} µs, ${stats.isFile() ? stats.nlink : 1} names`;
   });
-  return output.split('\n').filter((line) => line !== '');
+
+/** Paths have one character for each byte. */
+export const bytes = (path: string): Buffer => Buffer.from(path, 'latin1');
+
+export function entriesBelow(directory: string): string[] {
+  return fs
+    .readdirSync(bytes(directory), 'latin1')
+    .toSorted()
+    .map((name) => `${directory}/${name}`)
+    .flatMap((entry) =>
+      fs.lstatSync(bytes(entry)).isDirectory() ? [entry].concat(entriesBelow(entry)) : entry,
+    );
 }
 
 export function duplicate(from: string, to: string): string {
@@ -185,3 +206,37 @@ export function overwrite(path: fs.PathLike, position: number, content: string |
 /** Each name with its inode, size and ctime, to show that nothing was written. */
 export const stampsOf = (directory: string): string =>
   execFileSync('find', [directory, '-printf', String.raw`%p %i %s %C@\n`], { encoding: 'utf8' });
+
+export function newRig(parent?: string): Rig {
+  const rig = new Rig(parent);
+  onTestFinished(() => rig.remove());
+  return rig;
+}
+
+/** Calls `onLookup` whenever the engine is about to use a path in a tree. Returns the function that ends this. */
+export function watchLookups(onLookup: (path: string) => void): () => void {
+  const spy = vi.spyOn(Tree.prototype, 'at').mockImplementation(function (this: Tree, path) {
+    onLookup(path.replaceAll('\0', '/'));
+    return lookUp.call(this, path);
+  });
+  return () => spy.mockRestore();
+}
+
+const lookUp = Reflect.get(Tree.prototype, 'at');
+
+/** Makes all time stamps look old, so that the engine trusts them. Edits must then follow {@link awaitTick}. */
+export function ageStamps(): () => void {
+  const now = Date.now;
+  const spy = vi.spyOn(Date, 'now').mockImplementation(() => now() + 86_400_000);
+  return () => spy.mockRestore();
+}
+
+/** Waits until the file system of `directory` gives new time stamps. */
+export function awaitTick(directory: string): void {
+  const stamp = (): bigint => {
+    fs.chmodSync(directory, 0o700);
+    return fs.statSync(directory, { bigint: true }).ctimeNs;
+  };
+  const first = stamp();
+  while (stamp() === first);
+}

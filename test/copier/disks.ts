@@ -1,0 +1,59 @@
+// Real file systems for a test, on loop devices in memory. They need root, and are unmounted when the test ends.
+
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
+import { MiB } from '../../src/lib/limits.ts';
+import { canCompare, hasTools, isRoot } from './rig.ts';
+
+export type FileSystem = 'ext4' | 'xfs' | 'btrfs';
+
+export const canMount = (type: FileSystem): boolean =>
+  isRoot && canCompare && fs.existsSync('/dev/loop-control') && hasTools(`mkfs.${type}`, 'xfs_io');
+
+export interface Disk {
+  readonly path: string;
+  /** Drops all that was not synced, and mounts it again. */
+  cutPower(): void;
+}
+
+const run = (command: string, ...args: string[]): void => void execFileSync(command, args, { stdio: 'pipe' });
+
+/** `options` are for a tmpfs, such as `size=8m`. */
+export function mountMemory(options: string): string {
+  const path = fs.mkdtempSync(join(tmpdir(), 'orion-disk-'));
+  run('mount', '-t', 'tmpfs', '-o', options, 'tmpfs', path);
+  onTestFinished(() => {
+    run('umount', '--lazy', path);
+    fs.rmdirSync(path);
+  });
+  return path;
+}
+
+export function mountDisk(type: FileSystem): Disk {
+  const memory = mountMemory('size=1g');
+  const [image, path] = [join(memory, 'image'), join(memory, 'disk')];
+  fs.writeFileSync(image, '');
+  fs.truncateSync(image, 512 * MiB);
+  fs.mkdirSync(path);
+  run(`mkfs.${type}`, '-q', image);
+  const mount = (): void => run('mount', '-o', 'loop', image, path);
+  mount();
+  return {
+    path,
+    cutPower() {
+      // ext4 has the same ioctl as XFS.
+      run('xfs_io', '-x', '-c', 'shutdown', path);
+      run('umount', path);
+      mount();
+    },
+  };
+}
+
+export const freeBytes = (path: string): number => {
+  run('sync', '-f', path);
+  const { bavail, bsize } = fs.statfsSync(path);
+  return bavail * bsize;
+};
