@@ -10,27 +10,35 @@ import { agentFor, assigned, gateway, temporaryDirectory } from './rig.ts';
 
 export const claim = { name: 'db', uid: 'uid-1', epoch: 1 };
 
+type Options = Parameters<typeof agentFor>[1];
+
 export class VolumeRig {
   readonly leader: FakeGateway;
   readonly dataDir: string;
   /** The directory of the volume `db`, and its data. */
   readonly path: string;
   readonly data: string;
+  readonly #options: Options;
   #agent: { stop(): Promise<void> } | undefined;
 
-  private constructor(leader: FakeGateway, dataDir: string) {
+  private constructor(leader: FakeGateway, dataDir: string, options: Options) {
+    this.#options = options;
     this.leader = leader;
     this.dataDir = dataDir;
     this.path = join(dataDir, 'volumes', claim.name);
     this.data = join(this.path, 'data');
   }
 
-  static async start(): Promise<VolumeRig> {
+  static async start(options: Options = {}, capabilities = 'tolerant,health,volumes'): Promise<VolumeRig> {
     const dataDir = temporaryDirectory();
-    const rig = new VolumeRig(await gateway(), dataDir);
-    rig.leader.capabilities = 'tolerant,health,volumes';
+    const rig = new VolumeRig(await gateway(), dataDir, options);
+    rig.leader.capabilities = capabilities;
     await rig.restart();
     return rig;
+  }
+
+  get nodeId(): string {
+    return this.#options?.nodeId ?? 'node-1';
   }
 
   /** Resolves when the new agent has said hello. */
@@ -38,7 +46,7 @@ export class VolumeRig {
     await this.#agent?.stop();
     meanwhile();
     const hellos = this.leader.hellos.length;
-    this.#agent = await agentFor(this.leader, { dataDir: this.dataDir });
+    this.#agent = await agentFor(this.leader, { ...this.#options, dataDir: this.dataDir });
     await until('the agent has connected', () => this.leader.hellos.length > hellos);
   }
 

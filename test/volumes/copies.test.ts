@@ -1,8 +1,9 @@
 // Copies, moves and failovers of a volume in a secure cluster of real processes.
 
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
+import { copierLimits } from '../../agent/volumes/copier/limits.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
 let rig: VolumeRig;
@@ -14,6 +15,12 @@ beforeAll(async () => {
 afterAll(() => rig.stop());
 
 const otherThan = (node: string | undefined): string => (node === 'node-1' ? 'node-2' : 'node-1');
+
+function filesOn(node: string): string[] {
+  return readdirSync(join(rig.agent(node).dataDir, 'volumes'), { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isFile())
+    .map(({ parentPath, name }) => join(parentPath, name));
+}
 
 async function copyOf(name: string, file: string): Promise<string> {
   const { metadata, status } = await rig.volume(name);
@@ -49,7 +56,7 @@ test('a failover continues from the copy, and the returning node keeps what was 
   await rig.untilDown(from);
   const outcome = await rig.cli('volume', 'failover', 'notes', '--yes');
   expect(outcome).toMatchObject({ exitCode: 0 });
-  console.log(outcome);
+  expect(outcome.stderr).toMatch(/from a copy that is \d+ s old/);
   expect(await rig.addNote('notes', 'three')).toEqual(['one', 'two', 'three']);
 
   rig.agent(from).start();
@@ -57,5 +64,37 @@ test('a failover continues from the copy, and the returning node keeps what was 
   const { entries } = await rig.client.volume('notes').history();
   const kept = entries.find(({ reason }) => reason === 'failover');
   expect(readFileSync(join(kept?.path ?? '', 'notes'), 'utf8')).toBe('one\ntwo\nlost\n');
-  console.log((await rig.cli('get', 'volumes')).stdout, rig.cluster.logs());
+});
+
+test('deleting a volume removes its directory, its copies and its kept data on every node', async () => {
+  expect(await rig.cli('delete', 'service', 'notes', '--yes')).toMatchObject({ exitCode: 0 });
+  await rig.cluster.until(
+    'nothing mounts it',
+    async () => (await rig.cluster.list('assignments')).length === 0,
+  );
+  expect(await rig.cli('delete', 'volume', 'notes', '--yes')).toMatchObject({ exitCode: 0 });
+  await rig.cluster.until('no file is left', () => {
+    const left = rig.cluster.agents.flatMap(({ id }) => filesOn(id));
+    if (left.length > 0) throw new Error(left.join(' '));
+    return true;
+  });
+});
+
+test('an unchanged volume gets younger copies without a write or a log entry', async () => {
+  await rig.apply('idle', [notesService('idle')], { volumes: [{ name: 'idle', everySeconds: 2 }] });
+  await rig.addNote('idle', 'one');
+  const untilCopyAfter = (timeMs: number): Promise<unknown> =>
+    rig.untilVolume('idle', 'has a later copy', ({ copies }) => Date.parse(copies?.[0]?.time ?? '') > timeMs);
+  const observe = async (): Promise<object> => ({
+    volume: (await rig.volume('idle')).metadata.resourceVersion,
+    generation: (await rig.volume('idle')).status.copies?.[0]?.number,
+    changes: rig.cluster.agents.flatMap(({ id }) =>
+      filesOn(id).map((path) => [path, statSync(path).ctimeMs]),
+    ),
+  });
+  // A copy reads a file again until its time stamps are old enough to be trusted.
+  await untilCopyAfter(Date.now() + copierLimits.settleMs);
+  const before = await observe();
+  await untilCopyAfter(Date.now());
+  expect(await observe()).toEqual(before);
 });

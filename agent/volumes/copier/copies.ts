@@ -129,8 +129,11 @@ export class Copies {
     const { file, key, digest } = sent;
     // Its services may have left unwritten data.
     await syncFileSystem(data);
+    let isAdopted = false;
     await this.#leave(uid, async () => {
       await this.#shelf.settle([uid]);
+      // The new owner may have been quicker.
+      if ((this.#shelf.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
       await this.#shelf.remove(uid);
       const files = filesOf(this.#options.directory, uid);
       this.#shelf.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
@@ -140,8 +143,9 @@ export class Copies {
         syncDirectory(files.home);
         syncDirectory(dirname(data));
       });
+      isAdopted = true;
     });
-    return true;
+    return isAdopted;
   }
 
   discard(uid: string): Promise<void> {

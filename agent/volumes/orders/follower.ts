@@ -88,6 +88,7 @@ export class OrderFollower implements VolumeHost {
         this.#copier.borrow('take', volumes, undefined, async (held) =>
           use(Object.fromEntries(held.map(({ uid, generation }) => [uid, generation]))),
         ),
+      adopt: (copy) => this.#copier.process.call('adopt', copy),
       onChange,
       log,
     });

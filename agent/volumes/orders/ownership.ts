@@ -3,8 +3,8 @@
 // W1. A directory is never merged into, overwritten, or moved while a program uses it.
 // W2. A promotion marks the complete data with its epoch, and then renames it into place. After a crash it is done again, unless the
 //     volume has that epoch. No volume of a group is promoted until all have their origin.
-// W3. An outdated directory is kept, unless its data is exactly what a move has committed. That one is removed once this node has
-//     its own copy again, or needs none.
+// W3. An outdated directory is kept, unless its data is exactly what a move has committed. On a holder, that one becomes the
+//     copy, or stays until there is one. Elsewhere it is removed.
 // W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
 //     ended without a commit.
 
@@ -37,6 +37,8 @@ export interface OwnershipOptions {
   readonly copies: () => VolumeState['copies'];
   /** Calls `use` while the copier leaves these copies alone. */
   readonly take: (volumes: readonly VolumeId[], use: (copies: Generations) => void) => Promise<void>;
+  /** Asks the copier to move the data of a directory into its copies. */
+  readonly adopt: (copy: VolumeState['copies'][number]) => Promise<void>;
   readonly onChange: () => void;
   readonly log: Log;
 }
@@ -47,6 +49,8 @@ export class Ownership {
   readonly #promoting = new Set<string>();
   /** `UID.EPOCH` of volumes that lack their origin. Looked for again with the next orders. */
   readonly #withoutOrigin = new Set<string>();
+  /** By `UID.EPOCH` of a directory that has left for a move. */
+  readonly #adoptions = new Map<string, 'running' | 'ended'>();
   /** By uid. */
   readonly #errors = new Map<string, string>();
   #retry: NodeJS.Timeout | undefined;
@@ -199,16 +203,34 @@ export class Ownership {
 
   /** W3. The owner keeps its directory until it has the origin. */
   #retireIfOutdated(directory: VolumeMarker & VolumeId): void {
-    const { orders, isUsed, copies } = this.#options;
+    const { orders, isUsed, copies, directories } = this.#options;
     const volume = this.ordered(directory.uid);
     if (volume === undefined || volume.epoch <= directory.epoch || isUsed(directory.name)) return;
+    if (this.#adoptions.get(keyOf(directory)) === 'running') return;
     const group = orders().groups.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
     if (group?.owner === this.#options.nodeId) return;
     const awaitsCopy =
       group?.volumes.some(({ uid, isCopied }) => uid === volume.uid && isCopied) === true &&
       !copies().some(({ uid, generation }) => uid === volume.uid && generation.epoch >= volume.epoch);
-    if (!(awaitsCopy && hasMoved(directory, volume)))
-      this.#retire({ ...volume, name: directory.name }, directory);
+    if (awaitsCopy && hasMoved(directory, volume) && directories.hasData(directory.name))
+      return this.#adopt(directory);
+    this.#retire({ ...volume, name: directory.name }, directory);
+  }
+
+  /** W3. Once: if it fails, the owner sends a whole copy. */
+  #adopt({ name, uid, epoch, handedOver }: VolumeMarker & VolumeId): void {
+    const { adopt, onChange, log } = this.#options;
+    const key = keyOf({ name, uid, epoch });
+    if (handedOver === undefined || this.#adoptions.has(key)) return;
+    this.#adoptions.set(key, 'running');
+    void adopt({ name, uid, generation: handedOver.generation })
+      .catch((error: unknown) =>
+        log({ volume: name, error: messageOf(error) }, 'failed to keep a moved volume as a copy'),
+      )
+      .then(() => {
+        this.#adoptions.set(key, 'ended');
+        onChange();
+      });
   }
 
   /** W3. Frees the name for `successor`. */

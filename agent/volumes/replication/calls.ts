@@ -51,6 +51,8 @@ export interface CopierCalls {
   hold(loan: Loan, work: Work): Promise<void>;
   /** Ends all work on the copies, so that `read` can move them away. Leaves out a volume without a whole copy. */
   take(loan: Loan): Promise<void>;
+  /** Turns a directory that has left for a move into the copy of that generation, if it can. */
+  adopt(copy: VolumeId & { readonly generation: Generation }): Promise<void>;
   /** Removes the copy of a deleted volume. */
   remove(volume: VolumeId): Promise<void>;
 }

@@ -21,6 +21,7 @@ if (!process.connected) process.exit(1);
 
 const [directory = '', nodeId = ''] = process.argv.slice(2);
 const layout = new VolumeLayout(directory);
+const directories = new VolumeDirectories(directory);
 /** Messages wait here until the copies are loaded. */
 const early: unknown[] = [];
 const keepEarly = (message: unknown): void => void early.push(message);
@@ -35,7 +36,7 @@ const owning = new Owning({
   sender,
   transport,
   layout,
-  directories: new VolumeDirectories(directory),
+  directories,
   writersOf: (volumes) => writersThrough(link, volumes),
   onChange,
   log,
@@ -63,6 +64,8 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       }),
     hold: (loan, { signal }) => holding.hold(loan.volumes, signal, lend(loan)),
     take: (loan) => holding.take(loan.volumes, lend(loan)),
+    adopt: async (copy) =>
+      void (await copies.adopt(copy, directories.dataOf(copy.name), sender).finally(onChange)),
     remove: ({ uid }) => holding.remove(uid),
   },
 );

@@ -50,6 +50,8 @@ interface Group {
   regular?: AbortController | undefined;
   progress?: Progress | undefined;
   requests: number;
+  /** What the last changed copy could not preserve. */
+  omissions?: readonly string[];
   warnings: readonly string[];
 }
 
@@ -231,9 +233,11 @@ export class Owning {
     const { failures = 0, costMs = 0, endedMs = 0 } = group.last ?? {};
     // After a costly failure, the next attempt is far away.
     const shown = failures > silentFailures || (pushed === undefined && costMs > 0) ? problems : [];
+    // Only a copy that reads files finds what is wrong with them.
+    if (pushed !== undefined && pushed.method !== 'unchanged') group.omissions = pushed.warnings;
     const warnings = [
       ...shown.map((problem) => `the last copy failed: ${problem}`),
-      ...(pushed?.warnings ?? []),
+      ...(group.omissions ?? []),
     ];
     if (warnings.some((warning) => !group.warnings.includes(warning)))
       this.#options.log({ volumes: volumes.map(({ name }) => name), warnings }, 'a copy has warnings');

@@ -14,6 +14,7 @@ import { join } from 'node:path';
 import { formatAddress, type Address } from '../../lib/address.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
+import { readOr } from '../../platform/process/proc-files.ts';
 
 /** `founder` created the cluster, `member` joined it with a peer, and `agent` has no peer. */
 const roles = ['founder', 'member', 'agent'] as const;
@@ -136,10 +137,20 @@ export const finishMachine = (directory: string): void => rmSync(beginningFile(d
 /** Only `orion uninstall --volumes` removes it (agent/volumes/directories.ts). */
 export const volumesDirectory = (directory: string): string => join(agentDirectory(directory), 'volumes');
 
-export const volumesIn = (directory: string): readonly string[] =>
-  existsSync(volumesDirectory(directory))
-    ? readdirSync(volumesDirectory(directory)).filter((name) => !name.startsWith('.'))
-    : [];
+const visibleIn = (path: string): readonly string[] =>
+  existsSync(path) ? readdirSync(path).filter((name) => !name.startsWith('.')) : [];
+
+/** Also those of which the machine has only a copy or kept data: that may be all that is left (agent/volumes/layout.ts). */
+export function volumesIn(directory: string): readonly string[] {
+  const root = volumesDirectory(directory);
+  const namesIn = (area: string, record: string): string[] =>
+    visibleIn(join(root, area)).map(
+      (entry) => /"name": ?"([^"]+)"/.exec(readOr(join(root, area, entry, record)))?.[1] ?? entry,
+    );
+  return [
+    ...new Set([...visibleIn(root), ...namesIn('.copies', 'copy.json'), ...namesIn('.kept', 'kept.json')]),
+  ];
+}
 
 const entriesBesideVolumes = (path: string): readonly string[] =>
   readdirSync(path)

@@ -35,7 +35,7 @@ export class UninstallCommand extends MachineCommand {
     description: 'Also remove the data: state of the peer, keys, logs and home directory of services',
   });
   volumes = Option.Boolean('--volumes', false, {
-    description: 'With --data: also remove the volumes on this machine',
+    description: 'With --data: also remove the volumes and copies on this machine',
   });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 

@@ -1,0 +1,187 @@
+// Two agents with their copiers follow the orders of leaders that the test plays, also orders that arrive late or cannot be met.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { Workload } from '../../src/model/objects.ts';
+import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import { impatient, script } from '../agent/rig.ts';
+import { claim, VolumeRig } from '../agent/volume-rig.ts';
+import { until } from '../e2e/until.ts';
+
+const appending: Workload = script(
+  `require('fs').appendFileSync(process.env.ORION_VOLUME_DB + '/rows', 'x')`,
+  {
+    volumes: [{ volume: 'db' }],
+    restart: 'never',
+  },
+);
+const rowsIn = (data: string): string => fs.readFileSync(join(data, 'rows'), 'utf8');
+
+const db: GroupOrder['volumes'][number] = { ...claim, isCopied: true, exclude: [], keepBeforeRollout: 0 };
+const group: GroupOrder = {
+  owner: 'node-1',
+  volumes: [db],
+  holders: [],
+  everySeconds: 3_600,
+  pauseSeconds: 60,
+  megabytesPerSecond: 50,
+  copyTasks: [],
+};
+const move = {
+  id: 'move-1',
+  kind: 'move',
+  to: 'node-2',
+  step: 'finishing',
+  since: '2026-01-01T00:00:00Z',
+} as const;
+const from = (number: number): typeof db => ({
+  ...db,
+  epoch: 2,
+  origin: { kind: 'copy', generation: { epoch: 1, number } },
+});
+
+async function nodeNamed(nodeId: string): Promise<VolumeRig> {
+  return VolumeRig.start(
+    { nodeId, timing: { ...impatient, launchHoldMs: 0 } },
+    'tolerant,health,volumes,copies',
+  );
+}
+
+function order({ leader }: VolumeRig, ...groups: GroupOrder[]): void {
+  const { epoch, term, version } = leader;
+  leader.broadcast({ type: 'volumes.orders', version: { epoch, term, version }, groups, discard: [] });
+}
+
+const stateOf = ({ leader }: VolumeRig): VolumeState | undefined =>
+  leader.messages.findLast((message) => message.type === 'volumes.state');
+
+function reported<T>(
+  rig: VolumeRig,
+  what: string,
+  read: (state: VolumeState) => T | undefined | false,
+): Promise<T> {
+  return until(`${rig.nodeId} reports ${what}`, () => {
+    const state = stateOf(rig);
+    const value = state && read(state);
+    if (value === undefined || value === false) throw new Error(JSON.stringify(state));
+    return value;
+  });
+}
+
+/** Resolves with the holders of `held`, once `rig` listens. */
+async function hold(rig: VolumeRig, held: GroupOrder): Promise<GroupOrder['holders']> {
+  const holder = { node: rig.nodeId, address: '127.0.0.1' };
+  order(rig, { ...held, holders: [holder] });
+  return [{ ...holder, port: await reported(rig, 'its port', ({ port }) => port) }];
+}
+
+async function withData(): Promise<[owner: VolumeRig, other: VolumeRig]> {
+  const [owner, other] = [await nodeNamed('node-1'), await nodeNamed('node-2')];
+  order(owner, group);
+  await owner.create('first', appending);
+  return [owner, other];
+}
+
+const untilWaits = (rig: VolumeRig, id: string, what: string): Promise<unknown> =>
+  rig.leader.status(id, ({ message }) => message?.includes(what) === true);
+
+test('a holder refuses a former owner, which has not heard of the next epoch', async () => {
+  const [owner, holder] = await withData();
+  const holders = await hold(holder, { ...group, owner: 'node-3', volumes: [from(1)] });
+  order(owner, { ...group, holders, copyTasks: ['copy-1'] });
+
+  const { error } = await reported(owner, 'a result', ({ results }) => results[0]);
+  expect(error).toBe('node-2: it has no order to take db from this node');
+  expect(stateOf(holder)?.copies).toEqual([]);
+});
+
+test('a copy becomes the volume only if it is as new as the origin, and its whole group is there', async () => {
+  const [owner, holder] = await withData();
+  order(owner, { ...group, holders: await hold(holder, group) });
+  await reported(holder, 'a copy', ({ copies }) => copies[0]);
+
+  const uploads = { ...from(1), name: 'uploads', uid: 'uid-2' };
+  for (const volumes of [[from(2)], [from(1), uploads]]) {
+    order(holder, { ...group, owner: 'node-2', volumes });
+    await reported(holder, 'missing volumes', ({ missing }) => missing.length === volumes.length);
+    expect(stateOf(holder)).toMatchObject({ directories: [], copies: [{ uid: db.uid }] });
+  }
+
+  order(holder, { ...group, owner: 'node-2', volumes: [from(1)] });
+  expect(await holder.run('second', appending, { ...claim, epoch: 2 })).toMatchObject({
+    reason: 'COMPLETED',
+  });
+  expect(rowsIn(holder.data)).toBe('xx');
+  expect(fs.readdirSync(holder.path).toSorted()).toEqual(['data', 'volume.json']);
+  await reported(holder, 'no copy', ({ copies }) => copies.length === 0);
+});
+
+async function afterLastCopy(): Promise<[owner: VolumeRig, target: VolumeRig]> {
+  const [owner, target] = await withData();
+  const moving = { ...group, volumes: [{ ...db, operation: move }] };
+  order(owner, { ...moving, holders: await hold(target, moving) });
+  expect(await reported(owner, 'a result', ({ results }) => results[0])).toMatchObject({
+    generation: { number: 1 },
+  });
+  return [owner, target];
+}
+
+test('after the last copy of a move, nothing starts until a leader says that it was given up', async () => {
+  const [owner] = await afterLastCopy();
+  await owner.restart(() => fs.rmSync(join(owner.dataDir, 'volume-orders.json')));
+  owner.leader.desire(owner.replica('second', appending));
+  await untilWaits(owner, 'second', 'the leader to confirm');
+  expect(rowsIn(owner.data)).toBe('x');
+
+  order(owner, group);
+  await owner.leader.status('second', { reason: 'COMPLETED' });
+  expect(rowsIn(owner.data)).toBe('xx');
+});
+
+test('after a move, the former owner has a whole copy before the new owner has sent one', async () => {
+  const [former] = await afterLastCopy();
+  await hold(former, { ...group, owner: 'node-2', volumes: [from(1)] });
+  await reported(
+    former,
+    'a copy, and no directory',
+    (state) => state.copies.length > state.directories.length,
+  );
+  expect(stateOf(former)).toMatchObject({ copies: [{ generation: { epoch: 1, number: 1 } }], kept: [] });
+
+  order(former, { ...group, volumes: [{ ...from(1), epoch: 3 }] });
+  await former.run('second', appending, { ...claim, epoch: 3 });
+  expect(rowsIn(former.data)).toBe('xx');
+});
+
+test('an outdated directory is set aside after its last program has ended, and nothing starts on it', async () => {
+  const [former] = await withData();
+  const running = former.replica('long', { ...appending, ...script('setInterval(() => {}, 1e6)') });
+  former.leader.desire(running);
+  await former.leader.status('long', { state: 'running' });
+  await hold(former, { ...group, owner: 'node-2', volumes: [from(1)] });
+  former.leader.desire(running, former.replica('late', appending));
+  expect(await former.leader.status('late', { state: 'failed' })).toMatchObject({ reason: 'VOLUME_MISSING' });
+  expect(stateOf(former)).toMatchObject({ directories: [claim], kept: [] });
+
+  former.leader.desire();
+  const { reason, path } = await reported(former, 'kept data', ({ kept }) => kept[0]);
+  expect([reason, rowsIn(path), fs.existsSync(former.path)]).toEqual(['failover', 'x', false]);
+});
+
+test('with automatic failover, a node acknowledges the fence only for replicas that stop, and a new agent waits for orders', async () => {
+  const [owner] = await withData();
+  const fenced = { ...group, fence: 'fence-1' };
+  order(owner, { ...fenced, copyTasks: ['copy-1'] });
+  await reported(owner, 'a result', ({ results }) => results[0]);
+  expect(stateOf(owner)?.fences).toEqual([]);
+  owner.leader.desire();
+  order(owner, fenced);
+  await reported(owner, 'the fence', ({ fences }) => fences.includes('fence-1'));
+
+  await owner.restart();
+  owner.leader.desire(owner.replica('second', appending));
+  await untilWaits(owner, 'second', 'the leader to confirm');
+  order(owner, fenced);
+  await owner.leader.status('second', { reason: 'COMPLETED' });
+});
