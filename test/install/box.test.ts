@@ -2,8 +2,9 @@
 
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { writeWhole } from '../../agent/files.ts';
 import {
   beginMachine,
   type InstalledMachine,
@@ -12,6 +13,8 @@ import {
   finishMachine,
   isUnfinished,
   readMachine,
+  volumesDirectory,
+  volumesIn,
   writeMachine,
 } from '../../src/cli/install/machine.ts';
 import { ownName, ownPlace } from '../../src/cli/install/own-name.ts';
@@ -124,4 +127,15 @@ test('a peer that does not start leaves nothing behind, and the command can be r
     await expect(founding).rejects.toThrow('no systemd');
     expect([readdirSync(directory), removed]).toEqual([[], times]);
   }
+});
+
+test('copies and kept data count as volumes, so that clearing a machine leaves them', () => {
+  const directory = tempDirectory();
+  const records = { '.copies/uid-1/copy.json': 'db', '.kept/shop-failover-1/kept.json': 'shop' };
+  for (const [path, name] of Object.entries(records)) {
+    mkdirSync(dirname(join(volumesDirectory(directory), path)), { recursive: true });
+    writeWhole(join(volumesDirectory(directory), path), { name });
+  }
+  clearMachine(directory);
+  expect(volumesIn(directory)).toEqual(['db', 'shop']);
 });

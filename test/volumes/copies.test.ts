@@ -80,7 +80,7 @@ test('deleting a volume removes its directory, its copies and its kept data on e
   });
 });
 
-test('an unchanged volume gets younger copies without a write or a log entry', async () => {
+test('an unchanged volume gets younger copies without a write to a disk or to its record', async () => {
   await rig.apply('idle', [notesService('idle')], { volumes: [{ name: 'idle', everySeconds: 2 }] });
   await rig.addNote('idle', 'one');
   const untilCopyAfter = (timeMs: number): Promise<unknown> =>
