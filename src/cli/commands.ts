@@ -197,6 +197,11 @@ export const commands: readonly CommandEntry[] = [
     words: ['volume'],
   },
   {
+    path: 'volume export',
+    load: async () => (await import('./commands/volumes/export.ts')).VolumeExportCommand,
+    words: ['volume'],
+  },
+  {
     path: 'get',
     load: async () => (await import('./commands/inspect/get.ts')).GetCommand,
     words: ['kind', 'name'],

@@ -1,9 +1,10 @@
 // Keeps a generation of a group's volumes before a rollout can change them (src/server/state/apply/rollout-keep.ts).
 //
-// R1. No replica or hook of the rollout starts before the generation is durable. If it cannot be made, the start fails.
-// R2. Once one of them may have started, the generation is final. Its record names the rollout, so that holds for later agents too.
-// R3. A held replica makes the generation while its predecessor still runs. So a full disk fails the rollout without downtime, and a
-//     long copy adds none. If that was quick, or is long ago, it is made again after the stop, and then has the last write.
+// R1. No replica or hook of the rollout starts while the generation is being made. If that fails, the volumes get a warning. The
+//     start fails only if a manifest has asked for the generation: by default, a large or unreadable volume blocks no rollout.
+// R2. Once a replica may have started, the generation is final. Its record names the rollout, so that holds for later agents too.
+// R3. A held replica makes the generation while its predecessor still runs, so neither a failure nor a long copy causes downtime. If
+//     that was quick, or is long ago, the replica makes it again after the stop, and it then has the last write.
 
 import { join } from 'node:path';
 import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
@@ -12,15 +13,16 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import type { KeptRemoval } from './removal.ts';
 import { surplusOfRollouts } from './retention.ts';
 
-/** R3: the downtime that a second copy may add. */
+/** R3: the downtime that a second copy may always add. */
 const quickMs = 2_000;
-/** R3: the age from which the first copy lacks too many writes. */
-const staleMs = 60_000;
+/** R3: a slower copy is made again once its age is this many times its duration. */
+const staleFactor = 30;
 /** Interval for checking that the replica is still wanted. */
 const wantedMs = 100;
 
@@ -36,16 +38,16 @@ interface Options {
 export class RolloutKeeper implements VolumeExtension {
   readonly #host: Host;
   readonly #options: Options;
-  /** R3, by uid: a generation that is not final, and from when it is worth making again. */
-  readonly #early = new Map<string, { readonly rollout: string; readonly againFromMs: number }>();
+  /** By uid: the last attempt, and from when the final stage repeats it (R3). Infinity: never (R2). */
+  readonly #attempts = new Map<string, { readonly rollout: string; readonly againFromMs: number }>();
   /** By uid. */
   readonly #progress = new Map<string, Progress>();
   readonly #warnings = new Map<string, string>();
-  /** By uid: the last work. */
+  /** By uid: the last work. The replicas of a group take turns. */
   readonly #turns = new Map<string, Promise<unknown>>();
 
   readonly earlyStep: ReplicaStep = {
-    name: 'earlyKeep',
+    name: 'early keep',
     run: (launch) => (launch.latest().held === true ? this.#run(launch, 'early') : undefined),
   };
   readonly step: ReplicaStep = { name: 'keep', run: (launch) => this.#run(launch, 'final') };
@@ -58,54 +60,63 @@ export class RolloutKeeper implements VolumeExtension {
   state(): ExtensionState {
     return {
       progress: [...this.#progress].map(([uid, progress]) => ({ uid, ...progress })),
-      warnings: [...this.#warnings].map(([uid, message]) => ({ uid, message })),
+      warnings: [...this.#warnings].flatMap(([uid, message]) =>
+        this.#ruleOf(uid).keepBeforeRollout > 0 ? { uid, message } : [],
+      ),
     };
   }
 
   #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
     const { keep, assignmentId } = launch.replica.assigned;
     if (keep === undefined || this.#options.hasStarted(assignmentId)) return undefined;
-    const turn = Promise.allSettled(keep.volumes.map(async ({ uid }) => this.#turns.get(uid))).then(() =>
-      this.#keep(launch, keep, stage),
-    );
+    const earlier = keep.volumes.flatMap(({ uid }) => this.#turns.get(uid) ?? []);
+    const turn = Promise.allSettled(earlier).then(() => this.#keep(launch, keep, stage));
     for (const { uid } of keep.volumes) this.#turns.set(uid, turn);
     return launch.waitFor('a copy of its volumes from before the rollout', turn);
   }
 
   async #keep(launch: Launch, keep: RolloutKeep, stage: Stage): Promise<Failure | undefined> {
-    const { removal, log } = this.#options;
     const { rollout, since } = keep;
-    const wanted = keep.volumes.filter((volume) => this.#countOf(volume) > 0);
-    const kept = this.#host.layout.kept();
-    const made = kept.filter((one) => one.rollout === rollout && wanted.some(({ uid }) => uid === one.uid));
-    const missing = wanted.filter(({ uid }) => !made.some((one) => one.uid === uid));
-    const isDue = ({ uid }: VolumeId): boolean => {
-      const early = this.#early.get(uid);
-      return early?.rollout === rollout && performance.now() >= early.againFromMs;
-    };
-    const volumes = stage === 'final' && wanted.every(isDue) ? wanted : missing;
-    if (stage === 'final') for (const { uid } of wanted) this.#early.delete(uid); // R2
-    for (const { uid } of keep.volumes) if (this.#warnings.delete(uid)) this.#host.onChange();
-    try {
-      if (volumes.length > 0) {
-        const beganMs = performance.now();
-        await this.#copy(launch, volumes, rollout);
-        const nowMs = performance.now();
-        const againFromMs = nowMs - beganMs <= quickMs ? nowMs : nowMs + staleMs;
-        if (stage === 'early') for (const { uid } of volumes) this.#early.set(uid, { rollout, againFromMs });
-        void removal.remove(() => made.filter((one) => volumes.some(({ uid }) => uid === one.uid)));
-      }
-    } catch (error) {
-      log({ rollout, stage, error: messageOf(error) }, 'failed to keep volumes before a rollout');
-      // A busy service may need too long a pause, which its stop makes unnecessary.
-      const isDecisive = stage === 'final' || isOrionError(error, 'DISK_FULL');
-      return isDecisive && missing.length > 0 && launch.isWanted() ? this.#refuse(missing, error) : undefined;
-    }
-    for (const volume of keep.volumes) {
-      const rule = { uid: volume.uid, count: this.#countOf(volume), since };
-      void removal.remove((all) => surplusOfRollouts(all, rule));
+    const due = keep.volumes.filter(({ uid }) => this.#isDue(uid, rollout, stage));
+    const failed = due.length === 0 ? undefined : await this.#attempt(launch, due, rollout, stage);
+    if (failed !== undefined || stage === 'early' || !launch.isWanted()) return failed;
+    this.#note(keep.volumes, rollout, Infinity); // R2
+    for (const { uid } of keep.volumes) {
+      const rule = { uid, count: this.#ruleOf(uid).keepBeforeRollout, since };
+      void this.#options.removal.remove((kept) => surplusOfRollouts(kept, rule));
     }
     return undefined;
+  }
+
+  #isDue(uid: string, rollout: string, stage: Stage): boolean {
+    if (this.#ruleOf(uid).keepBeforeRollout === 0) return false;
+    const last = this.#attempts.get(uid);
+    if (last?.rollout !== rollout) return !this.#isKept(uid, rollout);
+    return stage === 'final' && performance.now() >= last.againFromMs;
+  }
+
+  async #attempt(
+    launch: Launch,
+    volumes: readonly VolumeId[],
+    rollout: string,
+    stage: Stage,
+  ): Promise<Failure | undefined> {
+    const beganMs = performance.now();
+    try {
+      await this.#copy(launch, volumes, rollout);
+      const tookMs = performance.now() - beganMs;
+      this.#note(volumes, rollout, tookMs <= quickMs ? 0 : beganMs + tookMs * staleFactor);
+      return undefined;
+    } catch (error) {
+      if (!launch.isWanted()) return undefined;
+      this.#options.log({ rollout, stage, error: messageOf(error) }, 'failed to keep volumes for a rollout');
+      // A busy service may need too long a pause, which its stop makes unnecessary.
+      const isPassing = stage === 'early' && isOrionError(error, 'TIMEOUT', 'BUSY');
+      const lacking = isPassing ? [] : volumes.filter(({ uid }) => !this.#isKept(uid, rollout));
+      const failed = this.#giveUp(lacking, messageOf(error));
+      if (failed === undefined) this.#note(volumes, rollout, isPassing ? 0 : Infinity);
+      return failed;
+    }
   }
 
   async #copy(launch: Launch, volumes: readonly VolumeId[], rollout: string): Promise<void> {
@@ -122,8 +133,13 @@ export class RolloutKeeper implements VolumeExtension {
       await host.layout.withScratch(async (directory) => {
         const work = { signal: unwanted.signal, onProgress };
         const { time } = await host.run('copyLocally', { volumes, directory }, work);
-        for (const volume of volumes)
-          host.layout.keep(join(directory, volume.uid), { ...volume, reason: 'rollout', time, rollout });
+        for (const { name, uid } of volumes) {
+          host.layout.keep(join(directory, uid), { name, uid, reason: 'rollout', time, rollout });
+          this.#warnings.delete(uid);
+          void this.#options.removal.remove((kept) =>
+            kept.filter((one) => one.uid === uid && one.rollout === rollout).slice(1),
+          );
+        }
       });
     } finally {
       clearInterval(poll);
@@ -133,21 +149,29 @@ export class RolloutKeeper implements VolumeExtension {
   }
 
   /** R1. */
-  #refuse(volumes: readonly VolumeId[], error: unknown): Failure {
-    const hint = isOrionError(error, 'DISK_FULL')
-      ? 'free some space, for example with `orion volume forget`'
-      : 'try again with a larger pauseSeconds';
-    const reason = `${messageOf(error).replace(/\.$/, '')}; ${hint}, or set keepBeforeRollout: 0`;
+  #giveUp(volumes: readonly VolumeId[], reason: string): Failure | undefined {
+    const isRequired = volumes.some(({ uid }) => this.#ruleOf(uid).isKeepRequired === true);
+    const outcome = isRequired ? 'a rollout cannot start' : 'the last rollout went on';
+    const advice = `${reason.replace(/\.$/, '')}, or set keepBeforeRollout: 0`;
     for (const { uid } of volumes)
-      this.#warnings.set(uid, `a rollout did not start, because its data could not be kept: ${reason}`);
+      this.#warnings.set(uid, `${outcome} without a copy of the data from before it: ${advice}`);
     this.#host.onChange();
+    if (!isRequired) return undefined;
     const names = volumes.map(({ name }) => name).join(', ');
-    return failure('KEEP_FAILED', `the data of ${names} could not be kept before the rollout: ${reason}`);
+    return failure('KEEP_FAILED', `the data of ${names} could not be kept before the rollout: ${advice}`);
+  }
+
+  #note(volumes: readonly VolumeId[], rollout: string, againFromMs: number): void {
+    for (const { uid } of volumes) this.#attempts.set(uid, { rollout, againFromMs });
+  }
+
+  #isKept(uid: string, rollout: string): boolean {
+    return this.#host.layout.kept().some((one) => one.uid === uid && one.rollout === rollout);
   }
 
   /** From the orders, so that a change reaches a replica that is failing. */
-  #countOf({ uid }: VolumeId): number {
+  #ruleOf(uid: string): Pick<GroupOrder['volumes'][number], 'keepBeforeRollout' | 'isKeepRequired'> {
     const ordered = this.#host.orders().groups.flatMap(({ volumes }) => volumes);
-    return (ordered.find((one) => one.uid === uid) ?? policyOf({})).keepBeforeRollout;
+    return ordered.find((one) => one.uid === uid) ?? policyOf({});
   }
 }

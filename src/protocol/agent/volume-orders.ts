@@ -28,6 +28,8 @@ const groupOrderSchema = z.strictObject({
       isCopied: z.boolean(),
       exclude: z.array(z.string()),
       keepBeforeRollout: z.int(),
+      /** Its spec has `keepBeforeRollout`, so a rollout fails unless its data is kept. */
+      isKeepRequired: z.literal(true).optional(),
       origin: originSchema.optional(),
       operation: operationSchema.optional(),
     }),

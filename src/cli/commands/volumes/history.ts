@@ -4,9 +4,11 @@ import { Option } from 'clipanion';
 import { unreachable } from '../../../lib/assert.ts';
 import { parseMoment, withZone } from '../../../lib/moment.ts';
 import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
+import { chooseEntry } from '../../../model/volumes/history.ts';
 import type { Kept } from '../../../model/volumes/status-schema.ts';
 import { ageOf } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
+import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { type Column, renderTable } from '../../output/table.ts';
 import { VolumeCommand } from './volume-command.ts';
@@ -30,6 +32,9 @@ function whatOf(entry: HistoryEntry): string {
 }
 
 const whereOf = (entry: HistoryEntry): string => (entry.kind === 'backup' ? entry.target : entry.node);
+
+const describe = (entry: HistoryEntry): string =>
+  `the data of ${entry.time} (${ageOf(entry.time, Date.now())} old; ${whereOf(entry)}, ${whatOf(entry)})`;
 
 const columns: readonly Column<HistoryEntry>[] = [
   { title: 'ID', cell: ({ id }) => id },
@@ -67,7 +72,7 @@ export class VolumeRestoreCommand extends VolumeCommand {
     category: 'Volumes',
     description: 'Replace the data of a volume with earlier data.',
     details:
-      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. Asks for confirmation, except with --as.',
+      'Restores the newest backup by default. --at takes an ID from `volume history`, or selects the newest entry at or before an age (`2h`) or a time (`14:30`, `2026-01-31 14:30`). The services of the volume restart, and the replaced data stays in the history. On a terminal it asks for confirmation, except with --as.',
     examples: [
       ['Restore the newest backup', '$0 volume restore db'],
       ["Put yesterday's data into a new volume", '$0 volume restore db --at 1d --as db-old'],
@@ -81,15 +86,10 @@ export class VolumeRestoreCommand extends VolumeCommand {
   protected override async run(): Promise<void> {
     this.outputFormat();
     const { name, as } = this;
-    const at = this.at === undefined ? undefined : timeOrId(this.at);
-    if (as === undefined && !this.yes) {
-      const { usedBy } = (await this.client().get('volumes', name)).status;
-      const data = at === undefined ? 'its newest backup' : `its data at ${at}`;
-      const restart = usedBy.length === 0 ? '' : `, and restarts ${usedBy.join(', ')}`;
-      await confirm(this.context, `this replaces the data of the volume ${name} with ${data}${restart}`);
-    }
-    const onStart = (entry: HistoryEntry): void =>
-      this.say(`restoring the data of ${entry.time} from ${whereOf(entry)} (${whatOf(entry)})`);
+    const wanted = this.at === undefined ? undefined : timeOrId(this.at);
+    const asks = as === undefined && !this.yes && isTerminal(this.context.stdin);
+    const at = asks ? await this.#confirmed(wanted) : wanted;
+    const onStart = (entry: HistoryEntry): void => this.say(`restoring ${describe(entry)}`);
     await this.follow(
       (options) =>
         this.client()
@@ -97,6 +97,22 @@ export class VolumeRestoreCommand extends VolumeCommand {
           .restore({ at, as, onStart, ...options }),
       ({ status }) => `restored on ${status.node}`,
     );
+  }
+
+  /** Returns `at` for exactly the entry that the user has confirmed. */
+  async #confirmed(at: string | undefined): Promise<string | undefined> {
+    const { name } = this;
+    const { usedBy, node } = (await this.client().get('volumes', name)).status;
+    const { entries, warnings } = await this.client().volume(name).history();
+    for (const warning of warnings) this.say(`warning: ${warning}`);
+    const entry = chooseEntry(name, entries, at);
+    const effects = [
+      `this replaces the volume ${name} with ${describe(entry)}`,
+      ...(entry.kind === 'backup' || entry.node === node ? [] : [`moves it to ${entry.node}`]),
+      ...(usedBy.length === 0 ? [] : [`restarts ${usedBy.join(', ')}`]),
+    ];
+    await confirm(this.context, effects.join(', and '));
+    return at === undefined ? undefined : entry.id; // The leader verifies that the newest backup is a safe default.
   }
 }
 

@@ -87,6 +87,7 @@ function volumeOrderOf(volume: Volume): GroupOrder['volumes'][number] {
     isCopied: isCopied(volume),
     exclude,
     keepBeforeRollout,
+    ...((volume.spec.keepBeforeRollout ?? 0) > 0 && { isKeepRequired: true }),
     ...(operation !== undefined && { operation }),
   };
 }

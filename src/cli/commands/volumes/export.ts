@@ -1,0 +1,50 @@
+// `orion volume export NAME`: writes a volume to standard output as a tar file.
+
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import type { Progress } from '../../../model/volumes/status-schema.ts';
+import { progressText } from '../../../views/explain/volume-text.ts';
+import { exitInterrupted } from '../../exit.ts';
+import { interruptible } from '../../interruptible.ts';
+import { isTerminal } from '../../is-terminal.ts';
+import { objectName } from '../../kinds.ts';
+import { ClientCommand } from '../../orion-command.ts';
+import { LiveLines, progressSteps } from '../../output/live-lines.ts';
+import { volumeName } from './volume-command.ts';
+
+export class VolumeExportCommand extends ClientCommand {
+  static override paths = [['volume', 'export']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Write the files of a volume to standard output as a tar file.',
+    details:
+      'The file shows one moment, like a copy, and has no excluded paths. The node needs free space for one copy of the volume. If the export is interrupted, the command fails, and tar rejects the part that was written.',
+    examples: [['Save a volume on this machine', '$0 volume export db > db.tar']] as [string, string][],
+  };
+
+  word = Option.String({ name: 'NAME' });
+
+  protected override async run(): Promise<void> {
+    const name = volumeName(this.word);
+    const { stdout, stderr } = this.context;
+    if (isTerminal(stdout))
+      throw new OrionError('USAGE', `redirect the tar file: orion volume export ${name} > ${name}.tar`);
+    const lines = new LiveLines(stderr);
+    const onProgress = (progress: Progress): void => {
+      const text = `${objectName('volume', name)}: ${progressText(progress, progressSteps(stderr))}`;
+      lines.show([{ key: 'progress', text }]);
+    };
+    await interruptible(async ({ signal }) => {
+      try {
+        await this.client()
+          .exportVolume(name, stdout, { onProgress, signal })
+          .finally(() => lines.show([]));
+        this.say(`${objectName('volume', name)} exported`);
+      } catch (error) {
+        if (!signal.aborted) throw error;
+        this.exitCode = exitInterrupted;
+        this.say('interrupted: the tar file is incomplete');
+      }
+    });
+  }
+}
