@@ -1,43 +1,12 @@
 // The routes of copied volumes, asked on a follower that forwards to the leader. Every response is checked against the OpenAPI document.
 
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, test } from 'vitest';
 import { volumeMetrics } from '../../src/features/volumes/metrics.ts';
-import type { CommandBody, Origin } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
-import { buildApi } from '../../src/server/api/api.ts';
-import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
-import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { whyOf } from '../../src/views/explain/why.ts';
-import { type Ask, Contract } from '../contract/contract.ts';
 import { CopyWorld } from '../control/copy-world.ts';
-import { FakeControlPlane } from './fake-control-plane.ts';
-import { stubParts } from './stub-parts.ts';
-
-const contract = new Contract(openApiDocument());
-
-type Asking = <Body>(operation: string, outcome: string, ask?: Ask) => Promise<Body>;
-
-async function followerOf(world: CopyWorld): Promise<Asking> {
-  const listen = (role: Partial<FakeControlPlane>): Promise<string> => {
-    const controlPlane = Object.assign(new FakeControlPlane(), role, {
-      view: world.lab.state,
-      propose: async (body: CommandBody, origin?: Origin) => {
-        const { result } = world.lab.entry(body, origin);
-        return result?.kind === 'repeated' ? result : { index: world.lab.state.appliedIndex, result };
-      },
-    }) as unknown as ControlPlane;
-    const { app } = buildApi({ ...stubParts(), controlPlane, volumes: world.states });
-    onTestFinished(() => app.close());
-    return app.listen({ host: '127.0.0.1', port: 0 });
-  };
-  const url = await listen({ term: undefined, leader: await listen({}) });
-  return async <Body>(operation: string, outcome: string, ask: Ask = {}) => {
-    const { text } = await contract.expect(url, operation, outcome, { path: { name: 'data' }, ...ask });
-    expect(contract.failures.splice(0)).toEqual([]);
-    return JSON.parse(text) as Body;
-  };
-}
+import { followerOf } from './volume-follower.ts';
 
 test('reads have the live status, except stale ones', async () => {
   const world = await CopyWorld.with();

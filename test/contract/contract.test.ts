@@ -39,8 +39,13 @@ beforeAll(async () => {
   cluster = await Cluster.start();
   joiner = await cluster.addPeer();
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
-  // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document.
-  contract = new Contract(body, (tag) => !['tunnels', 'queues', 'hooks', ...lockedTags].includes(tag));
+  // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document, and
+  // test/api the work on the data of volumes.
+  const elsewhere = new Set(['tunnels', 'queues', 'hooks', ...lockedTags]);
+  contract = new Contract(
+    body,
+    (tag, path) => !elsewhere.has(tag) && !path.startsWith('/api/volumes/{name}/'),
+  );
   const { id, api, raft } = joiner;
   sound = soundAsks({ manifest: manifestOf(cluster, 'contract'), joiner: { id, api, raft } });
 });

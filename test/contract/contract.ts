@@ -20,7 +20,14 @@ export interface Ask extends Omit<WireRequest, 'method' | 'target' | 'body'> {
 }
 
 /** Tags of the operations that need the cluster of locked.test.ts: it is locked, and has a plugin. */
-export const lockedTags: readonly string[] = ['certificates', 'plugins', 'secrets', 'security', 'tokens'];
+export const lockedTags: readonly string[] = [
+  'backuptargets',
+  'certificates',
+  'plugins',
+  'secrets',
+  'security',
+  'tokens',
+];
 
 /** `put /api/settings/{name}`, and a status. */
 type Place = `${string} ${string} ${number}`;
@@ -33,10 +40,12 @@ export class Contract {
   /** What was answered that the document does not name. */
   readonly failures: string[] = [];
 
-  /** `isCovered`: whether an operation is to be seen, by its tag. Default: each is. */
-  constructor(document: OpenApiDocument, isCovered: (tag: string) => boolean = () => true) {
+  /** `isCovered`: whether an operation is to be seen, by its tag and path. Default: each is. */
+  constructor(document: OpenApiDocument, isCovered: (tag: string, path: string) => boolean = () => true) {
     const paths = Object.entries(document.paths).flatMap(([path, methods]) => {
-      const covered = Object.entries(methods).filter(([, { tags }]) => tags.every(isCovered));
+      const covered = Object.entries(methods).filter(([, { tags }]) =>
+        tags.every((tag) => isCovered(tag, path)),
+      );
       return covered.length === 0 ? [] : [[path, Object.fromEntries(covered)] as const];
     });
     this.document = { ...document, paths: Object.fromEntries(paths) };

@@ -57,7 +57,16 @@ test('every operation of a locked cluster answers what the document says', async
     await ask('put /api/certificates/{name}', { chain, key: privateKey });
   }
   await cluster.until('the plugin has its object', () => cluster.get('/api/plugins/one'));
-  for (const kind of ['tokens', 'plugins', 'secrets', 'certificates']) {
+  const backupTargets = [{ name: 'one', repository: '/srv/backups', password: 'one' }];
+  const manifest = {
+    apiVersion: 'orion/v1',
+    kind: 'Config',
+    metadata: { name: 'one' },
+    spec: { backupTargets },
+  };
+  const applied = { method: 'POST', security: cluster.security, body: manifest, timeoutMs: 60_000 };
+  expect((await request(`${cluster.peerUrls()[0]}/api/apply`, applied)).status).toBe(202);
+  for (const kind of ['tokens', 'plugins', 'backuptargets', 'secrets', 'certificates']) {
     await ask(`get /api/${kind}`);
     await ask(`get /api/${kind}/{name}`);
     await ask(`delete /api/${kind}/{name}`);

@@ -41,7 +41,7 @@ export class RolloutKeeper implements VolumeExtension {
   /** By uid: the last attempt, and from when the final stage repeats it (R3). Infinity: never (R2). */
   readonly #attempts = new Map<string, { readonly rollout: string; readonly againFromMs: number }>();
   /** By uid. */
-  readonly #progress = new Map<string, Progress>();
+  readonly #progress = new Map<string, Progress & Pick<VolumeId, 'uid'>>();
   readonly #warnings = new Map<string, string>();
   /** By uid: the last work. The replicas of a group take turns. */
   readonly #turns = new Map<string, Promise<unknown>>();
@@ -59,7 +59,7 @@ export class RolloutKeeper implements VolumeExtension {
 
   state(): ExtensionState {
     return {
-      progress: [...this.#progress].map(([uid, progress]) => ({ uid, ...progress })),
+      progress: [...this.#progress.values()],
       warnings: [...this.#warnings].flatMap(([uid, message]) =>
         this.#ruleOf(uid).keepBeforeRollout > 0 ? { uid, message } : [],
       ),
@@ -126,7 +126,7 @@ export class RolloutKeeper implements VolumeExtension {
     const onProgress = (progress: Progress): void => {
       launch.onProgress();
       for (const { uid } of volumes)
-        this.#progress.set(uid, { ...progress, activity: 'keeping its data before a rollout' });
+        this.#progress.set(uid, { ...progress, uid, activity: 'keeping its data before a rollout' });
       host.onChange();
     };
     try {

@@ -33,7 +33,7 @@ export function entriesOnNodes({ volumes }: Pick<ApiContext, 'volumes'>, { metad
     if (copy === undefined) return kept;
     const { time, ...generation } = copy;
     const id = `copy-${node}-${generation.epoch}.${generation.number}`;
-    return [...kept, { kind: 'copy', id, time, node, source: { kind: 'copy', volume, generation } } as const];
+    return kept.concat({ kind: 'copy', id, time, node, source: { kind: 'copy', volume, generation } });
   });
 }
 

@@ -1,0 +1,189 @@
+// The steps that keep a volume before a rollout, on a real directory. The test plays the copier.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
+import type { Failure, Launch } from '../../../agent/replicas/step.ts';
+import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
+import { surplusOfReplaced } from '../../../agent/volumes/history/retention.ts';
+import { RolloutKeeper } from '../../../agent/volumes/history/rollouts.ts';
+import { VolumeLayout } from '../../../agent/volumes/layout.ts';
+import type { VolumeHost, Work } from '../../../agent/volumes/orders/extension.ts';
+import { OrionError } from '../../../src/lib/errors.ts';
+import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
+import { until } from '../../e2e/until.ts';
+import { temporaryDirectory } from '../rig.ts';
+
+const volume = { name: 'db', uid: 'uid-1' };
+const full = new OrionError('DISK_FULL', 'not enough space; free some');
+
+class Rig {
+  readonly layout = new VolumeLayout(temporaryDirectory());
+  rule: { keepBeforeRollout: number; isKeepRequired?: true } = { keepBeforeRollout: 1 };
+  content = 'first';
+  copies = 0;
+  isWanted = true;
+  /** Runs during each copy. */
+  onCopy: (work: Work) => unknown = () => {};
+  keeper: RolloutKeeper;
+  #nowMs = 0;
+  readonly #removals: Promise<void>[] = [];
+
+  constructor() {
+    vi.spyOn(performance, 'now').mockImplementation(() => this.#nowMs);
+    this.keeper = this.newKeeper();
+    onTestFinished(async () => void (await Promise.all(this.#removals)));
+  }
+
+  pass(ms: number): void {
+    this.#nowMs += ms;
+  }
+
+  newKeeper(): RolloutKeeper {
+    const run = async (_job: string, { directory }: { directory: string }, work: Work): Promise<object> => {
+      const { content } = this;
+      this.copies += 1;
+      await this.onCopy(work);
+      fs.mkdirSync(join(directory, volume.uid, 'data'), { recursive: true });
+      fs.writeFileSync(join(directory, volume.uid, 'data', 'file'), content);
+      return { time: new Date(this.copies).toISOString() };
+    };
+    const host = {
+      layout: this.layout,
+      orders: () => ({ groups: [{ volumes: [{ ...volume, ...this.rule }] }] }) as VolumeOrders,
+      run: run as VolumeHost['run'],
+      onChange: () => {},
+    };
+    const removal = new KeptRemoval(host, () => {});
+    removal.close();
+    const remove: KeptRemoval['remove'] = async (choose) => void this.#removals.push(removal.remove(choose));
+    return new RolloutKeeper(host, { removal: { remove }, hasStarted: () => false, log: () => {} });
+  }
+
+  /** A step of a held replica of the rollout of this day. */
+  async run(step: 'earlyStep' | 'step', day = 2): Promise<Failure | void> {
+    const dateOf = (one: number): string => new Date(Date.UTC(2026, 0, one)).toISOString();
+    const assigned = {
+      held: true,
+      keep: { volumes: [volume], rollout: dateOf(day), since: dateOf(day - 1) },
+    };
+    const launch = {
+      replica: { assigned },
+      latest: () => assigned,
+      isWanted: () => this.isWanted,
+      waitFor: (_what: string, work: Promise<unknown>) => work,
+    };
+    return this.keeper[step].run?.(launch as unknown as Launch);
+  }
+
+  get kept(): string[] {
+    return this.layout.kept().map(({ path }) => fs.readFileSync(join(path, 'file'), 'utf8'));
+  }
+
+  get warnings(): string[] {
+    return this.keeper.state().warnings?.map(({ message }) => message) ?? [];
+  }
+}
+
+afterEach(() => void vi.restoreAllMocks());
+
+test.each([
+  { what: 'a quick copy is made again after the stop', tookMs: 500, heldMs: 0, kept: 'last' },
+  { what: 'a slow copy adds no downtime', tookMs: 10_000, heldMs: 60_000, kept: 'first' },
+  { what: 'a slow copy is made again once it is stale', tookMs: 10_000, heldMs: 600_000, kept: 'last' },
+])('$what', async ({ tookMs, heldMs, kept }) => {
+  const rig = new Rig();
+  rig.onCopy = () => rig.pass(tookMs);
+  await rig.run('earlyStep');
+  rig.pass(heldMs);
+  rig.content = 'last';
+  expect([await rig.run('step'), rig.kept]).toEqual([undefined, [kept]]);
+});
+
+test('no later replica or agent replaces the data once a replica may have migrated it', async () => {
+  const rig = new Rig();
+  await Promise.all([rig.run('step'), rig.run('step')]);
+  rig.content = 'migrated';
+  for (const keeper of [rig.keeper, rig.newKeeper()]) {
+    rig.keeper = keeper;
+    for (const step of ['earlyStep', 'step'] as const) await rig.run(step);
+  }
+  expect([rig.copies, rig.kept]).toEqual([1, ['first']]);
+});
+
+test('keepBeforeRollout is the number of rollouts that are kept', async () => {
+  const rig = new Rig();
+  rig.rule = { keepBeforeRollout: 2 };
+  for (const day of [2, 3, 4]) {
+    rig.content = `day ${day}`;
+    await rig.run('step', day);
+  }
+  expect(rig.kept).toEqual(['day 4', 'day 3']);
+  rig.rule = { keepBeforeRollout: 0 };
+  await rig.run('step', 5);
+  expect([rig.copies, rig.kept]).toEqual([3, []]);
+});
+
+test('by default a full disk causes a warning, and no second attempt during the downtime', async () => {
+  const rig = new Rig();
+  rig.onCopy = () => Promise.reject(full);
+  expect([await rig.run('earlyStep'), await rig.run('step'), rig.copies]).toEqual([undefined, undefined, 1]);
+  expect(rig.warnings).toEqual([expect.stringMatching(/^the last rollout went on .*: not enough space/)]);
+  rig.onCopy = () => {};
+  await rig.run('step', 3);
+  expect([rig.warnings, rig.kept]).toEqual([[], ['first']]);
+});
+
+test('a required keep fails the held replica until there is space, or the manifest gives it up', async () => {
+  const rig = new Rig();
+  rig.rule = { keepBeforeRollout: 1, isKeepRequired: true };
+  rig.onCopy = () => Promise.reject(full);
+  for (const step of ['earlyStep', 'earlyStep', 'step'] as const)
+    expect(await rig.run(step)).toMatchObject({ reason: 'KEEP_FAILED' });
+  rig.rule = { keepBeforeRollout: 0 };
+  expect([await rig.run('step'), rig.warnings]).toEqual([undefined, []]);
+});
+
+test('a service that cannot be paused long enough is copied after its stop', async () => {
+  const rig = new Rig();
+  rig.rule = { keepBeforeRollout: 1, isKeepRequired: true };
+  rig.onCopy = () => Promise.reject(new OrionError('TIMEOUT', 'the pause took too long'));
+  expect(await rig.run('earlyStep')).toBeUndefined();
+  rig.onCopy = () => {};
+  expect([await rig.run('step'), rig.kept, rig.warnings]).toEqual([undefined, ['first'], []]);
+});
+
+test('the early copy counts if the second one fails', async () => {
+  const rig = new Rig();
+  rig.rule = { keepBeforeRollout: 1, isKeepRequired: true };
+  await rig.run('earlyStep');
+  rig.onCopy = () => Promise.reject(full);
+  expect([await rig.run('step'), rig.kept, rig.warnings]).toEqual([undefined, ['first'], []]);
+});
+
+test('the copy of a replica that is no longer wanted is aborted, and the next replica makes it', async () => {
+  const rig = new Rig();
+  rig.onCopy = async ({ signal }) => {
+    rig.isWanted = false;
+    vi.restoreAllMocks();
+    await until('the copy is aborted', () => signal.aborted);
+    signal.throwIfAborted();
+  };
+  await rig.run('step');
+  expect([rig.kept, rig.warnings, rig.layout.entriesOf('scratch')]).toEqual([[], [], []]);
+  rig.isWanted = true;
+  rig.onCopy = () => {};
+  await rig.run('step');
+  expect(rig.kept).toEqual(['first']);
+});
+
+test('replaced data expires after a week, except the newest three, and data of a failover never does', () => {
+  const dayMs = 86_400_000;
+  const aged = (reason: 'replaced' | 'failover', days: number) =>
+    ({ uid: volume.uid, reason, days, time: new Date(-days * dayMs).toISOString() }) as const;
+  const surplusOf = (...ages: number[]): number[] =>
+    surplusOfReplaced([...ages.map((days) => aged('replaced', days)), aged('failover', 900)], 0).map(
+      ({ days }) => days,
+    );
+  expect([surplusOf(1, 2, 3, 6, 8), surplusOf(10, 20, 30, 40)]).toEqual([[8], [40]]);
+});
