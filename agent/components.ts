@@ -57,6 +57,10 @@ import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
 import { Backups } from './volumes/backups/backups.ts';
 import { listBackups } from './volumes/backups/listing.ts';
+import { exportVolume } from './volumes/history/export.ts';
+import { KeptRemoval } from './volumes/history/removal.ts';
+import { RolloutKeeper } from './volumes/history/rollouts.ts';
+import { localSources } from './volumes/history/sources.ts';
 import { OrderFollower } from './volumes/orders/follower.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
 import { Volumes } from './volumes/volumes.ts';
@@ -199,12 +203,17 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   volumeHost.extend(
     new Backups({ directory: directory.path, host: volumeHost, runtimes, sources, masking, log }),
   );
+  const removal = new KeptRemoval(volumeHost, log);
+  const keeper = new RolloutKeeper(volumeHost, { removal, records, log });
+  const { engine } = runtimes.container;
+  const imports = localSources({ host: volumeHost, engine, agentDirectory: directory.path });
+  for (const extension of [removal, keeper, imports]) volumeHost.extend(extension);
   const ports = new PortBook();
   const healthFiles = new HealthFiles(directory.path, log);
   const shared = { runtimes, lease, ports, logs, records, healthFiles, pausing };
   const supervisor = new Supervisor({
     ...shared,
-    steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources, volumes, names }),
+    steps: replicaSteps({ ...shared, directory: directory.path, hooks, sources, volumes, keeper, names }),
     timing,
     prng,
     nextSequence,
@@ -324,8 +333,9 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       'logs.remove': (message) => logs.pruneRuns(message),
       'volumes.remove': (message) => volumes.onDeleted(message.volumes),
       'volumes.orders': (message) => volumeHost.onOrders(message, desired.clusterId ?? ''),
-      'volumes.forget': () => undefined,
-      'volumes.export': () => undefined,
+      'volumes.forget': (message) => removal.onForget(message),
+      'volumes.export': ({ id, volume }) =>
+        tunnels.onDownload(id, (frames, signal) => exportVolume(volumeHost, volume, frames, signal)),
       'backups.list': (message) =>
         void listBackups(directory.path, message).then((listed) => session.send(listed)),
       shutdown: () => departure.onAcknowledged(),

@@ -14,6 +14,7 @@ import { filesStep, imageStep, namespaceStep, runtimeStep } from '../runtimes/ru
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import { sourceStep } from '../sources/source-step.ts';
 import type { Sources } from '../sources/sources.ts';
+import type { RolloutKeeper } from '../volumes/history/rollouts.ts';
 import type { Pausing } from '../volumes/pausing/pausing.ts';
 import type { Volumes } from '../volumes/volumes.ts';
 import { deadlineStep } from './deadline-step.ts';
@@ -32,6 +33,7 @@ export interface StepDependencies {
   readonly runtimes: Runtimes;
   readonly sources: Sources;
   readonly volumes: Volumes;
+  readonly keeper: RolloutKeeper;
   readonly pausing: Pausing;
   readonly ports: PortBook;
   readonly hooks: Hooks;
@@ -52,9 +54,11 @@ export function replicaSteps(dependencies: StepDependencies): readonly ReplicaSt
     imageStep(runtimes),
     dependencies.volumes.earlyStep,
     earlyMountStep(mounts, (assigned) => dependencies.volumes.areAway(assigned)),
+    dependencies.keeper.earlyStep,
     holdStep,
     // The old replica has stopped, if it had to.
     dependencies.volumes.step,
+    dependencies.keeper.step,
     proxyStep(dependencies.names),
     namespaceStep(runtimes),
     portStep(ports),

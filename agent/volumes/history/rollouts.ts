@@ -14,6 +14,7 @@ import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import type { Records } from '../../replicas/records.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import type { KeptRemoval } from './removal.ts';
@@ -31,7 +32,7 @@ type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
 
 interface Options {
   readonly removal: Pick<KeptRemoval, 'remove'>;
-  readonly hasStarted: (assignmentId: string) => boolean;
+  readonly records: Pick<Records, 'hasStarted'>;
   readonly log: Log;
 }
 
@@ -68,7 +69,7 @@ export class RolloutKeeper implements VolumeExtension {
 
   #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
     const { keep, assignmentId } = launch.replica.assigned;
-    if (keep === undefined || this.#options.hasStarted(assignmentId)) return undefined;
+    if (keep === undefined || this.#options.records.hasStarted(assignmentId)) return undefined;
     const earlier = keep.volumes.flatMap(({ uid }) => this.#turns.get(uid) ?? []);
     const turn = Promise.allSettled(earlier).then(() => this.#keep(launch, keep, stage));
     for (const { uid } of keep.volumes) this.#turns.set(uid, turn);

@@ -57,7 +57,11 @@ class Rig {
     const removal = new KeptRemoval(host, () => {});
     removal.close();
     const remove: KeptRemoval['remove'] = async (choose) => void this.#removals.push(removal.remove(choose));
-    return new RolloutKeeper(host, { removal: { remove }, hasStarted: () => false, log: () => {} });
+    return new RolloutKeeper(host, {
+      removal: { remove },
+      records: { hasStarted: () => false },
+      log: () => {},
+    });
   }
 
   /** A step of a held replica of the rollout of this day. */
