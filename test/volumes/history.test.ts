@@ -152,7 +152,7 @@ test('a failed import changes nothing, and a developer may not import', async ()
   }
   expect([(await rig.volume('old')).status.epoch, await rig.notes('old')]).toEqual([status.epoch, ['old']]);
 
-  const token = (await succeeds('token', 'create', 'dev', '--role', 'developer')).trim();
+  const token = (await succeeds('token', 'create', '--name', 'dev', '--role', 'developer')).trim();
   const client = new OrionClient({ peers: rig.cluster.peerUrls(), ca: rig.env['ORION_CA'] ?? '', token });
   const source = { kind: 'path', path: join(rig.cluster.directory, 'source') } as const;
   await expect(client.volume('old').import({ node: 'node-2', source })).rejects.toMatchObject({

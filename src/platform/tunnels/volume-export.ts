@@ -2,7 +2,6 @@
 
 import { createInterface } from 'node:readline';
 import type { Writable } from 'node:stream';
-import { pipeline } from 'node:stream/promises';
 import type { Progress } from '../../model/volumes/status-schema.ts';
 import { cutSafe } from '../tar/cut-safe.ts';
 import type { Tunnel } from './client-tunnel.ts';
@@ -14,7 +13,7 @@ export interface ExportOptions {
 
 const progressMs = 200;
 
-/** Does not end `to`. */
+/** Does not end `to`, nor handle its `error` event. */
 export async function receiveExport(
   tunnel: Tunnel,
   to: Writable,
@@ -34,10 +33,21 @@ export async function receiveExport(
     }
     await tunnel.ended; // Its error says more than that the archive is cut.
   }
-  const close = (): void => tunnel.close();
+  /** Ends the wait for a write, which a stalled reader would prolong for ever. */
+  let endWrite: (error?: unknown) => void = () => {};
+  const close = (): void => {
+    tunnel.close();
+    endWrite(signal?.reason);
+  };
   signal?.addEventListener('abort', close);
   try {
-    await pipeline(cutSafe(received()), to, { end: false, ...(signal !== undefined && { signal }) });
+    for await (const part of cutSafe(received())) {
+      signal?.throwIfAborted();
+      await new Promise<void>((resolve, reject) => {
+        endWrite = (error) => (error === undefined || error === null ? resolve() : reject(error));
+        to.write(part, endWrite);
+      });
+    }
   } catch (error) {
     signal?.throwIfAborted();
     throw error;
