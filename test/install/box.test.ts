@@ -129,8 +129,8 @@ test('a peer that does not start leaves nothing behind, and the command can be r
   }
 });
 
-test('copies and kept data count as volumes, so that clearing a machine leaves them', () => {
-  const directory = tempDirectory();
+test('copies and kept data count as volumes, so that clearing a machine leaves them', async () => {
+  const directory = await tempDirectory();
   const records = { '.copies/uid-1/copy.json': 'db', '.kept/shop-failover-1/kept.json': 'shop' };
   for (const [path, name] of Object.entries(records)) {
     mkdirSync(dirname(join(volumesDirectory(directory), path)), { recursive: true });

@@ -207,7 +207,8 @@ export class Owning {
       const record = (problems: readonly string[], pushed?: Pushed): void => {
         const costMs = Math.max(writers.pausedMs(), pushed?.checkCpuMs ?? 0);
         const failures = problems.length === 0 ? 0 : (group.last?.failures ?? 0) + 1;
-        group.last = { beganMs, endedMs: performance.now(), costMs, failures, tried };
+        const isEmpty = pushed?.sizeBytes.every((bytes) => bytes === 0) === true;
+        group.last = { beganMs, endedMs: performance.now(), costMs, failures, isEmpty, tried };
         this.#report(group, plan, problems, pushed);
       };
       try {

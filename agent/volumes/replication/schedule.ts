@@ -2,6 +2,7 @@
 //
 // E1. During a move, the target alone gets copies, and gets all files. So each one shortens the last, and none undoes another.
 // E2. Pauses and checks take at most 2 % of the time, also those of a copy that fails.
+// E3. An empty copy is replaced as soon as there is data, so that a new service does not fail over to nothing.
 
 import { backoffMs } from '../../../src/lib/backoff.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
@@ -9,6 +10,8 @@ import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 /** E2. */
 const stretch = 50;
 const retryBaseMs = 1_000;
+/** E3. */
+const emptyMs = 5_000;
 
 export interface Plan {
   readonly volumes: readonly Pick<GroupOrder['volumes'][number], 'name' | 'uid' | 'epoch' | 'exclude'>[];
@@ -40,6 +43,7 @@ export interface Attempt {
   readonly costMs: number;
   /** The number of copies in a row, up to this one, that a holder did not take. */
   readonly failures: number;
+  readonly isEmpty: boolean;
   /** The holders that it was meant for. */
   readonly tried: readonly string[];
 }
@@ -47,8 +51,8 @@ export interface Attempt {
 /** E2. A holder that the last attempt has left out gets its copy at once. */
 export function dueMsOf(group: GroupOrder, last: Attempt | undefined): number {
   if (last === undefined) return 0;
-  const { beganMs, endedMs, costMs, failures, tried } = last;
-  const everyMs = group.everySeconds * 1_000;
+  const { beganMs, endedMs, costMs, failures, isEmpty, tried } = last;
+  const everyMs = Math.min(group.everySeconds * 1_000, isEmpty ? emptyMs : Infinity);
   const isLeftOut = planOf(group).holders.some(
     ({ node, port }) => port !== undefined && !tried.includes(node),
   );

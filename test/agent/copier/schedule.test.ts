@@ -42,10 +42,18 @@ test('a move sends its target also what copies leave out, and no regular copy de
   ]);
 });
 
-const last = { beganMs: 1_000, endedMs: 3_000, costMs: 0, failures: 0, tried: ['pi-2', 'pi-3'] };
+const last = {
+  beganMs: 1_000,
+  endedMs: 3_000,
+  costMs: 0,
+  failures: 0,
+  isEmpty: false,
+  tried: ['pi-2', 'pi-3'],
+};
 
 test.each([
   ['after the interval', {}, 61_000],
+  ['soon while the volumes are empty', { isEmpty: true }, 6_000],
   ['later after a long pause', { costMs: 2_000 }, 101_000],
   ['soon after a failure', { failures: 2 }, 5_000],
   ['after the interval at the latest', { failures: 20 }, 63_000],
