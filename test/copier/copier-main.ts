@@ -1,0 +1,58 @@
+// One side of one push, over the socket at descriptor 3. It prints each call that changes the disk, and kills itself before one of them.
+
+import fs from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { Socket } from 'node:net';
+import { join } from 'node:path';
+import { Copies } from '../../agent/volumes/copier/copies.ts';
+import { Sender, type SentVolume } from '../../agent/volumes/copier/sender.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+
+export interface Side {
+  readonly directory: string;
+  /** Absent: it is the holder. Each has a file `db`, which counts as mapped, so that the copy needs a pause. */
+  readonly volumes?: readonly SentVolume[];
+  /** The position of the call. */
+  readonly killAt?: number;
+  readonly uid?: number;
+}
+
+const { directory, volumes, killAt, uid } = JSON.parse(process.argv[2] ?? '') as Side;
+const { writeSync } = fs;
+let steps = 0;
+
+const calls = 'write ftruncate fsync rename unlink mkdir rmdir link symlink chmod lutimes copyFile rm';
+for (const name of calls.split(' ').map((call) => `${call}Sync`)) {
+  const original = Reflect.get(fs, name) as (...args: unknown[]) => unknown;
+  Reflect.set(fs, name, (...args: unknown[]) => {
+    if (steps++ === killAt) process.kill(process.pid, 'SIGKILL');
+    writeSync(1, `${name}\n`);
+    return original(...args);
+  });
+}
+syncBuiltinESMExports();
+if (uid !== undefined) process.setuid?.(uid);
+
+const stream = new Socket({ fd: 3 });
+
+async function push(sent: readonly SentVolume[]): Promise<void> {
+  const mapped = new Set(sent.map(({ data }) => fs.statSync(join(data, 'db'), { bigint: true }).ino));
+  await new Sender({ directory, reserveBytes: 0 }).push({
+    volumes: sent,
+    holders: [{ node: 'holder', connect: async () => stream }],
+    writers: {
+      mappedInodes: async () => mapped,
+      pause: async () => ({ resume: async () => ({ isWhole: true, milliseconds: 0 }) }),
+    },
+    pauseMs: 600_000,
+    bytesPerSecond: Infinity,
+  });
+}
+
+try {
+  if (volumes === undefined)
+    await (await Copies.open({ directory, reserveBytes: 0 })).receive(stream, () => {});
+  else await push(volumes);
+} catch (error) {
+  writeSync(2, messageOf(error));
+}

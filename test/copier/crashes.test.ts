@@ -1,0 +1,202 @@
+// Kills, power cuts and cut connections during a push. Afterwards the holder has the old or the new generation of the whole group,
+// and the next push succeeds. A crash comes at every CRASH_STRIDE-th call that changes the disk.
+
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import type { SentVolume } from '../../agent/volumes/copier/sender.ts';
+import { createDataDirectory } from '../../agent/volumes/copier/subvolumes.ts';
+import { removeAll } from '../../agent/volumes/directories.ts';
+import { KiB } from '../../src/lib/limits.ts';
+import { freshSeed } from '../seed.ts';
+import { canMount, mountDisk } from './disks.ts';
+import { type Ended, startSide } from './processes.ts';
+import { differences, duplicate, overwrite, Rig, type TestHolder } from './rig.ts';
+
+const stride = Number(process.env['CRASH_STRIDE'] ?? 20);
+const timeoutMs = 3_600_000;
+
+/** Two volumes that change in the same ways in each round, and their holder. */
+class Group {
+  readonly rig: Rig;
+  readonly volumes: readonly SentVolume[];
+  readonly holder: TestHolder;
+  #round = 0;
+  #old = { numbers: [] as number[], directories: [] as string[] };
+
+  private constructor(rig: Rig, holder: TestHolder) {
+    this.rig = rig;
+    this.holder = holder;
+    this.volumes = ['one', 'two'].map((name) => ({
+      name,
+      uid: name,
+      epoch: 1,
+      data: rig.place(),
+      exclude: [],
+    }));
+  }
+
+  static async start(ownerDisk: string, holderDisk: string): Promise<Group> {
+    const rig = new Rig(ownerDisk);
+    const group = new Group(rig, await rig.holder('holder', join(holderDisk, 'copies')));
+    for (const { data } of group.volumes) {
+      await createDataDirectory(data);
+      fs.writeFileSync(join(data, 'db'), randomBytes(200 * KiB));
+      fs.mkdirSync(join(data, 'logs-0'));
+    }
+    rig.writers.onPause = () => group.#write(64 * KiB);
+    rig.writers.mapped.add(fs.statSync(join(group.volumes[0]?.data ?? '', 'db'), { bigint: true }).ino);
+    await group.change();
+    await group.push();
+    return group;
+  }
+
+  async change(): Promise<void> {
+    for (const directory of this.#old.directories) await removeAll(directory);
+    const directories = this.volumes.map(({ data }) => duplicate(data, this.rig.place()));
+    this.#old = { numbers: this.holder.numbers(), directories };
+    this.#write(0);
+    const at = (name: string): string => join(this.volumes[0]?.data ?? '', name);
+    const logs = `logs-${++this.#round}`;
+    fs.rmSync(at(`logs-${this.#round - 1}`), { recursive: true });
+    fs.mkdirSync(at(logs));
+    fs.writeFileSync(at(`${logs}/log`), logs);
+    fs.linkSync(at('db'), at(`${logs}/name`));
+    fs.symlinkSync('../db', at(`${logs}/link`));
+    fs.truncateSync(at('db'), (this.#round % 2 === 0 ? 150 : 200) * KiB);
+    execFileSync('setfattr', ['-n', 'user.round', '-v', logs, at('db')]);
+  }
+
+  async push(): Promise<void> {
+    await this.rig.push(this.volumes, [this.holder]);
+  }
+
+  /** Fails unless the holder has one whole generation of both volumes, or none. */
+  state(): 'none' | 'old' | 'new' {
+    const numbers = this.holder.numbers();
+    if (numbers.length === 0) return 'none';
+    const isOld = numbers[0] === this.#old.numbers[0];
+    expect(numbers.map((number, at) => number === this.#old.numbers[at])).toEqual([isOld, isOld]);
+    const found = this.volumes.flatMap((volume, at) =>
+      differences(isOld ? (this.#old.directories[at] ?? '') : volume.data, this.holder.dataOf(volume)),
+    );
+    expect(found).toEqual([]);
+    expect(fs.readdirSync(this.holder.directory)).toEqual(['one', 'two']);
+    return isOld ? 'old' : 'new';
+  }
+
+  #write(position: number): void {
+    for (const { data } of this.volumes) overwrite(join(data, 'db'), position, randomBytes(100));
+  }
+}
+
+/** Runs `attempt` once to count its steps, and then with kills, also at the start and close to the end. */
+async function crashAtSteps(attempt: (killAt?: number) => Promise<Ended>): Promise<void> {
+  const { steps, error } = await attempt();
+  expect(error).toBe('');
+  let kills = 0;
+  for (let at = 0; at < steps; at++) {
+    const isChosen = at === 0 || at === steps - 4 || (at + freshSeed) % stride === 0;
+    if (isChosen && (await attempt(at)).isKilled) kills++;
+  }
+  expect(kills).toBeGreaterThan(1);
+}
+
+for (const [crash, copy, type] of [
+  ['kill -9', 'an update', 'ext4'],
+  ['kill -9', 'the first copy', 'xfs'],
+  ['a power cut', 'an update', 'xfs'],
+  ['a power cut', 'the first copy', 'ext4'],
+] as const) {
+  test.skipIf(!canMount(type))(
+    `a holder on ${type} survives ${crash} during ${copy}`,
+    async () => {
+      const disk = mountDisk(type);
+      const group = await Group.start(mountDisk('ext4').path, disk.path);
+      const { rig, volumes, holder } = group;
+      const states = new Set<string>();
+      await crashAtSteps(async (killAt) => {
+        if (copy === 'the first copy') for (const { uid } of volumes) await holder.copies.discard(uid);
+        await group.change();
+        const { stream, ended } = startSide({
+          directory: holder.directory,
+          ...(killAt !== undefined && { killAt }),
+        });
+        const holders = [{ node: 'holder', connect: async () => stream }];
+        const isTaken = await rig.push(volumes, [], { holders }).then(
+          () => true,
+          () => false,
+        );
+        const end = await ended;
+        if (crash === 'a power cut') disk.cutPower();
+        await holder.restart();
+        const state = group.state();
+        expect(isTaken ? 'new' : state).toBe(state);
+        if (end.isKilled) states.add(state);
+
+        await group.push();
+        disk.cutPower();
+        await holder.restart();
+        expect([group.state(), await holder.copies.verify('one')]).toEqual(['new', undefined]);
+        return end;
+      });
+      expect(states).toEqual(new Set([copy === 'an update' ? 'old' : 'none', 'new']));
+    },
+    timeoutMs,
+  );
+}
+
+for (const type of ['ext4', 'xfs', 'btrfs'] as const) {
+  test.skipIf(!canMount(type))(
+    `an owner on ${type} survives kill -9, and leaves nothing behind`,
+    async () => {
+      const group = await Group.start(mountDisk(type).path, mountDisk('ext4').path);
+      const { rig, volumes, holder } = group;
+      const directory = join(rig.root, 'sending');
+      await crashAtSteps(async (killAt) => {
+        await group.change();
+        const { stream, ended } = startSide({ directory, volumes, ...(killAt !== undefined && { killAt }) });
+        await holder.copies.receive(stream, () => {}).catch(() => {});
+        const end = await ended;
+        expect(group.state()).toBe(end.isKilled ? 'old' : 'new');
+
+        await group.change();
+        rig.sender = rig.newSender();
+        await group.push();
+        expect(group.state()).toBe('new');
+        expect(fs.readdirSync(join(directory, 'one'))).toEqual([
+          expect.stringMatching(/^index/),
+          'sent.json',
+        ]);
+        return end;
+      });
+    },
+    timeoutMs,
+  );
+}
+
+test.skipIf(!canMount('ext4'))(
+  'a connection that is cut at any write leaves the old generation',
+  async () => {
+    const { path } = mountDisk('ext4');
+    const group = await Group.start(path, path);
+    await group.change();
+    let cuts = 0;
+    for (; ; cuts++) {
+      let writes = 0;
+      group.holder.tap = (chunk) => (writes++ < cuts ? chunk : undefined);
+      if (
+        await group.push().then(
+          () => true,
+          () => false,
+        )
+      )
+        break;
+      expect(group.state()).toBe('old');
+      expect(group.rig.writers.isPaused).toBe(false);
+    }
+    expect([group.state(), cuts > 10]).toEqual(['new', true]);
+  },
+);
