@@ -21,15 +21,23 @@ import { replica } from './rig.ts';
 const total = Number(process.env['COPIES'] ?? 12);
 const volume = { name: 'db', uid: 'uid-db', epoch: 1 };
 
-/** Little memory and frequent checkpoints, so that PostgreSQL writes to all of its files all the time. */
-const restless = '-c shared_buffers=1MB -c min_wal_size=8MB -c max_wal_size=8MB -c log_checkpoints=off';
+/**
+ * Little memory and many checkpoints, so that PostgreSQL writes to all of its files all the time. Its log repairs any copy that no
+ * checkpoint overlaps, so with rare ones this test would pass even without a pause.
+ */
+const restless = {
+  scale: 1,
+  clients: 2,
+  settings: '-c shared_buffers=1MB -c min_wal_size=8MB -c max_wal_size=16MB -c log_checkpoints=off',
+  checkpointEvery: 20,
+};
 
 const databases = [
   {
     name: 'PostgreSQL',
     count: total / 2,
     isMissing: !hasPostgres,
-    make: (directory: string) => postgres(directory, { scale: 1, clients: 2, settings: restless }),
+    make: (directory: string) => postgres(directory, restless),
   },
   {
     name: 'SQLite',
@@ -95,22 +103,27 @@ async function startCopying(make: (directory: string) => Database): Promise<Copy
   };
 }
 
+/** What the checks say about an inconsistent copy, as opposed to an old one or a fault of this test. */
+const damage = /the sums differ|AssertionError|malformed|(ERROR|FATAL|PANIC): /;
+
 describe.each(databases)('$name', ({ count, isMissing, make }) => {
   test.skipIf(isMissing)(
     `each of ${count} copies under load is consistent and current, unlike one without a pause`,
-    async () => {
+    async ({ annotate }) => {
       const { writers, next } = await startCopying(make);
-      const problems = [];
-      for (let made = 0; made < count; made += 1) problems.push(await next(writers));
-      expect(problems.filter((problem) => problem !== undefined)).toEqual([]);
+      for (let made = 0; made < count; made += 1) expect(await next(writers)).toBeUndefined();
 
       const notPausing: Writers = {
         ...writers,
         pause: async () => ({ resume: async () => ({ isWhole: true, milliseconds: 0 }) }),
       };
-      expect(await until('a copy without a pause is inconsistent', () => next(notPausing))).not.toMatch(
-        /commits$/,
-      );
+      let tries = 0;
+      const problem = await until('a copy without a pause is inconsistent', () => {
+        tries += 1;
+        return next(notPausing);
+      });
+      await annotate(`${count} copies were consistent; copy ${tries} without a pause was not: ${problem}`);
+      expect(problem).toMatch(damage);
     },
   );
 });

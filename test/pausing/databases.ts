@@ -39,12 +39,14 @@ export interface PostgresOptions {
   readonly clients: number;
   /** Further options of the server. */
   readonly settings?: string;
+  /** The clients request a checkpoint after about this many transactions. */
+  readonly checkpointEvery?: number;
 }
 
 /** pgbench's transfers. It listens only on a socket in `directory`. */
 export function postgres(
   directory: string,
-  { scale, clients, settings = '' }: PostgresOptions,
+  { scale, clients, settings = '', checkpointEvery }: PostgresOptions,
 ): Required<Database> & { ask(query: string): Promise<number> } {
   const variables = `export PATH=${postgresPrograms()}:$PATH PGHOST=${directory} PGUSER=orion PGDATABASE=postgres LC_ALL=C`;
   const server = `-k ${directory} -c listen_addresses= ${settings}`;
@@ -72,7 +74,9 @@ exec ${notAsRoot} postgres ${server}`;
       return Number(/transactions = "(\d+)"/.exec(output)?.[1]);
     },
     load() {
-      const script = `${variables}; while :; do pgbench --no-vacuum --client=${clients} --time=3600; sleep 0.02; done`;
+      const mix = checkpointEvery === undefined ? '' : `--builtin=tpcb-like@${checkpointEvery} --file=-`;
+      const pgbench = `echo checkpoint | pgbench --no-vacuum --client=${clients} --time=3600 ${mix}`;
+      const script = `${variables}; while :; do ${pgbench}; sleep 0.02; done`;
       const shell = spawn('/bin/sh', ['-c', script], { stdio: 'ignore', detached: true });
       const exited = once(shell, 'exit');
       return async () => {
