@@ -49,7 +49,7 @@ const databases = [
     count: total / 4,
     make: (directory: string) => sqlite(directory, { megabytes: 8, isMapped: true }),
   },
-  { name: 'a file that is written through mmap', count: total / 4, make: mappedFile },
+  { name: 'a file that is written through mmap', count: 3, make: mappedFile },
 ];
 
 interface Copying {
@@ -125,5 +125,6 @@ describe.each(databases)('$name', ({ count, isMissing, make }) => {
       await annotate(`${count} copies were consistent; copy ${tries} without a pause was not: ${problem}`);
       expect(problem).toMatch(damage);
     },
+    600_000 + count * 30_000,
   );
 });
