@@ -9,11 +9,21 @@ import type { Finding } from '../../src/cli/install/finding.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import { until } from '../e2e/until.ts';
-import { control, Machine } from './machine.ts';
-import { databasePort } from './writer.ts';
+import { Writer } from '../pausing/writer.ts';
+import { control, inNetwork, Machine } from './machine.ts';
 
 export const [first, second, third] = [new Machine(1), new Machine(2), new Machine(3)];
 export const machines = [first, second, third];
+
+export const databasePort = 5_432;
+
+/** A client of the database that is published at `port`. */
+export const writerAt = (port: number): Writer =>
+  new Writer({
+    connection: `host=${first.address} port=${port} user=postgres`,
+    prefix: inNetwork,
+    paceMs: 50,
+  });
 
 export const onAll = <T>(act: (machine: Machine) => Promise<T>): Promise<T[]> =>
   Promise.all(machines.map(act));
@@ -58,12 +68,13 @@ export const untilThreeVote = (): Promise<unknown> =>
     return leader !== null && peers.filter(({ voter }) => voter).length === 3;
   });
 
-export async function apply(service: { readonly name: string }): Promise<void> {
+/** `sections`: further ones of the manifest. */
+export async function apply(service: { readonly name: string }, sections: object = {}): Promise<void> {
   const manifest = {
     apiVersion: 'orion/v1',
     kind: 'Config',
     metadata: { name: service.name },
-    spec: { services: [service] },
+    spec: { services: [service], ...sections },
   };
   await first.type(`echo '${JSON.stringify(manifest)}' | orion apply -f - --wait --timeout 5m`);
 }

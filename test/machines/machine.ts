@@ -42,6 +42,9 @@ export async function run(command: string, args: readonly string[], cwd?: string
 
 export const control = (...args: readonly string[]): Promise<string> => run(script, args);
 
+/** Runs the program that follows it in the machines' network. */
+export const inNetwork = [script, 'lan'] as const;
+
 export const spawnInNetwork = (...argv: readonly string[]): ChildProcessWithoutNullStreams =>
   spawn(script, ['lan', ...argv]);
 

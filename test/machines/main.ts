@@ -6,18 +6,18 @@
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
-import { first, machines, onAll } from './fleet.ts';
+import { databasePort, machines, onAll, writerAt } from './fleet.ts';
 import { control, directory, hostAddress, spawnInNetwork } from './machine.ts';
 import { fresh, type Scenario, upgrade } from './scenarios.ts';
 import { prepareSupplies, registryDirectory, registryPort } from './supplies.ts';
-import { Writer } from './writer.ts';
+import { ledgerWriter } from './volume.ts';
 
 const { values, positionals } = parseArgs({ options: { keep: { type: 'boolean' } }, allowPositionals: true });
 const counts = { passed: 0, failed: 0 };
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
 async function play(title: string, scenario: Scenario): Promise<void> {
-  const writer = new Writer(first);
+  const writer = writerAt(databasePort);
   for (const [name, step] of Object.entries(scenario(writer))) {
     const startedMs = performance.now();
     const failure = await step().then(() => undefined, messageOf);
@@ -27,7 +27,7 @@ async function play(title: string, scenario: Scenario): Promise<void> {
     counts[failure === undefined ? 'passed' : 'failed'] += 1;
     if (failure !== undefined) break;
   }
-  await writer.stop();
+  await Promise.all([writer.stop(), ledgerWriter.stop()]);
   write(`${title}: ${writer.acknowledged.length} rows were acknowledged`);
 }
 

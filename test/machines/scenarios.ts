@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { until } from '../e2e/until.ts';
+import type { Writer } from '../pausing/writer.ts';
 import { assertNamesWork, startApp, visitApp } from './compose-app.ts';
 import {
   apply,
@@ -24,7 +25,7 @@ import {
   untilThreeVote,
 } from './fleet.ts';
 import type { Machine } from './machine.ts';
-import type { Writer } from './writer.ts';
+import * as ledger from './volume.ts';
 
 /** Steps by name, in order. */
 export type Scenario = (writer: Writer) => Record<string, () => Promise<void>>;
@@ -68,7 +69,22 @@ export const fresh: Scenario = (writer) => ({
     await startApp();
     await assertNamesWork();
   },
-  'a drain': async () => {
+  'PostgreSQL in a container with a volume gets a copy': () => ledger.start(),
+  'a drain moves that volume without losing a row, and leaves the app whose images are nowhere else':
+    async () => {
+      const rows = await visitApp(first);
+      await first.type(`orion node drain ${second.name}`);
+      await ledger.assertMovedAway();
+      await until('the move of the app has failed', async () => {
+        assert.match(
+          await first.type(`orion get node ${second.name} -o json`),
+          /guestbook-\w+ could not be prepared/,
+        );
+        return true;
+      });
+      assert.ok((await visitApp(first)) > rows, 'the app has kept its rows');
+    },
+  'a drain with a deadline': async () => {
     await first.type(`orion node drain ${second.name} --deadline 2s`);
     await until('the database has left its node', async () => (await replicasOf('db')).length === 0);
     assert.match((await first.attempt('orion why db')).stdout, /orion unbind db/);
@@ -80,19 +96,19 @@ export const fresh: Scenario = (writer) => ({
     await rebootDatabaseMachine();
     await assertServing(writer);
   },
-  'a pulled plug': async () => {
+  'a pulled plug, after which the volume continues from its copy': async () => {
     const rows = await visitApp(first);
-    await second.power('pull');
-    await until('the node is down', () =>
-      first.type(`orion wait node ${second.name} --for status.state=down --timeout 10s`),
-    );
+    await ledger.moveBack();
+    await ledger.assertFailsOver(() => second.power('pull'));
     await untilResponds(3_000, 'express', [first, third]);
     await second.power('up');
     await assertServing(writer);
     assert.ok((await visitApp(first)) > rows, 'the app has kept its rows');
     await assertNamesWork();
+    await ledger.assertSetAside();
   },
   'uninstall, and then uninstall --data': async () => {
+    await ledger.remove();
     await third.type('orion uninstall --yes');
     await third.root(`test -e ${dataOf(third)}/peer/credentials.json`);
     await third.type('orion uninstall --data --yes');

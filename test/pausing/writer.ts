@@ -1,37 +1,42 @@
-// A client of the database that inserts rows without a pause, and remembers which ones were acknowledged.
+// A client of PostgreSQL that inserts rows without a pause, and remembers which ones were acknowledged.
 
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { promisify } from 'node:util';
 import { until } from '../e2e/until.ts';
-import { control, type Machine, spawnInNetwork } from './machine.ts';
-import { postgresPrograms } from './supplies.ts';
+import { postgresPrograms } from '../machines/supplies.ts';
 
-export const databasePort = 5_432;
-
-/** Between two inserts, and before a new connection, in milliseconds. */
-const paceMs = 50;
+/** Before a new connection, in milliseconds. */
 const reconnectMs = 250;
 /** The client gives up a connection that is silent for this long, in milliseconds. */
 const silenceMs = 5_000;
 
-const psql = ({ address }: Machine): readonly string[] => [
-  `${postgresPrograms()}/psql`,
-  '-XqAt',
-  '--set=ON_ERROR_STOP=1',
-  `host=${address} port=${databasePort} user=postgres sslmode=disable gssencmode=disable connect_timeout=5`,
-];
+export interface WriterOptions {
+  /** psql's connection string. */
+  readonly connection: string;
+  /** A command that runs psql elsewhere. */
+  readonly prefix?: readonly string[];
+  /** Between two inserts. */
+  readonly paceMs: number;
+}
 
 export class Writer {
   readonly acknowledged: number[] = [];
-  readonly #machine: Machine;
+  readonly #program: string;
+  readonly #args: readonly string[];
+  readonly #paceMs: number;
   #next = 0;
   #isRunning = false;
   #loop: Promise<void> | undefined;
 
-  /** It connects to the published port of `machine`. */
-  constructor(machine: Machine) {
-    this.#machine = machine;
+  constructor({ connection, prefix = [], paceMs }: WriterOptions) {
+    const [program, ...args] = [...prefix, `${postgresPrograms()}/psql`];
+    const options = 'sslmode=disable gssencmode=disable connect_timeout=5';
+    this.#program = program;
+    this.#args = [...args, '-XqAt', '--set=ON_ERROR_STOP=1', `${connection} ${options}`];
+    this.#paceMs = paceMs;
   }
 
   async start(): Promise<void> {
@@ -64,12 +69,13 @@ export class Writer {
     if (lost.length > 0) throw new Error(`${lost.length} of ${expected.length} acknowledged rows are lost`);
   }
 
-  #query(sql: string): Promise<string> {
-    return control('lan', ...psql(this.#machine), '-c', sql);
+  async #query(sql: string): Promise<string> {
+    const limits = { timeout: 60_000, maxBuffer: 64 * 1024 ** 2 };
+    return (await promisify(execFile)(this.#program, [...this.#args, '-c', sql], limits)).stdout;
   }
 
   async #insertUntilDisconnected(): Promise<void> {
-    const client = spawnInNetwork(...psql(this.#machine));
+    const client = spawn(this.#program, this.#args);
     const closed = once(client, 'close');
     const silence = setTimeout(() => client.kill('SIGKILL'), silenceMs);
     client.stdin.on('error', () => undefined); // It has exited, which ends its output.
@@ -81,7 +87,7 @@ export class Writer {
     for await (const line of createInterface({ input: client.stdout })) {
       this.acknowledged.push(Number(line));
       silence.refresh();
-      await sleep(paceMs);
+      await sleep(this.#paceMs);
       if (this.#isRunning) insert();
       else client.stdin.end();
     }
