@@ -21,15 +21,17 @@ import { Cluster, type ClusterOptions } from './cluster.ts';
 export interface LockedCluster {
   readonly cluster: Cluster;
   readonly signer: Signer;
+  readonly recoveryKey: string;
 }
 
 /** Resolves once every peer and every node is ready. */
 export async function startLocked(options: ClusterOptions = {}): Promise<LockedCluster> {
   const cluster = await Cluster.create(options);
   try {
-    const signer = await equip(cluster);
+    const { text: recoveryKey, publicKey } = newRecoveryKey();
+    const signer = await equip(cluster, publicKey);
     await cluster.startAll();
-    return { cluster, signer };
+    return { cluster, signer, recoveryKey };
   } catch (error) {
     await cluster.stop();
     throw error;
@@ -43,7 +45,7 @@ export function tokenFor(cluster: Cluster, name: string): Promise<string> {
 }
 
 /** Writes the credentials of a locked cluster into its data directories, before its first start. */
-export async function equip(cluster: Cluster): Promise<Signer> {
+export async function equip(cluster: Cluster, recovery = newRecoveryKey().publicKey): Promise<Signer> {
   const nowMs = Date.now();
   const domain = newDomain();
   const signer = signerOf(domain, await newCa(domain, nowMs, issueHere));
@@ -56,7 +58,6 @@ export async function equip(cluster: Cluster): Promise<Signer> {
     identities.map((identity) => machineOf(signer, identity, addresses, nowMs)),
   );
   const secret = newSecret(1);
-  const recovery = newRecoveryKey().publicKey;
   const boxes = [
     ['recovery', recovery],
     ...machines.flatMap(({ record }) =>

@@ -2,9 +2,9 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { onTestFinished } from 'vitest';
 import { builtPath } from '../../src/platform/helper-programs.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { freePorts } from '../e2e/ports.ts';
@@ -23,20 +23,35 @@ const accessKey = 'orion-tests';
 export const secretKey = 'the-secret-key-of-s3';
 export const s3Credentials = `AWS_ACCESS_KEY_ID=${accessKey}\nAWS_SECRET_ACCESS_KEY=${secretKey}\n`;
 
-/** Serves `directory` until the test ends. Returns the location of a bucket, as restic writes it. */
-export async function serveS3(directory: string): Promise<string> {
+export interface S3Server {
+  /** Of a bucket, as restic writes it. */
+  readonly repository: string;
+  /** Runs `work` while the server does not respond. */
+  whileFrozen<Result>(work: () => Promise<Result>): Promise<Result>;
+  stop(): Promise<void>;
+}
+
+export async function serveS3(): Promise<S3Server> {
+  const directory = mkdtempSync(join(tmpdir(), 'orion-s3-'));
   const [port] = await freePorts(1);
   const address = `127.0.0.1:${port}`;
-  mkdirSync(join(directory, 'backups'), { recursive: true });
+  mkdirSync(join(directory, 'backups'));
   const server = spawn(rclone ?? 'rclone', ['serve', 's3', '--config', '', '--addr', address, directory], {
     env: { RCLONE_AUTH_KEY: `"${accessKey},${secretKey}"` },
     stdio: 'ignore',
   });
   const exited = once(server, 'exit');
-  onTestFinished(async () => {
-    server.kill('SIGKILL');
-    await exited;
-  });
-  await until('rclone listens', () => fetch(`http://${address}/`).catch(() => undefined));
-  return `s3:http://${address}/backups`;
+  await until('rclone listens', () => fetch(`http://${address}/`));
+  return {
+    repository: `s3:http://${address}/backups`,
+    whileFrozen: (work) => {
+      server.kill('SIGSTOP');
+      return work().finally(() => server.kill('SIGCONT'));
+    },
+    stop: async () => {
+      server.kill('SIGKILL');
+      await exited;
+      rmSync(directory, { recursive: true });
+    },
+  };
 }

@@ -10,7 +10,7 @@ import type { AgentIdentity } from '../../src/protocol/agent/agent-directory.ts'
 import { orion, type Outcome } from '../cli/terminal.ts';
 import type { Cluster, ClusterOptions, ScriptService } from '../e2e/cluster.ts';
 import { killHard } from '../e2e/leftovers.ts';
-import { startLocked, tokenFor } from '../e2e/locked.ts';
+import { type LockedCluster, startLocked, tokenFor } from '../e2e/locked.ts';
 import type { Program } from '../e2e/program.ts';
 
 /** Keeps notes in the file `notes` of its volume. POST appends the body as a line, durably; GET returns the file. */
@@ -38,8 +38,10 @@ export class VolumeRig {
   readonly client: OrionClient;
   /** For the command line. */
   readonly env: Readonly<Record<string, string>>;
+  readonly recoveryKey: string;
 
-  private constructor(cluster: Cluster, ca: string, token: string) {
+  private constructor({ cluster, signer: { certificate: ca }, recoveryKey }: LockedCluster, token: string) {
+    this.recoveryKey = recoveryKey;
     this.cluster = cluster;
     this.client = new OrionClient({ peers: cluster.peerUrls(), ca, token });
     this.env = { ORION_TOKEN: token, ORION_CA: ca, ORION_PEERS: cluster.peerUrls().join(',') };
@@ -47,9 +49,9 @@ export class VolumeRig {
 
   /** By default with one peer and two agents. */
   static async start(options: ClusterOptions = {}): Promise<VolumeRig> {
-    const { cluster, signer } = await startLocked({ peers: 1, agents: 2, ...options });
-    await cluster.atHighestLevel();
-    return new VolumeRig(cluster, signer.certificate, await tokenFor(cluster, 'ann'));
+    const locked = await startLocked({ peers: 1, agents: 2, ...options });
+    await locked.cluster.atHighestLevel();
+    return new VolumeRig(locked, await tokenFor(locked.cluster, 'ann'));
   }
 
   async stop(): Promise<void> {

@@ -2,7 +2,8 @@
 //
 // K1. The check is the test's command, else the service's health check, else that of its image, else a connection to its first port.
 //     Without any, the program must keep running for a few seconds.
-// K2. A failed check is repeated until the service's `health.startSeconds` have passed, or its program has ended.
+// K2. A failed check is repeated until the service's `health.startSeconds` have passed, or its program has ended. A command
+//     that fails after the health check has passed is not repeated: the service has started by then.
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Check, startSecondsDefault } from '../../../src/model/services/health.ts';
@@ -37,16 +38,21 @@ export async function checkService(
   command: readonly string[] | undefined,
 ): Promise<string | undefined> {
   const { assigned, signal } = options;
-  const attempt =
-    command === undefined ? healthAttempt(isolated, options) : commandAttempt(isolated, command, commandMs);
+  const declared = [assigned.health?.ready, assigned.health?.live, isolated.check].find(
+    (one) => one && one.message === undefined,
+  );
+  const health = healthAttempt(isolated, options, declared ?? {}); // K1
+  const attempt = command === undefined ? health : commandAttempt(isolated, command, commandMs);
+  const readiness = command && declared && health;
   const endMs = performance.now() + (assigned.health?.startSeconds ?? startSecondsDefault) * 1_000;
   if (attempt === undefined) await sleep(uncheckedMs, undefined, { signal });
   for (;;) {
+    const hasStarted = readiness !== undefined && (await runOnce(readiness, signal)).hasSucceeded;
     const end = attempt && (await runOnce(attempt, signal));
     const exit = await isolated.endOf();
     if (exit !== undefined) return describe(`the service ${assigned.service}`, exit);
     if (attempt === undefined || end?.hasSucceeded !== false) return undefined;
-    if (performance.now() > endMs) return describe(attempt.subject, end); // K2
+    if (hasStarted || performance.now() > endMs) return describe(attempt.subject, end); // K2
     await sleep(retryMs, undefined, { signal });
   }
 }
@@ -60,13 +66,11 @@ const commandAttempt = (isolated: Isolated, argv: readonly string[], timeoutMs: 
   start: (onEnd) => isolated.run(argv, onEnd),
 });
 
-/** K1. */
 function healthAttempt(
   isolated: Isolated,
-  { assigned: { health, workload }, ports }: IsolateOptions,
+  { assigned: { workload }, ports }: IsolateOptions,
+  check: Check,
 ): Attempt | undefined {
-  const check: Check =
-    [health?.ready, health?.live, isolated.check].find((one) => one && one.message === undefined) ?? {};
   const timeoutMs = Math.max(healthCheckMsMin, (check.timeoutSeconds ?? 0) * 1_000);
   if (check.command !== undefined) return commandAttempt(isolated, check.command, timeoutMs);
   const asked = check.tcp ?? check.port ?? workload.ports[0]?.name ?? '';
