@@ -31,7 +31,9 @@ describe.skipIf(rclone === undefined || systemRestic === undefined)('backups to 
   });
 
   const sections = (backup: object = {}): object => ({
-    backupTargets: [{ name: 'nas', repository: s3.repository, password: 'restic-key', credentials: 'nas-s3' }],
+    backupTargets: [
+      { name: 'nas', repository: s3.repository, password: 'restic-key', credentials: 'nas-s3' },
+    ],
     volumes: [{ name: 'notes', backup: { to: 'nas', schedule: '0 0 29 2 *', ...backup } }],
   });
 

@@ -27,8 +27,9 @@ test.skipIf(!canRunApps || !postgresImage.isAvailable || systemRestic === undefi
     };
     const context = /^Context (\S+)/m.exec(await orion('cluster', 'lock'))?.[1] ?? '';
     const admin = (...args: readonly string[]): Promise<string> => orion(...args, '--context', context);
-    const query = (sql: string): Promise<string> => orion('exec', '--context', context, 'db', '--', ...psql, sql);
-    await orion('cluster', 'lock', '--finish', '--yes');
+    const query = (sql: string): Promise<string> =>
+      orion('exec', '--context', context, 'db', '--', ...psql, sql);
+    await admin('cluster', 'lock', '--finish', '--yes');
 
     const db = {
       name: 'db',
