@@ -63,6 +63,7 @@ import { RolloutKeeper } from './volumes/history/rollouts.ts';
 import { localSources } from './volumes/history/sources.ts';
 import { OrderFollower } from './volumes/orders/follower.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
+import { spareBytesIn } from './volumes/space.ts';
 import { Volumes } from './volumes/volumes.ts';
 
 export type Components = Awaited<ReturnType<typeof createComponents>>;
@@ -280,6 +281,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     isAssigned,
     directory: directory.path,
     gpus: async () => (session.capabilities.has('hardware') ? machine.measureGpus() : undefined),
+    spareBytes: async () => (session.capabilities.has('copies') ? spareBytesIn(directory.path) : undefined),
     sampleMs: timing.usageSampleMs,
     send: (message) => session.capabilities.has('usage') && session.send(message),
     log,

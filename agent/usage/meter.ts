@@ -33,6 +33,8 @@ export interface UsageMeterOptions {
   readonly directory: string;
   /** Undefined without GPUs, or if the leader does not support them. */
   readonly gpus: () => Promise<readonly GpuUsage[] | undefined>;
+  /** For copies of volumes. Undefined: the leader has no use for it. */
+  readonly spareBytes: () => Promise<number | undefined>;
   readonly sampleMs: number;
   /** Sends to the leader, if it supports the message. */
   readonly send: (message: AgentUp) => void;
@@ -62,6 +64,7 @@ export class UsageMeter {
   readonly #histories = new Map<string, History<ReplicaName>>();
   #node = new History(nodeNames);
   #disk: Disk | undefined;
+  #spareBytes: number | undefined;
   #gpus: readonly GpuUsage[] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -122,6 +125,7 @@ export class UsageMeter {
     this.#options.send({
       type: 'usage',
       ...(this.#disk && { disk: this.#disk }),
+      ...(this.#spareBytes !== undefined && { spareBytes: this.#spareBytes }),
       ...(this.#gpus && { gpus: [...this.#gpus] }),
       replicas,
     });
@@ -161,6 +165,10 @@ export class UsageMeter {
       const { bsize, blocks, bfree } = found;
       this.#disk = { used: (blocks - bfree) * bsize, size: blocks * bsize };
     });
+    void this.#options.spareBytes().then(
+      (bytes) => (this.#spareBytes = bytes),
+      () => {},
+    );
   }
 
   // G1

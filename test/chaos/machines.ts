@@ -86,8 +86,8 @@ export class Machines {
     renameSync(`${file}.new`, file);
   }
 
-  /** The folder for the data of a peer, or for the volumes of an agent. */
-  diskOf({ name }: Pick<Host, 'name'>): string {
+  /** The folder for the data of a peer or an agent. */
+  diskOf({ name }: Host): string {
     const disk = join(this.#directory, name);
     if (existsSync(disk)) return disk;
     if (this.#equipment.hasDisks) this.#unmounts.push(mountTmpfs(disk, diskMegabytes));
@@ -96,7 +96,7 @@ export class Machines {
   }
 
   /** Shrinks the disk to its content. Throws if a write comes in between. */
-  fillDisk(host: Pick<Host, 'name'>): Heal {
+  fillDisk(host: Host): Heal {
     const disk = this.diskOf(host);
     const resize = (size: string): void =>
       void execFileSync('mount', ['-o', `remount,size=${size}`, disk], { stdio: 'pipe' });

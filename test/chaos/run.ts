@@ -33,7 +33,6 @@ import { type Application, firstSpec, manifestOf } from './traffic/application.t
 import type { WorkloadName } from './traffic/client-main.ts';
 import { ClientProcess } from './traffic/client-process.ts';
 import type { Directory } from './traffic/client.ts';
-import { volumeDisk } from './volumes/faults.ts';
 import { Ledger } from './volumes/ledger.ts';
 import { writersIn } from './volumes/trace.ts';
 
@@ -124,13 +123,13 @@ class Run {
     });
     this.#closers.push(() => machines.close());
     const [boxes, nodes] = [numbered('box', peers + 1), numbered('node', agents)];
-    if (hasDisks && this.#options.volumeSteps) for (const node of nodes) machines.diskOf(volumeDisk(node));
     const network = await (this.#options.network === 'namespaces' ? NamespaceNetwork : LoopbackNetwork).start(
       [...boxes, ...nodes, ...clientNames],
     );
     this.#closers.push(() => network.close());
     const peerHosts = boxes.map((name) => network.host(name));
     const agentHosts = nodes.map((name) => network.host(name));
+    if (this.#options.volumeSteps !== undefined) for (const host of agentHosts) machines.diskOf(host);
     if (setup === 'named') machines.startNameServer(network.host('client-1'), peerHosts);
     const fleet = new Fleet({
       directory: this.#directory,

@@ -36,6 +36,8 @@ const common: readonly FaultName[] = [
 const withVolumes = (volumeSteps: readonly Step[]): Scenario => ({
   ...base,
   agents: 3,
+  rate: 0.2,
+  watchers: 0,
   setups: ['open', 'locked'],
   faults: [...new Set(volumeSteps.flat())],
   volumeSteps,

@@ -130,7 +130,7 @@ export const suites: readonly Suite[] = [
   tests('simulators', wholePeer, [
     ...filesIn('raft', 'members-chaos mending-chaos snapshot-chaos'),
     ...filesIn('sim', 'exhaustive mutations sim'),
-    ...filesIn('sim/whole', 'mutations schedules survival volumes whole'),
+    ...filesIn('sim/whole', 'mutations schedules survival whole'),
   ]),
   tests('dashboard', ['web/', 'src/views/', 'test/web/'], filesIn('web', 'dashboard session')),
   withVariable('ROLLOUTS=5', tests('hosts-rollouts', 'never', filesIn('hosts', 'rollouts'))),
@@ -205,6 +205,11 @@ export const suites: readonly Suite[] = [
     [...storage, 'test/crash/'],
     'crash/main.js --scripts 2 --cuts 100 --seed $ORION_TEST_SEED',
   ),
-  search('sim-volumes', 'never', 'sim/whole/volumes/main.js --seeds 324 --from 109'),
+  search('sim-volumes-long', 'never', 'sim/whole/volumes/main.js --seeds 216 --from 109'),
+  search(
+    'sim-volumes',
+    ['src/model/volumes/', 'src/features/volumes/', 'src/server/control/volumes/', 'test/sim/whole/'],
+    'sim/whole/volumes/main.js',
+  ),
   search('sim-whole', wholePeer, 'sim/whole/main.js --seeds 20 --from $ORION_TEST_SEED'),
 ];

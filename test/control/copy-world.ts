@@ -42,11 +42,11 @@ interface App {
 export class CopyWorld extends DataWorld {
   readonly states = new VolumeStates({ monotonicMs: () => this.now, wallMs: () => this.lab.time });
   readonly facts = { view: this.lab.state, states: this.states };
-  readonly freeBytes = new Map<string, number>();
+  readonly spareBytes = new Map<string, number>();
   readonly #controller = new VolumeController({
     ...this.facts,
     propose: (term, body) => this.propose(term, body),
-    freeBytesOf: (node) => this.freeBytes.get(node),
+    spareBytesOf: (node) => this.spareBytes.get(node),
     nowMs: () => this.now,
     onError: (error) => this.errors.push(error),
   });

@@ -73,7 +73,7 @@ const facts = (arch: string): object => ({ facts: { arch, gpus: [], disks: [], r
 test.each<[string, (world: CopyWorld) => unknown]>([
   ['has another architecture', (world) => world.connect('n2', facts('arm64'))],
   ['cannot run the service', (world) => world.connect('n2', { runtimes: ['node'] })],
-  ['lacks space', (world) => world.freeBytes.set('n2', 1e9)],
+  ['lacks space', (world) => world.spareBytes.set('n2', 1e9 - 1)],
   [
     'has an old agent',
     (world) => world.connect('n2', { capabilities: ownCapabilities.filter((one) => one !== 'copies') }),
@@ -86,9 +86,12 @@ test.each<[string, (world: CopyWorld) => unknown]>([
   expect(world.copies()).toEqual(['n3']);
 });
 
-test('a holder that can no longer run the service gets a successor that can', async () => {
+test.each<[string, (world: CopyWorld) => unknown]>([
+  ['can no longer run the service', (world) => world.connect('n2', { runtimes: ['node'] })],
+  ['has reached the reserve of its disk', (world) => world.spareBytes.set('n2', -1)],
+])('a holder that %s gets a successor', async (_why, change) => {
   const world = await CopyWorld.with();
-  world.connect('n2', { runtimes: ['node'] });
+  change(world);
   await world.pass(5);
   expect([world.status().holders, world.copies()]).toEqual([['n3'], ['n3']]);
 });
@@ -96,7 +99,7 @@ test('a holder that can no longer run the service gets a successor that can', as
 test('a volume without a holder has a warning', async () => {
   const world = await CopyWorld.with({ volumes: [{ name: 'data', copies: 0 }] });
   expect(world.status().warnings).toBeUndefined();
-  for (const node of ['n2', 'n3']) world.freeBytes.set(node, 0);
+  for (const node of ['n2', 'n3']) world.spareBytes.set(node, 0);
   world.applyApp({ volumes: [{ name: 'data' }] });
   await world.pass(2);
   expect(world.status().warnings).toEqual([expect.stringContaining('no other node can keep a copy')]);

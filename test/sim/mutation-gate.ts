@@ -13,7 +13,7 @@ export type Verdict =
   | { readonly kind: 'found'; readonly seeds: number; readonly failure: string }
   | { readonly kind: 'missed' };
 
-interface Outcome {
+export interface Outcome {
   readonly failure: string | undefined;
 }
 
@@ -57,7 +57,14 @@ export async function simulateWhole(mutation: Mutation): Promise<(seed: number) 
   return (seed) => runWhole(seed);
 }
 
-export async function rebuildWith(mutation: Mutation, entry: string): Promise<unknown> {
+/** The same for the simulator of volumes. */
+export async function simulateVolumes(mutation: Mutation): Promise<(seed: number) => Promise<Outcome>> {
+  const built = await rebuildWith(mutation, 'test/sim/whole/volumes/run.ts');
+  const { runVolumes } = built as { readonly runVolumes: (seed: number) => Promise<Outcome> };
+  return (seed) => runVolumes(seed);
+}
+
+async function rebuildWith(mutation: Mutation, entry: string): Promise<unknown> {
   let patched = false;
   const rebuilt = await rebuild(entry, (path, source) => {
     if (path !== mutation.file) return source;

@@ -2,12 +2,22 @@
 // cores and for that of whole peers.
 
 import { mutants } from './mutants.ts';
-import { hunt, rate, seedsMax, simulate, simulateWhole, type Verdict } from './mutation-gate.ts';
+import {
+  hunt,
+  type Outcome,
+  rate,
+  seedsMax,
+  simulate,
+  simulateVolumes,
+  simulateWhole,
+  type Verdict,
+} from './mutation-gate.ts';
 import { mutations } from './mutations/all.ts';
 import { runSeed, type SimResult } from './run.ts';
 import { wholeMutants } from './whole/mutants.ts';
 import { wholeMutations } from './whole/mutations/all.ts';
-import { runWhole, type WholeResult } from './whole/run.ts';
+import { runWhole } from './whole/run.ts';
+import { volumeMutations } from './whole/volumes/mutations.ts';
 
 export interface Suspect {
   readonly name: string;
@@ -29,7 +39,7 @@ async function huntCore(run: (seed: number) => SimResult, counts: boolean): Prom
 }
 
 /** Runs of whole peers take too long to count many of them. */
-const huntWhole = async (run: (seed: number) => Promise<WholeResult>): Promise<Found> => ({
+const huntWhole = async (run: (seed: number) => Promise<Outcome>): Promise<Found> => ({
   verdict: await hunt(run, seedsMax),
   failed: undefined,
 });
@@ -56,5 +66,10 @@ export const suspects: readonly Suspect[] = [
     name: `whole: ${name}`,
     source: lying,
     hunt: () => huntWhole((seed) => runWhole(seed, { parts })),
+  })),
+  ...volumeMutations.map((mutation) => ({
+    name: `whole: volumes: ${mutation.name}`,
+    source: mutation.source,
+    hunt: async () => huntWhole(await simulateVolumes(mutation)),
   })),
 ];

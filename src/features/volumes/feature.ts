@@ -36,7 +36,7 @@ export const volumeFeature = {
     const controller = new VolumeController({
       ...facts,
       propose: peer.proposeAsLeader.bind(peer),
-      freeBytesOf: (node) => dispatcher.usage.freeBytesOf(node),
+      spareBytesOf: (node) => dispatcher.usage.spareBytesOf(node),
       nowMs: () => clock.monotonicMs(),
       onError: (error) => log({ error: messageOf(error) }, 'failed to update a volume'),
     });

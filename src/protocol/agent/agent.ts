@@ -94,6 +94,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
   z.strictObject({
     type: z.literal('usage'),
     disk: diskSchema.optional(),
+    /** What copies of volumes may still take (capability `copies`). Negative: the agent refuses them. */
+    spareBytes: z.number().optional(),
     /** Only to peers with `hardware`. */
     gpus: z.array(gpuUsageSchema).max(64).optional(),
     replicas: z.array(measuredReplicaSchema),

@@ -33,16 +33,17 @@ export class FleetUsage implements UsageSource {
   readonly #options: FleetUsageOptions;
   readonly #reports = new Map<
     string,
-    Pick<Report, 'disk' | 'gpus'> & { readonly replicas: ReadonlyMap<string, MeasuredReplica> }
+    Pick<Report, 'disk' | 'spareBytes' | 'gpus'> & { readonly replicas: ReadonlyMap<string, MeasuredReplica> }
   >();
 
   constructor(options: FleetUsageOptions) {
     this.#options = options;
   }
 
-  onReport(node: string, { disk, gpus, replicas }: Report): void {
+  onReport(node: string, { disk, spareBytes, gpus, replicas }: Report): void {
     this.#reports.set(node, {
       disk,
+      spareBytes,
       gpus,
       replicas: new Map(replicas.map((one) => [one.assignmentId, one])),
     });
@@ -52,10 +53,9 @@ export class FleetUsage implements UsageSource {
     this.#reports.delete(node);
   }
 
-  /** On the disk of the agent's directory; undefined if it has not been reported. */
-  freeBytesOf(node: string): number | undefined {
-    const disk = this.#reports.get(node)?.disk;
-    return disk && disk.size - disk.used;
+  /** What copies of volumes may still take; undefined if it has not been reported. */
+  spareBytesOf(node: string): number | undefined {
+    return this.#reports.get(node)?.spareBytes;
   }
 
   now(): Usage {

@@ -38,6 +38,8 @@ export interface Injection {
   readonly target: string;
   /** Called once all faults of the step are injected. */
   readonly onFault?: () => Promise<unknown>;
+  /** Called before the first of them is healed. */
+  readonly beforeHeal?: () => Promise<unknown>;
   readonly heal: Heal;
 }
 

@@ -49,6 +49,7 @@ export class Nemesis {
       // Healing must not be what brings writes back. The check `availability` reports a wait in vain.
       if (isTolerable && holdMs > 1_000)
         await this.untilWritten(this.#bounds.outageMs + inFlightMs).catch(() => {});
+      for (const { beforeHeal } of injections) await beforeHeal?.();
     } catch (error) {
       // A tracer must end before its process can. A failure to heal must not hide the first error.
       for (const { heal } of injections.toReversed())

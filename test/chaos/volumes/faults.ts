@@ -8,9 +8,6 @@ import { copierOf, signal } from './processes.ts';
 
 type Strike = (stage: Stage, node: Daemon) => Promise<Heal> | Heal;
 
-/** The name of a node's disk for volumes. */
-export const volumeDisk = (node: string): { readonly name: string } => ({ name: `${node}/volumes` });
-
 export function isolate({ fleet }: Stage, node: Daemon): Promise<Heal> {
   const others = [...fleet.peers, ...fleet.agents].map(({ host }) => host);
   return fleet.network.drop(linksBetween([node.host], others), 100);
@@ -26,8 +23,8 @@ const killAgent: Strike = async (_, node) => {
   return () => node.start();
 };
 
-const fill: Strike = ({ fleet }, { id }) =>
-  fleet.until('the disk is full', () => fleet.machines.fillDisk(volumeDisk(id)));
+const fill: Strike = ({ fleet }, { host }) =>
+  fleet.until('the disk is full', () => fleet.machines.fillDisk(host));
 
 const on = (end: 'sender' | 'receiver', strike: Strike, need?: Need): Fault => ({
   needs: need === undefined ? ['volumes'] : ['volumes', need],

@@ -35,6 +35,7 @@ export class Ledger {
   /** The node that has the volumes at the start of the current step, and the one that gets their data. */
   route: { readonly sender: Daemon; readonly receiver: Daemon } | undefined;
   readonly #trace: string;
+  #settled: Baseline | undefined;
 
   constructor(fleet: Fleet, history: Entry[], trace: string) {
     this.fleet = fleet;
@@ -53,7 +54,7 @@ export class Ledger {
       env: { TRACE: this.#trace },
       mounts: names.map((volume) => ({ volume })),
     };
-    const volumes = names.map((name) => ({ name, everySeconds: 600, megabytesPerSecond: 10, failover }));
+    const volumes = names.map((name) => ({ name, everySeconds: 600, megabytesPerSecond: 16, failover }));
     const spec = { services: [service], volumes };
     const body = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'chaos' }, spec };
     await this.fleet.insist({ method: 'POST', path: '/api/apply', body });
@@ -67,11 +68,18 @@ export class Ledger {
     return this.fleet.call({ method: 'POST', path: `${path}/${verb}`, body });
   }
 
+  /** The result of the last `settle`, unless a step has taken it. */
+  async takeBaseline(): Promise<Baseline> {
+    const baseline = this.#settled ?? (await this.settle());
+    this.#settled = undefined;
+    return baseline;
+  }
+
   /** Waits until no work is left, the ledger writes on the volumes' node, and a new copy has succeeded. */
   async settle(): Promise<Baseline> {
     const { fleet } = this;
     const size = (): number => statSync(this.#trace).size;
-    return fleet.until('the ledger writes, and has a new copy', async () => {
+    this.#settled = await fleet.until('the ledger writes, and has a new copy', async () => {
       const { node, operation, tasks = [], epoch } = await this.status();
       if (operation !== undefined || tasks.length > 0) throw new Error(JSON.stringify({ operation, tasks }));
       const before = size();
@@ -79,7 +87,9 @@ export class Ledger {
       const [writerNode, pid] = writersIn(this.#trace).at(-1)?.process.split('/') ?? [];
       if (size() === before || writerNode !== node) throw new Error(`it does not write on ${node}`);
       const { id } = await this.post('copy');
-      const { copies: [copy] = [], results } = await this.untilEnded(id);
+      const { copies = [], holders = [], results } = await this.#untilEnded(id);
+      if (holders.length !== 1) throw new Error(`its holders are ${holders.join(', ')}`);
+      const copy = copies.find((one) => one.node === holders[0]);
       const error = results?.find((one) => one.id === id)?.error;
       if (error !== undefined || copy === undefined) throw new Error(error ?? 'it has no copy');
       const copiedRows =
@@ -92,9 +102,10 @@ export class Ledger {
         pid: Number(pid),
       };
     });
+    return this.#settled;
   }
 
-  untilEnded(id: string): Promise<Volume['status']> {
+  #untilEnded(id: string): Promise<Volume['status']> {
     return this.fleet.until(`${id} has ended`, async () => {
       const status = await this.status();
       return hasEnded(status, id) && status;
@@ -106,7 +117,7 @@ export class Ledger {
     return writersIn(this.#trace).at(-1)?.process.startsWith(`${id}/`) === true;
   }
 
-  /** Records what the holder would start with if it crashed now. Does nothing once it may have promoted its copy. */
+  /** Records what the holder would start with if it crashed now. Does nothing once it may have promoted or discarded its copy. */
   async inspectCopy({ holder, epoch, copiedRows }: Baseline): Promise<void> {
     const directory = mkdtempSync(join(dirname(this.#trace), 'copies-'));
     try {
@@ -116,7 +127,8 @@ export class Ledger {
           preserveTimestamps: true,
         }),
       );
-      if ((await this.status()).epoch !== epoch) return;
+      const status = await this.status();
+      if (status.epoch !== epoch || status.holders?.includes(holder.id) !== true) return;
       const found = await contentsOf(directory).catch((error: unknown) => ({
         rows: 0,
         last: '',

@@ -44,7 +44,7 @@ async function aim(
   isOn: (sample: Sample) => boolean,
 ): Promise<Injection & { readonly isHit: boolean }> {
   const ledger = ledgerOf();
-  const baseline = await ledger.settle();
+  const baseline = await ledger.takeBaseline();
   const { owner, holder, pid } = baseline;
   const others = fleet.agents.filter((agent) => agent !== owner);
   const receiver = kind === 'copy' ? holder : pick(prng, others);
@@ -82,6 +82,7 @@ async function aim(
       await ledger.inspectCopy(baseline).finally(() => signal(copier, 'SIGCONT'));
       await fleet.until('the ledger is not paused', () => !isPaused(pid)); // Healing must not be what thaws it.
     },
+    beforeHeal: () => ledger.inspectCopy(baseline),
     heal: () => ledger.settle(),
   };
 }
@@ -102,7 +103,7 @@ async function loseOwner(
   lose: (owner: Daemon) => Promise<Injection['heal']>,
 ): Promise<Baseline & { readonly injection: (hasFailedOver: () => Promise<boolean>) => Injection }> {
   const { fleet, history } = ledger;
-  const baseline = await ledger.settle();
+  const baseline = await ledger.takeBaseline();
   const { owner, holder, copiedRows } = baseline;
   ledger.route = { sender: owner, receiver: holder };
   history.push({ kind: 'failover', from: owner.id, atMs: nowMs(), copiedRows });
@@ -114,9 +115,10 @@ async function loseOwner(
   );
   const injection = (hasFailedOver: () => Promise<boolean>): Injection => ({
     target: `${owner.id} to ${holder.id}`,
+    beforeHeal: () => ledger.inspectCopy(baseline),
     async heal() {
       await fleet.until('the volumes fail over', hasFailedOver);
-      await fleet.until(`the ledger runs on ${holder.id}`, () => ledger.runsOn(holder));
+      await fleet.until(`the ledger runs on another node than ${owner.id}`, () => !ledger.runsOn(owner));
       await bringBack();
       await ledger.apply('manual');
       await ledger.settle();

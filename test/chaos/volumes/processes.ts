@@ -23,7 +23,7 @@ export function copierOf({ program }: Daemon): number | undefined {
   return read(`/proc/${program.pid}/task/${program.pid}/children`)
     .split(' ')
     .map(Number)
-    .find((pid) => pid > 0 && read(`/proc/${pid}/cmdline`).includes('copier'));
+    .find((pid) => pid > 0 && read(`/proc/${pid}/cmdline`).includes('replication/main'));
 }
 
 export function signal(pid: number | undefined, name: NodeJS.Signals): void {

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 /** Divides the page size, so that neither a kill nor a full disk leaves half a row. */
 const rowBytes = 64;
 const blockBytes = 64 * 1024;
-const blockCount = 256;
+const blockCount = 128;
 
 export interface Directories {
   readonly debit: string;

@@ -83,7 +83,7 @@ export function runVolumeControllers(options: {
     onError,
   };
   const controllers = [
-    new VolumeController({ ...common, freeBytesOf: () => undefined }),
+    new VolumeController({ ...common, spareBytesOf: () => undefined }),
     new OperationController(common),
   ];
   runWhileLeading(peer, controllers, (tick) => {

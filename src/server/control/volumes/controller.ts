@@ -9,13 +9,13 @@ import { LeaderLoop } from '../leader-loop.ts';
 import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
 import { chooseAutomatically, isFailoverDue, lastSignOf } from './failover.ts';
 import { groupsIn, unreadyIn } from './groups.ts';
-import { type FreeBytesOf, HolderPass } from './holders.ts';
+import { type SpareBytesOf, HolderPass } from './holders.ts';
 import { copyLimits } from './limits.ts';
 import { recoverySteps } from './recovery.ts';
 
 interface VolumeControllerOptions extends VolumeFacts {
   readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
-  readonly freeBytesOf: FreeBytesOf;
+  readonly spareBytesOf: SpareBytesOf;
   /** Monotonic milliseconds. */
   readonly nowMs: () => number;
   readonly onError: (error: unknown) => void;
@@ -36,10 +36,10 @@ export class VolumeController extends LeaderLoop {
   }
 
   protected override next(term: number): (() => Promise<unknown>) | undefined {
-    const { view, nowMs, propose, freeBytesOf } = this.#options;
+    const { view, nowMs, propose, spareBytesOf } = this.#options;
     if (view.table('volume').size === 0 || nowMs() < this.#dueMs) return undefined;
     this.#dueMs = nowMs() + copyLimits.passMs;
-    const steps = planVolumes(this.#options, freeBytesOf).slice(0, copyLimits.stepsMax);
+    const steps = planVolumes(this.#options, spareBytesOf).slice(0, copyLimits.stepsMax);
     const take = async (step: VolumeStep): Promise<void> => {
       const { result } = await propose(term, { ...step, fence: { term } });
       if (result.kind === 'refused' && result.code !== 'STALE')
@@ -51,9 +51,9 @@ export class VolumeController extends LeaderLoop {
   }
 }
 
-function planVolumes(facts: VolumeFacts, freeBytesOf: FreeBytesOf): readonly VolumeStep[] {
+function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly VolumeStep[] {
   const groups = groupsIn(facts.view);
-  const holders = new HolderPass(groups, facts, freeBytesOf);
+  const holders = new HolderPass(groups, facts, spareBytesOf);
   const steps = unreadyIn(facts.view).flatMap((single) => recoverySteps(single, facts));
   for (const group of groups) {
     const urgent = [...recoverySteps(group, facts), ...failoverSteps(group, facts)];

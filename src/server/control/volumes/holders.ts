@@ -21,19 +21,19 @@ import {
 import { copyLimits } from './limits.ts';
 import { copyIn, directoryIn } from './states.ts';
 
-/** Undefined if the node has not reported it. */
-export type FreeBytesOf = (node: string) => number | undefined;
+/** What copies may still take on a node; negative if it refuses them. Undefined if it has not reported that. */
+export type SpareBytesOf = (node: string) => number | undefined;
 
 /** One pass over all groups. It counts its own choices, so that they spread. */
 export class HolderPass {
   readonly #facts: VolumeFacts;
-  readonly #freeBytesOf: FreeBytesOf;
+  readonly #spareBytesOf: SpareBytesOf;
   /** By node: the groups that it holds, and the size of those whose copy has yet to arrive. */
   readonly #loads = new Map<string, { groups: number; comingBytes: number }>();
 
-  constructor(groups: readonly VolumeGroup[], facts: VolumeFacts, freeBytesOf: FreeBytesOf) {
+  constructor(groups: readonly VolumeGroup[], facts: VolumeFacts, spareBytesOf: SpareBytesOf) {
     this.#facts = facts;
-    this.#freeBytesOf = freeBytesOf;
+    this.#spareBytesOf = spareBytesOf;
     for (const group of groups) for (const node of holdersOf(group)) this.#count(group, node);
   }
 
@@ -80,7 +80,7 @@ export class HolderPass {
       .filter(({ uid }) => group.volumes.some(({ metadata }) => metadata.uid === uid))
       .reduce((sum, { doneBytes = 0 }) => sum + doneBytes, 0);
     const dueBytes = Math.max(0, this.#bytesToSend(group, name) - sentBytes);
-    return (this.#freeBytesOf(name) ?? Infinity) >= dueBytes + copyLimits.reserveBytes;
+    return (this.#spareBytesOf(name) ?? Infinity) >= dueBytes;
   }
 
   /** The nodes that may become holders, the best first. */
@@ -93,8 +93,8 @@ export class HolderPass {
       .filter((node) => node !== owner && canCopy(node) && !holders.includes(node.metadata.name))
       .flatMap(({ metadata: { name }, status }) => {
         const { groups = 0, comingBytes = 0 } = this.#loads.get(name) ?? {};
-        const freeBytes = (this.#freeBytesOf(name) ?? Infinity) - comingBytes;
-        if (freeBytes < this.#bytesToSend(group, name) + copyLimits.reserveBytes) return [];
+        const spareBytes = (this.#spareBytesOf(name) ?? Infinity) - comingBytes;
+        if (spareBytes < this.#bytesToSend(group, name)) return [];
         const merits = [
           canRun(group, name, view),
           status.arch === owner.status.arch,

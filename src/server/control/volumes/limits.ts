@@ -3,8 +3,6 @@
 export const copyLimits = {
   /** A holder that is down for longer gets a successor. A reboot takes less. */
   holderDownMs: 300_000,
-  /** The space that a holder must have left. */
-  reserveBytes: 256 * 1_024 * 1_024,
   /** A copy is too old after this many intervals, but not before `overdueSecondsMin`. */
   overdueIntervals: 5,
   overdueSecondsMin: 120,

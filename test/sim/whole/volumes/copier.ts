@@ -111,10 +111,10 @@ export class SimCopier {
       const directory = disk.directories.get(uid);
       if (directory?.epoch !== epoch || this.isFull) return undefined;
       const { rows, captured } = directory;
-      const number = captured.number + Number(captured.number === 0 || captured.length !== rows.length);
-      directory.captured = { number, length: rows.length };
+      const number = (captured?.generation.number ?? 0) + Number(captured?.rows.length !== rows.length);
       const generation = { epoch, number, time: new Date(wallStartMs + Math.floor(time.now)).toISOString() };
-      capture.set(uid, { name, generation, rows: [...rows] });
+      directory.captured = { name, generation, rows: [...rows] };
+      capture.set(uid, directory.captured);
     }
     return capture;
   }

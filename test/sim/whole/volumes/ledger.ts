@@ -15,8 +15,8 @@ export interface Directory {
   readonly name: string;
   readonly epoch: number;
   readonly rows: number[];
-  /** The last generation that was captured, with its number of rows. */
-  captured: { readonly number: number; readonly length: number };
+  /** The last generation that was made of it. */
+  captured: Copy | undefined;
 }
 
 export interface Copy {

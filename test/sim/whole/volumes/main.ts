@@ -3,7 +3,7 @@
 //   npm run sim:volumes -- --seed 17             one run, with its trace
 
 import { parseArgs } from 'node:util';
-import { faults, phases, runVolumes, type Strike } from './run.ts';
+import { faults, phases, runVolumes, type Strike, strikes } from './run.ts';
 
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
@@ -11,7 +11,12 @@ const { values } = parseArgs({
   options: { seed: { type: 'string' }, seeds: { type: 'string' }, from: { type: 'string' } },
 });
 const first = Number(values.seed ?? values.from ?? 1);
-const count = values.seed === undefined ? Number(values.seeds ?? faults.length * phases.length) : 1;
+const count = values.seed === undefined ? Number(values.seeds ?? strikes.length) : 1;
+if (![first, count].every((one) => Number.isSafeInteger(one) && one >= 1)) {
+  process.stderr.write('usage: npm run sim:volumes -- [--seeds N] [--from SEED] | --seed N\n');
+  process.exit(2);
+}
+let failed = 0;
 const struck: Strike[] = [];
 const commits = { move: 0, failover: 0 };
 for (let seed = first; seed < first + count; seed += 1) {
@@ -21,7 +26,7 @@ for (let seed = first; seed < first + count; seed += 1) {
   commits.failover += result.commits.failover;
   if (result.failure === undefined) continue;
   write(`seed ${seed} (${result.struck?.fault}, ${result.struck?.phase}) failed ${result.failure}`);
-  process.exitCode = 1;
+  failed += 1;
 }
 write(phases.join(' '));
 for (const fault of faults) {
@@ -31,4 +36,6 @@ for (const fault of faults) {
   });
   write(`${hits.join(' ')}  ${fault}`);
 }
-write(`${count} runs; volumes were moved ${commits.move} times, and failed over ${commits.failover} times`);
+write(`volumes were moved ${commits.move} times, and failed over ${commits.failover} times`);
+write(`${count - failed} passed, ${failed} failed`);
+process.exitCode = failed === 0 ? 0 : 1;

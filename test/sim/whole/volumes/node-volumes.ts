@@ -3,6 +3,7 @@
 //
 // N1. A program starts only on directories with the uid and epoch of its claims.
 // N2. The owner makes the directory of a new epoch from its copy. A directory of an older epoch is set aside once no program uses it.
+// N3. After a move, the directory of the former owner becomes its copy.
 
 import type { Prng } from '../../../../src/lib/prng.ts';
 import { compareGenerations } from '../../../../src/model/volumes/generations.ts';
@@ -28,7 +29,7 @@ const directoryOf = (name: string, epoch: number, rows: readonly number[]): Dire
   name,
   epoch,
   rows: [...rows],
-  captured: { number: 0, length: 0 },
+  captured: undefined,
 });
 
 export class NodeVolumes implements AgentVolumes {
@@ -73,7 +74,16 @@ export class NodeVolumes implements AgentVolumes {
   }
 
   onMessage(message: AgentDown): void {
-    if (message.type === 'volumes.orders') this.#orders = message;
+    if (message.type !== 'volumes.orders') return;
+    this.#orders = message;
+    // At once, so that the ledger judges the order by the copies that exist when it is given.
+    const { ledger, guard } = this.#options;
+    for (const { uid, epoch } of message.discard) {
+      const copy = this.disk.copies.get(uid);
+      if (copy === undefined || copy.generation.epoch > epoch) continue;
+      this.disk.copies.delete(uid);
+      guard(() => ledger.replaced(uid, copy, undefined));
+    }
   }
 
   /** N1. */
@@ -122,12 +132,20 @@ export class NodeVolumes implements AgentVolumes {
 
   /** N2. */
   #follow(): void {
-    const { box, ledger, guard } = this.#options;
+    const { box } = this.#options;
     const { directories, copies } = this.disk;
     const { groups, discard } = this.#orders;
     if (box.programs.size > 0 && this.#owned().length === 0) return;
-    for (const { uid, epoch } of [...groups.flatMap(({ volumes }) => volumes), ...discard])
-      if ((directories.get(uid)?.epoch ?? epoch) < epoch) directories.delete(uid);
+    for (const { uid, epoch, origin } of [...groups.flatMap(({ volumes }) => volumes), ...discard]) {
+      const { epoch: own = epoch, rows = [], captured } = directories.get(uid) ?? {};
+      if (own >= epoch) continue;
+      directories.delete(uid);
+      const hasMoved =
+        origin?.kind === 'copy' &&
+        captured?.rows.length === rows.length &&
+        compareGenerations(captured.generation, origin.generation) === 0;
+      if (hasMoved && !copies.has(uid)) copies.set(uid, captured); // N3
+    }
     for (const { name, uid, epoch, origin } of this.#owned()) {
       const copy = copies.get(uid);
       if (directories.has(uid) || origin?.kind !== 'copy' || copy === undefined || this.copier.isFull)
@@ -135,12 +153,6 @@ export class NodeVolumes implements AgentVolumes {
       if (compareGenerations(copy.generation, origin.generation) < 0) continue;
       directories.set(uid, directoryOf(name, epoch, copy.rows));
       copies.delete(uid);
-    }
-    for (const { uid, epoch } of discard) {
-      const copy = copies.get(uid);
-      if (copy === undefined || copy.generation.epoch > epoch) continue;
-      copies.delete(uid);
-      guard(() => ledger.replaced(uid, copy, undefined));
     }
   }
 

@@ -1,0 +1,43 @@
+// Known bugs that the simulation of volumes must find.
+
+import type { Mutation } from '../../mutations/mutation.ts';
+
+export const volumeMutations: readonly Mutation[] = [
+  {
+    name: 'a move does not wait for the end of a replica that was asked to stop',
+    source: 'X3 of src/model/volumes/operations.ts',
+    file: 'src/model/volumes/operations.ts',
+    edits: [{ find: '(one) => isReserving(one) &&', replace: "(one) => one.spec.desired === 'running' &&" }],
+  },
+  {
+    name: 'a move takes its first copy for the last one',
+    source: 'S2 of src/server/control/volumes/operation-steps.ts',
+    file: 'src/server/control/volumes/operation-steps.ts',
+    edits: [{ find: ' && step === running.step', replace: '' }],
+  },
+  {
+    name: 'the copies of an earlier epoch are discarded as soon as the new owner has the data',
+    source: 'D1 of src/server/control/volumes/orders.ts',
+    file: 'src/server/control/volumes/orders.ts',
+    edits: [
+      { find: 'if (holders.includes(node) && isCopied(volume)) return false;', replace: '' },
+      { find: '(isReplaced || !isCopied(volume))', replace: 'copy.epoch < status.epoch' },
+    ],
+  },
+  {
+    name: 'the lease of a node outlasts the time after which its volumes fail over',
+    source: 'A3 of src/server/control/volumes/failover.ts',
+    file: 'agent/limits.ts',
+    edits: [
+      { find: 'leaseMs: 5_500', replace: 'leaseMs: 15_500' },
+      { find: 'leaseKillMs: 7_500', replace: 'leaseKillMs: 17_500' },
+      { find: 'agentLimits.leaseKillMs + 1_000 < limits.nodeDownMs', replace: 'true' },
+    ],
+  },
+  {
+    name: 'a failover takes the oldest copy',
+    source: 'A5 of src/server/control/volumes/failover.ts',
+    file: 'src/server/control/volumes/failover.ts',
+    edits: [{ find: 'newerFirst(a, b) ||', replace: 'newerFirst(b, a) ||' }],
+  },
+];
