@@ -44,10 +44,12 @@ test.each([
   ['y\n', 0, [{ to: 'pi-2', generation: { epoch: 1, number: 9 } }]],
   ['\n', 2, []],
 ])('a failover states the age of the copy and its risk, and asks: %j', async (input, exitCode, sent) => {
-  const api = await clusterWith(outage, ['pi-1']);
+  const api = await clusterWith({ ...outage, groupedWith: ['uploads'] }, ['pi-1']);
   const args = ['volume', 'failover', 'db', '--peers', api.url];
   const outcome = await orion(args, {}, {}, { input, isInputTerminal: true });
-  expect(outcome.stderr).toMatch(/on pi-2, from a copy that is 3 h old[^]*may still write[^]*\[y\/N\]/);
+  expect(outcome.stderr).toMatch(
+    /on pi-2, from a copy that is 3 h old[^]*with it: uploads[^]*may still write[^]*\[y\/N\]/,
+  );
   expect([outcome.exitCode, failoversOf(api)]).toEqual([exitCode, sent]);
 });
 
@@ -106,7 +108,7 @@ test.each([
 
 test('a drain shows the progress and the arrival of each volume of its node, and then stops polling', async () => {
   const operation = { id: 'op', kind: 'move', to: 'pi-2', step: 'preparing', since: hoursAgo(0) } as const;
-  const progress = { activity: 'sending', doneBytes: 600, totalBytes: 1_024 };
+  const progress = { id: 'op', activity: 'sending to pi-2', doneBytes: 600, totalBytes: 1_024 };
   const other = volume('other', { node: 'pi-3', operation });
   const lists = [
     [volume('db', { operation, progress }), other],

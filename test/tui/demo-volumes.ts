@@ -61,7 +61,7 @@ export const demoVolumes = [
     {
       copies: [copy('pi-1', 45)],
       sizeBytes: 4_096 * MiB,
-      progress: { id: 'op-1', activity: 'sending', doneBytes: 1_024 * MiB, totalBytes: 4_096 * MiB },
+      progress: { id: 'op-1', activity: 'sending to pi-4', doneBytes: 1_024 * MiB, totalBytes: 4_096 * MiB },
     },
   ),
   volume(

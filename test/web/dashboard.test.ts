@@ -34,6 +34,7 @@ const views: readonly (readonly [string, string | RegExp])[] = [
   ['/cluster/peer-2/yaml', 'voter: true'],
   ['/runs', 'No runs yet'],
   ['/volumes', 'No volumes'],
+  ['/backuptargets', 'No backup targets'],
   ['/plugins', 'No plugins'],
   ['/audit', 'updated service/web'],
   ['/tokens', 'admin'],

@@ -20,7 +20,17 @@ const longTitles: Readonly<Record<string, string>> = {
   'MEM USED': 'Memory used',
 };
 const badgeColumns = new Set(['STATE', 'ROLE', 'RESULT', 'TYPE']);
-const proseColumns = new Set(['WHY', 'REASON', 'MESSAGE', 'LABELS', 'DRAIN', 'USED BY', 'HOSTS', 'REQUEST']);
+const proseColumns = new Set([
+  'WHY',
+  'REASON',
+  'MESSAGE',
+  'NOTE',
+  'LABELS',
+  'DRAIN',
+  'USED BY',
+  'HOSTS',
+  'REQUEST',
+]);
 
 const titleOf = (title: string): string =>
   longTitles[title] ??

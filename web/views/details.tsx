@@ -32,7 +32,7 @@ function localized(fields: readonly Line[]): readonly Line[] {
   let name = '';
   return fields.map((line) => {
     name = line[0]?.text.trim() || name;
-    return /tick|^(Started|Created|Changed|Seen|Ready|Deadline|Expires|Valid|Next order|Unused since)$/i.test(
+    return /tick|^(Started|Created|Changed|Seen|Ready|Deadline|Expires|Valid|Next order|Unused since|Copies|Last backup|Last test)$/i.test(
       name,
     )
       ? line.map(({ text, tone }) => ({ text: withLocalTimes(text), tone }))

@@ -87,8 +87,8 @@ async function prepare(volumes: readonly LocalCopy[], options: CaptureOptions): 
   return sources;
 }
 
-const measure = (
-  { data, exclude = [] }: LocalCopy,
+export const measure = (
+  { data, exclude = [] }: Omit<LocalCopy, 'to'>,
   work: Work,
 ): Promise<Record<'entries' | 'sizeBytes' | 'usedBytes', number>> =>
   Tree.with(data, async (tree) => {

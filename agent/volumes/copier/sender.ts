@@ -13,6 +13,7 @@ import { capture, type Captured } from './capture.ts';
 import { type Holder, HolderLink } from './holder-link.ts';
 import { type Ledger, readLedger, updateLedger } from './ledger.ts';
 import { copierLimits } from './limits.ts';
+import { measure } from './local-copy.ts';
 import { compareStamps } from './scan.ts';
 import { Tree } from './tree.ts';
 import { type CopyOptions, Work } from './work.ts';
@@ -138,6 +139,12 @@ export class Sender {
       const destinations = links.flatMap((link) => link.destinationOf(uid) ?? []);
       return { data, exclude, key, index, destinations };
     });
+    // Only a first copy is known to read everything.
+    if (sources.some(({ destinations }) => destinations.some(({ base }) => base === undefined))) {
+      let totalBytes = 0;
+      for (const source of sources) totalBytes += (await measure(source, work)).sizeBytes;
+      work.totalBytes = totalBytes;
+    }
     const { captured, indexes } = await capture(sources, { pausing: push, scratch, work });
 
     const commit: { digest: string; generation: Generation }[] = [];

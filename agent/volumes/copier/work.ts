@@ -66,8 +66,9 @@ export class Work {
     await setImmediate();
     this.#options.signal?.throwIfAborted();
     if (this.#deadline !== undefined && performance.now() > this.#deadline.atMs) throw this.#deadline.error;
-    // A file that changes is read more than once.
-    this.#options.onProgress?.(Math.min(this.#readBytes, this.totalBytes ?? Infinity), this.totalBytes);
+    // A file that changes is read more than once. The amount must keep growing then, because an operation without progress fails.
+    const isKnown = this.#readBytes <= (this.totalBytes ?? 0);
+    this.#options.onProgress?.(this.#readBytes, isKnown ? this.totalBytes : undefined);
     this.#sliceEndMs = performance.now() + copierLimits.sliceMs;
   }
 

@@ -264,9 +264,13 @@ export class OrderFollower implements VolumeHost {
       },
       isWanted,
     );
+    const isMeasured = ({ uid, epoch }: VolumeEpoch): boolean =>
+      this.#copier.state?.directories.some(
+        (one) => one.uid === uid && one.epoch === epoch && one.sizeBytes !== undefined,
+      ) === true;
     this.#sizes.want(
       owned.flatMap(({ volumes, holders }) =>
-        volumes.filter(({ isCopied }) => !isCopied || holders.length === 0),
+        volumes.filter((one) => !one.isCopied || holders.length === 0 || !isMeasured(one)),
       ),
     );
     return isWanted;

@@ -1,4 +1,4 @@
-// Measures the volumes that the copier does not, because they have no copies. One at a time, and rarely.
+// Measures the volumes that the copier does not, because they have no copy yet, or get none. One at a time, and rarely.
 
 import { execFile } from 'node:child_process';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';

@@ -219,7 +219,7 @@ export class Owning {
           pauseMs: order.pauseSeconds * 1_000,
           bytesPerSecond: isFinal ? Infinity : order.megabytesPerSecond * 1_000_000,
           signal: work.signal,
-          onProgress: (doneBytes) => work.onProgress({ activity, doneBytes }),
+          onProgress: (doneBytes, totalBytes) => work.onProgress({ activity, doneBytes, totalBytes }),
         });
         record(problemsOf(pushed), pushed);
         return pushed;

@@ -27,7 +27,8 @@ export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask
     obstacleOnNode(overlay, task.node) ??
     obstacleInVolumes(volumes, kind) ??
     (kind === 'copy' ? obstacleToCopy(volume, holdersOf(group)) : obstacleToBackup(volume));
-  if (obstacle !== undefined) return refused('CONFLICT', `No ${kind} of "${name}" can start: ${obstacle}.`);
+  if (obstacle !== undefined)
+    return refused('CONFLICT', `The ${kind} of the volume "${name}" cannot start: ${obstacle}.`);
   for (const one of volumes)
     overlay.put('volume', { ...one, status: { ...one.status, tasks: [...(one.status.tasks ?? []), task] } });
   return { kind: 'done' };

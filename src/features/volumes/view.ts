@@ -14,10 +14,10 @@ import type { World } from '../../views/model/world.ts';
 import { ageOf, bytesOf } from '../../views/text.ts';
 
 const methods: Readonly<Record<CopyMethod, string>> = {
-  snapshot: 'with a btrfs snapshot',
-  reflink: 'with reflinks',
-  quiet: 'while no file changed',
-  pause: 'by reading the changed files',
+  snapshot: 'btrfs snapshot',
+  reflink: 'reflinks',
+  quiet: 'no file changed during the copy',
+  pause: 'to read the changed files',
 };
 
 const operationStates = { move: 'moving', restore: 'restoring', import: 'importing' } as const;
@@ -61,12 +61,14 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
   );
   const never = spec.backup === undefined ? '' : 'never';
   return [
+    { title: 'State', value: stateOf(volume), tone: toneOf(volume) },
     { title: 'Activity', value: activityText(volume) },
     { title: 'Warnings', value: warnings.join('\n'), tone: 'warn' },
     { title: 'Failed', value: failures.join('\n'), tone: 'warn' },
     { title: 'Node', value: node ?? 'none yet: it gets that of the first replica that mounts it' },
     { title: 'Size', value: sizeOf(volume) },
     { title: 'Used by', value: status.usedBy.join(', ') || 'nothing' },
+    { title: 'Group', value: status.groupedWith ? `with ${status.groupedWith.join(', ')}` : '' },
     ...copyFacts(volume, nowMs),
     { title: 'Failover', value: failoverText(volume) },
     { title: 'Backup to', value: spec.backup?.to ?? 'nowhere' },
@@ -95,7 +97,7 @@ function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {
     {
       title: 'Last pause',
       value: pause
-        ? `${duration(pause.milliseconds)}, to copy ${methods[pause.method]} ${ageOf(pause.time, nowMs)} ago`
+        ? `${duration(pause.milliseconds)}, ${ageOf(pause.time, nowMs)} ago (${methods[pause.method]})`
         : '',
     },
   ];

@@ -125,8 +125,8 @@ export function unbindHint(service: Service): string {
   const { name } = metadata;
   const volume = status.volumes?.[0]?.name;
   if (volume !== undefined) {
-    const then = activeBindings(service).length > 0 ? `, and run \`orion unbind ${name}\`` : '';
-    return `it follows the volume ${volume}, which \`orion volume move\` or \`orion volume failover\` takes to another node; to start without its data, mount a volume with another name${then}`;
+    const first = activeBindings(service).length > 0 ? ', unless a directory of the node binds it too' : '';
+    return `\`orion volume move\` or \`orion volume failover\` takes it to another node with the volume ${volume}${first}`;
   }
   return spec.app === undefined
     ? `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`

@@ -187,6 +187,7 @@ export const liveStatusShape = {
   bytesPerDay: z.number().min(0).optional().describe('What its copies write to each holder.'),
   pause: pauseSchema.optional().describe('The last changed copy.'),
   progress: progressSchema.optional().describe('The work in progress.'),
+  groupedWith: z.array(z.string()).optional().describe('The other volumes of its group.'),
   outage: z.string().optional().describe('Why its services cannot use it now. A failover needs one.'),
   warnings: z.array(z.string()).optional().describe('What puts its data at risk now.'),
 };

@@ -35,15 +35,16 @@ export function progressText({ activity, doneBytes, totalBytes = 0 }: Progress, 
   return `${activity}, ${bytesOf(share * totalBytes)} of ${bytesOf(totalBytes)} (${Math.floor(share * 100)} %)`;
 }
 
-/** The operation or tasks in progress, or else a regular copy. Empty for an idle volume. `steps`: as for `progressText`. */
+/** The operation, task or regular copy in progress. Empty for an idle volume. `steps`: as for `progressText`. */
 export function activityText({ status }: Volume, steps?: number): string {
   const { operation, tasks = [], progress } = status;
   const detail = progress && progressText(progress, steps);
-  if (operation !== undefined) {
-    const step = operation.step === 'preparing' ? detail : undefined;
-    return `${operationVerbs[operation.kind]} ${operation.to}: ${step ?? stepTexts[operation.step]}`;
-  }
-  return [tasks.map(({ kind }) => taskVerbs[kind]).join(', '), detail].filter(Boolean).join(': ');
+  if (operation === undefined) return detail ?? tasks.map(({ kind }) => taskVerbs[kind]).join(', ');
+  const { id, kind, to, step } = operation;
+  // A regular copy may have to end first.
+  const own =
+    step === 'preparing' && progress?.id === id ? detail?.replace(`sending to ${to}`, 'sending') : undefined;
+  return `${operationVerbs[kind]} ${to}: ${own ?? stepTexts[step]}`;
 }
 
 /** Whether its services would wait for a user after the loss. */
@@ -79,7 +80,7 @@ export function failoverCopy(
 
 /** The sentences that a user confirms. */
 export function failoverWarning(
-  { metadata, status: { node, usedBy } }: Volume,
+  { metadata, status: { node, groupedWith } }: Volume,
   copy: Copy,
   { nodeOf, nowMs }: { readonly nodeOf: (name: string) => Node | undefined; readonly nowMs: number },
 ): readonly string[] {
@@ -87,11 +88,10 @@ export function failoverWarning(
   return [
     `volume/${metadata.name} continues on ${copy.node}, from a copy that is ${secondsText(secondsSince(copy.time, nowMs))} old.`,
     `Writes after ${copy.time} are lost.`,
-    ...(usedBy.length === 0 ? [] : [`Other volumes of ${usedBy.join(', ')} fail over with it.`]),
+    ...(groupedWith === undefined ? [] : [`These volumes fail over with it: ${groupedWith.join(', ')}.`]),
     ...(isAway
       ? [
-          `If ${node} is only cut off, or boots without a leader, it may still write to its own directory.`,
-          'When it is connected again, it sets that directory aside.',
+          `If ${node} is only cut off, or boots without a leader, it may still write to its own directory, which it sets aside when it is connected again.`,
         ]
       : []),
   ];

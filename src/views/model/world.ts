@@ -176,10 +176,20 @@ export const replicaName = ({ spec }: Assignment): string => `${spec.service}/${
 function withLiveStatus(volume: Volume, source: Volume | undefined): Volume {
   if (source?.metadata.uid !== volume.metadata.uid || source.status.epoch !== volume.status.epoch)
     return volume;
-  const { copies, sizeBytes, bytesPerDay, pause, progress, outage, warnings } = source.status;
+  const { copies, sizeBytes, bytesPerDay, pause, progress, groupedWith, outage, warnings } = source.status;
   return {
     ...volume,
-    status: { ...volume.status, copies, sizeBytes, bytesPerDay, pause, progress, outage, warnings },
+    status: {
+      ...volume.status,
+      copies,
+      sizeBytes,
+      bytesPerDay,
+      pause,
+      progress,
+      groupedWith,
+      outage,
+      warnings,
+    },
   };
 }
 

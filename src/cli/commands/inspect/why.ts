@@ -140,7 +140,11 @@ function nameIn(text: string): string {
   if (!text.includes('/')) return text;
   const { kind, name = '' } = parseTarget(text, undefined);
   if (kind.name === 'Service' || kind.name === 'Assignment') return name;
-  throw new OrionError('USAGE', `orion why explains services, assignments and jobs, not a ${kind.singular}`);
+  const hint = kind.name === 'Volume' ? `: see orion describe ${text}` : '';
+  throw new OrionError(
+    'USAGE',
+    `orion why explains services, assignments and jobs, not a ${kind.singular}${hint}`,
+  );
 }
 
 function renderWhy(why: Why, style: TableStyle, nowMs: number): string {

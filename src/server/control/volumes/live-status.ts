@@ -30,7 +30,9 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
   const { uid: _uid, ...progress } = running.find(({ id }) => id !== undefined) ??
     running[0] ?? { uid: '', activity: '' };
   const copies = copiesOf(volume, facts);
-  const outage = outageOf(volume, groupIn(facts.view, volume), facts);
+  const group = groupIn(facts.view, volume);
+  const outage = outageOf(volume, group, facts);
+  const groupedWith = group.volumes.map((one) => one.metadata.name).filter((name) => name !== metadata.name);
   const { sizeBytes, bytesPerDay, pause } = directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
   const warnings = [
     ...warningsOf(volume, copies, facts),
@@ -49,6 +51,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
       ...(bytesPerDay !== undefined && { bytesPerDay }),
       ...(pause !== undefined && { pause }),
       ...(running.length > 0 && { progress }),
+      ...(groupedWith.length > 0 && { groupedWith }),
       ...(outage !== undefined && { outage }),
       ...(warnings.length > 0 && { warnings }),
     },

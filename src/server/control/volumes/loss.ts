@@ -51,7 +51,7 @@ function stranded(
   const [best] = candidatesOf(group, facts);
   if (best !== undefined) {
     const why = typeof spec.failover === 'object' ? ` (${reason})` : '';
-    const text = `waits for \`orion volume failover ${name}\`${why}, to ${copyText(best, facts)}; later writes are lost${waiting}`;
+    const text = `needs \`orion volume failover ${name}\`${why} to continue from ${copyText(best, facts)}; later writes are lost${waiting}`;
     return { name, outcome: 'waits', text };
   }
   const lost =
