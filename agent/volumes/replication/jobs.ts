@@ -22,7 +22,10 @@ export const jobs = {
     { from, to }: { readonly from: string; readonly to: string },
     { signal, onProgress }: JobContext,
   ) =>
-    copyTree(from, to, { signal, onProgress: (doneBytes) => onProgress({ activity: 'copying', doneBytes }) }),
+    copyTree(from, to, {
+      signal,
+      onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
+    }),
 } satisfies Record<string, (input: never, context: JobContext) => Promise<unknown>>;
 
 export type JobName = keyof typeof jobs;

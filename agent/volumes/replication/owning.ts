@@ -142,7 +142,8 @@ export class Owning {
       writers: this.#options.writersOf(volumes.map(({ name }) => name)),
       pauseMs: (order ?? policyOf({})).pauseSeconds * 1_000,
       signal: work.signal,
-      onProgress: (doneBytes) => work.onProgress({ activity: 'copying on its node', doneBytes }),
+      onProgress: (doneBytes, totalBytes) =>
+        work.onProgress({ activity: 'copying on its node', doneBytes, totalBytes }),
     });
     return { time };
   }
