@@ -6,6 +6,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, test, vi } from 'vitest';
 import { parseCredentials, withRestCredentials } from '../../agent/volumes/backups/credentials.ts';
+import { failureIn } from '../../agent/volumes/backups/failures.ts';
 import {
   applyRetention,
   listSnapshots,
@@ -135,7 +136,7 @@ describe.for([
     expect(fs.readlinkSync(join(restored, 'link'))).toBe('/nowhere');
     expect(fs.statSync(restored).mode & 0o777).toBe(0o750);
 
-    await expect(listSnapshots(bench.resticWith('another'), work.signal)).rejects.toThrow(
+    await expect(listSnapshots(bench.resticWith('wrong'), work.signal)).rejects.toThrow(
       /the secret "key" is not the password of/,
     );
   });
@@ -169,4 +170,14 @@ test('credentials set only the variables of backends, and errors never quote the
   );
   for (const line of ['RESTIC_PASSWORD_COMMAND=hidden', 'hidden'])
     expect(() => parseCredentials('nas', `\n${line}`)).toThrow(/^line 2 of the secret "nas"(?!.*hidden)/);
+});
+
+test('errors are reduced to their distinct messages, without secrets', () => {
+  const retry = (seconds: number): string =>
+    `Stat(<config/>) returned error, retrying after ${seconds}s: Stat: The specified bucket does not exist`;
+  const fatal = JSON.stringify({ message_type: 'exit_error', message: 'Fatal: the key "a<b" is bad\nvery' });
+  expect(failureIn([retry(1), retry(2), fatal].join('\n'), ['a<b'])).toEqual({
+    cause: 'missing',
+    detail: 'Stat: The specified bucket does not exist; the key "***" is bad; very',
+  });
 });

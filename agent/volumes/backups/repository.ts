@@ -50,7 +50,7 @@ export async function listSnapshots(
   restic: Restic,
   signal: AbortSignal,
 ): Promise<readonly Snapshot[] | undefined> {
-  const deadline = deadlineOf(signal, listMs, 'the target is unreachable or did not respond in time');
+  const deadline = deadlineOf(signal, listMs, 'the repository could not be opened in time');
   try {
     const listed = listSchema.parse(await jsonOf(restic, ['snapshots', '--host', host], deadline.signal));
     return (listed ?? [])

@@ -12,6 +12,7 @@ import { openSecret } from '../../../src/platform/pki/secrets.ts';
 import { isErrno } from '../../files.ts';
 import { lineOf } from '../../secrets/opened.ts';
 import { parseCredentials, withRestCredentials } from './credentials.ts';
+import { type Failure, failureIn } from './failures.ts';
 import type { ResticReport, ResticRequest } from './restic.ts';
 
 const graceMs = 10_000;
@@ -19,7 +20,7 @@ const reportMs = 1_000;
 const errorCharsMax = 16_384;
 
 const report = (message: ResticReport, then = (): void => {}): void => void process.send?.(message, then);
-const fail = (failure: string): void => report({ kind: 'failed', failure }, () => process.exit(1));
+const fail = (message: string): void => report({ kind: 'failed', message }, () => process.exit(1));
 
 process.once('message', (request: ResticRequest) => {
   try {
@@ -55,9 +56,9 @@ function run({ keyFile, repository: { location, password, credentials }, args }:
   restic.stderr.setEncoding('utf8').on('data', (text: string) => {
     errors = `${errors}${text}`.slice(-errorCharsMax);
   });
-  const masked = (): string => hidden.reduce((text, value) => text.replaceAll(value, '***'), errors);
+  const failure = (): Failure => failureIn(errors, hidden);
   setInterval(
-    () => report({ kind: 'running', errors: masked(), writtenBytes: writtenBy(restic.pid) }),
+    () => report({ kind: 'running', failure: failure(), writtenBytes: writtenBy(restic.pid) }),
     reportMs,
   );
   restic.once('error', (error) =>
@@ -67,7 +68,7 @@ function run({ keyFile, repository: { location, password, credentials }, args }:
         : `restic cannot be started: ${messageOf(error)}`,
     ),
   );
-  restic.once('close', (code) => report({ kind: 'ended', code, errors: masked() }, () => process.exit()));
+  restic.once('close', (code) => report({ kind: 'ended', code, failure: failure() }, () => process.exit()));
   process.once('disconnect', () => {
     restic.kill('SIGINT');
     setTimeout(() => process.kill(0, 'SIGKILL'), graceMs); // Its process group, with ssh or rclone.

@@ -4,11 +4,12 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { present } from '../../../src/lib/assert.ts';
+import { present, unreachable } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../../src/platform/pki/credentials.ts';
 import type { Repository } from '../../../src/protocol/agent/backup-orders.ts';
+import type { Failure } from './failures.ts';
 
 export interface ResticRequest {
   /** The file with the agent's key. */
@@ -18,9 +19,9 @@ export interface ResticRequest {
 }
 
 export type ResticReport =
-  | { readonly kind: 'running'; readonly errors: string; readonly writtenBytes: number | undefined }
-  | { readonly kind: 'ended'; readonly errors: string; readonly code: number | null }
-  | { readonly kind: 'failed'; readonly failure: string };
+  | { readonly kind: 'running'; readonly failure: Failure; readonly writtenBytes: number | undefined }
+  | { readonly kind: 'ended'; readonly failure: Failure; readonly code: number | null }
+  | { readonly kind: 'failed'; readonly message: string };
 
 export interface ResticCall {
   readonly signal: AbortSignal;
@@ -39,7 +40,6 @@ export class MissingRepository extends Error {}
 const fixedDirectory = '/proc/self/cwd';
 
 const inherited = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
-const detailCharsMax = 1_000;
 
 /** `directory`: the agent's. */
 export const resticFor =
@@ -59,15 +59,18 @@ export const resticFor =
       stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
       detached: true,
     });
+    const stop = (): void => void (helper.connected && helper.disconnect());
     const reports: { last?: ResticReport } = {};
     helper.on('message', (report: ResticReport) => {
       if (reports.last === undefined || reports.last.kind === 'running') reports.last = report;
-      if (report.kind === 'running' && report.writtenBytes !== undefined) onWritten?.(report.writtenBytes);
+      if (report.kind !== 'running') return;
+      if (report.writtenBytes !== undefined) onWritten?.(report.writtenBytes);
+      // Current versions retry a missing bucket for 15 minutes, except in `init`, which creates it.
+      if (report.failure.cause === 'missing' && args[0] !== 'init') stop();
     });
     helper.once('exit', () => killGroup(helper.pid));
     const lines = createInterface(present(helper.stdout ?? undefined, 'its output is a pipe'));
     lines.on('line', (line) => onLine?.(line));
-    const stop = (): void => void (helper.connected && helper.disconnect());
     signal.addEventListener('abort', stop);
     const request: ResticRequest = { keyFile: join(directory, fileNameOfCredentials), repository, args };
     helper.send(request, () => {}); // Its exit reports the failure.
@@ -77,11 +80,12 @@ export const resticFor =
       signal.removeEventListener('abort', stop);
     }
     const { last } = reports;
-    if (last?.kind === 'failed') throw new Error(last.failure);
+    if (last?.kind === 'failed') throw new Error(last.message);
     if (last?.kind === 'ended' && last.code === 0) return;
-    if (last?.kind === 'ended') throw explain(repository, args[0] ?? '', last.errors);
-    const reason = signal.aborted ? messageOf(signal.reason) : 'restic was killed';
-    throw new Error([reason, detailOf(last?.errors ?? '')].filter((part) => part !== '').join(': '));
+    const summary = signal.aborted
+      ? messageOf(signal.reason)
+      : `restic ${args[0]} failed for ${repository.location}`;
+    throw explain(repository, summary, last?.failure ?? { cause: undefined, detail: '' });
   };
 
 /** A helper that was killed must not leave restic behind. */
@@ -93,39 +97,23 @@ function killGroup(pid: number | undefined): void {
   }
 }
 
-/** Only restic 0.17 and later have exit codes for these cases. */
-function explain({ location, password }: Repository, command: string, errors: string): Error {
-  const detail = detailOf(errors);
-  if (errors.includes('wrong password'))
-    return new Error(
-      `the secret "${password.name}" is not the password of ${location}: set it to the one with which that repository was created`,
-    );
-  if (/dial tcp|no such host|connection refused|unable to start the sftp session/i.test(errors))
-    return new Error(`${location} is unreachable: ${detail}`);
-  if (
-    /unable to open config file.*(does not exist|no such file|not found)|repository does not exist/i.test(
-      errors,
-    )
-  )
-    return new MissingRepository(`there is no repository at ${location}`);
-  if (errors.includes('already locked'))
-    return new Error(
-      `another restic has locked ${location}; the lock of one that was killed expires after 30 minutes: ${detail}`,
-    );
-  return new Error(`restic ${command} failed for ${location}: ${detail || 'it was killed'}`);
-}
-
-/** The last distinct lines, without the JSON that current versions put around them. */
-function detailOf(errors: string): string {
-  const lines = errors
-    .split('\n')
-    .map(
-      (line) =>
-        /^\{.*"message":"(.*?)"[},]/
-          .exec(line)?.[1]
-          ?.replaceAll(/\\+n|\\/g, (escape) => (escape.endsWith('n') ? ' ' : '')) ?? line,
-    )
-    .map((line) => line.replace(/^Fatal: /, '').trim())
-    .filter((line) => line !== '');
-  return [...new Set(lines)].slice(-3).join('; ').slice(0, detailCharsMax);
+function explain({ location, password }: Repository, summary: string, { cause, detail }: Failure): Error {
+  switch (cause) {
+    case 'password':
+      return new Error(
+        `the secret "${password.name}" is not the password of ${location}: set it to the one with which that repository was created`,
+      );
+    case 'unreachable':
+      return new Error(`${location} is unreachable: ${detail}`);
+    case 'missing':
+      return new MissingRepository(`there is no repository at ${location}`);
+    case 'locked':
+      return new Error(
+        `another restic has locked ${location}; the lock of one that was killed expires after 30 minutes: ${detail}`,
+      );
+    case undefined:
+      return new Error(detail === '' ? summary : `${summary}: ${detail}`);
+    default:
+      return unreachable(cause);
+  }
 }

@@ -1,0 +1,46 @@
+// Reads restic's error output. Only restic 0.17 and later have exit codes for the causes of a failure.
+
+export type Cause = 'password' | 'unreachable' | 'missing' | 'locked';
+
+export interface Failure {
+  readonly cause: Cause | undefined;
+  /** Its last distinct lines, without secrets. */
+  readonly detail: string;
+}
+
+const detailCharsMax = 1_000;
+
+const causes: readonly (readonly [Cause, RegExp])[] = [
+  ['password', /wrong password/],
+  ['unreachable', /dial tcp|no such host|connection refused|unable to start the sftp session/i],
+  ['missing', /unable to open config file.*(does not exist|no such file|not found)/i],
+  ['missing', /repository does not exist|Stat\(<config\/>\).*bucket does not exist/],
+  ['locked', /already locked/],
+];
+
+export function failureIn(output: string, secrets: readonly string[]): Failure {
+  const masked = (text: string): string => secrets.reduce((rest, one) => rest.replaceAll(one, '***'), text);
+  const lines = output
+    .split('\n')
+    .flatMap((line) => (messageIn(line) ?? line).split('\n'))
+    .map((line) => masked(line.replace(/^Fatal: |^.* returned error, retrying after \S+ /, '')).trim())
+    .filter((line) => line !== '');
+  const hint = lines.indexOf('Is there a repository at the following location?');
+  return {
+    cause: causes.find(([, pattern]) => pattern.test(output))?.[0],
+    detail: [...new Set(hint === -1 ? lines : lines.slice(0, hint))]
+      .slice(-3)
+      .join('; ')
+      .slice(0, detailCharsMax),
+  };
+}
+
+/** Current versions write their errors as JSON. */
+function messageIn(line: string): string | undefined {
+  try {
+    const { message, error } = JSON.parse(line) as { message?: string; error?: { message?: string } };
+    return message ?? error?.message;
+  } catch {
+    return undefined;
+  }
+}

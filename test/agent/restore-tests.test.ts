@@ -1,0 +1,87 @@
+// What a restore test starts, and how it decides.
+
+import { expect, test } from 'vitest';
+import { forIsolation, type Isolated } from '../../agent/runtimes/isolated.ts';
+import { checkService } from '../../agent/volumes/backups/test-check.ts';
+import type { Workload } from '../../src/model/objects.ts';
+import type { Health } from '../../src/model/services/health.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { spec } from '../state/lab.ts';
+
+const assignedOf = (workload: Partial<Workload>, health?: Health): Assigned => ({
+  assignmentId: 'db-0-a',
+  service: 'db',
+  index: 0,
+  revision: 1,
+  desired: 'running',
+  workload: { ...spec({ runtime: 'container', image: 'db:1', ports: [] }), ...workload },
+  ...(health && { health }),
+});
+
+test('an isolated container keeps its volumes, and nothing that leads to its node or its app', () => {
+  const volumes = [{ volume: 'db', target: '/data' }];
+  const { workload } = forIsolation(
+    assignedOf({
+      app: 'shop',
+      volumes,
+      mounts: [{ source: '/srv', target: '/srv' }],
+      devices: [{ source: '/dev/sda' }],
+      container: { user: '7', privileged: true, network: 'host', pid: 'host', labels: { a: 'b' } },
+    }),
+  );
+  expect([workload.app, workload.mounts, workload.devices]).toEqual([undefined, undefined, undefined]);
+  expect([workload.volumes, workload.container]).toEqual([volumes, { user: '7', network: 'none' }]);
+});
+
+const ready = { ready: { command: ['health'] } };
+
+/** Each run takes the next of `outcomes`. */
+test.each<[string, { health?: Health; command?: string[]; hasExited?: true }, boolean[], string[], unknown]>([
+  ['repeats the health check', { health: ready }, [false, true], ['health', 'health'], undefined],
+  [
+    'needs only its command',
+    { health: ready, command: ['sql'] },
+    [false, true],
+    ['health', 'sql'],
+    undefined,
+  ],
+  [
+    'fails when its command fails in a healthy service',
+    { health: ready, command: ['sql'] },
+    [true, false],
+    ['health', 'sql'],
+    'the command sql failed on the restored data:\noutput',
+  ],
+  [
+    'fails when the time to start has passed',
+    { health: { startSeconds: 0 }, command: ['sql'] },
+    [false],
+    ['sql'],
+    expect.stringContaining('the command sql failed'),
+  ],
+  [
+    'fails when the service has exited',
+    { command: ['sql'], hasExited: true },
+    [true],
+    ['sql'],
+    expect.stringContaining('the service db failed'),
+  ],
+])('a restore test %s', async (_name, { health, command, hasExited }, outcomes, expectedRuns, problem) => {
+  const runs: string[] = [];
+  const failure = { words: 'failed', hasSucceeded: false, output: 'output' };
+  const isolated: Isolated = {
+    pid: 0,
+    check: undefined,
+    run: (argv, onEnd) => {
+      onEnd({ ...failure, hasSucceeded: outcomes[runs.length] === true });
+      runs.push(...argv);
+      return () => {};
+    },
+    endOf: () => Promise.resolve(hasExited && failure),
+    stop: () => Promise.resolve(),
+  };
+  const { signal } = new AbortController();
+  const options = { assigned: assignedOf({}, health), directory: '', ports: {}, signal };
+  expect(await checkService(isolated, options, command)).toEqual(problem);
+  expect(runs).toEqual(expectedRuns);
+});
