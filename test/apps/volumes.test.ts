@@ -5,7 +5,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Assignment, Volume } from '../../src/model/objects.ts';
-import { AppLab, canRunApps, image } from './app-lab.ts';
+import { AppLab, canRunApps, image, isDocker } from './app-lab.ts';
 
 /** Declares /state as a VOLUME, with files of many kinds. /link leads there. */
 const richImage = 'localhost/rich:1';
@@ -144,6 +144,23 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
       () => fs.readdirSync(join('/run/orion-mounts', agentId)).length === 0,
     );
     fs.rmdirSync(join('/run/orion-mounts', agentId));
+  });
+
+  test('a volume of the engine is imported once no container writes to it, and keeps its owners', async () => {
+    const { engine } = lab.node;
+    const importing = (volume: string): ReturnType<AppLab['orion']> =>
+      lab.orion('volume', 'import', 'moved', '--from', `pi-1:docker:${volume}`);
+    const mount = ['--network', 'none', '--volume', 'shop_db:/state'];
+    engine.cli('run', '--detach', '--name', 'compose', ...mount, richImage, 'busybox', 'sleep', '3600');
+    engine.cli('exec', 'compose', 'sh', '-c', 'echo rows > /state/private/file');
+    expect((await importing('db')).stderr).toContain('has no volume db');
+    expect((await importing('shop_db')).stderr).toContain('the running container compose can write to it');
+    engine.cli('rm', '--force', ...(isDocker ? [] : ['--time', '0']), 'compose');
+    expect(await importing('shop_db')).toMatchObject({ exitCode: 0 });
+
+    await deploy('moved', { mounts: [{ volume: 'moved', target: '/state' }] });
+    expect((await lab.exec('moved', 'cat /state/private/file')).stdout).toBe('rows\n');
+    expect(listing('moved')).toContain('./private/file f 999:998 640');
   });
 
   test('a target that is a file in the image is reported, and leaves no volume behind', async () => {

@@ -63,7 +63,7 @@ function directory(name: string): string {
 }
 
 test('a bad migration is undone with the data that its rollout has kept', async () => {
-  await rig.apply('db', [version('db', 1)]);
+  await rig.apply('db', [version('db', 1)], { volumes: [{ name: 'db', copies: 0 }] });
   await succeeds('rollout', 'status', 'db');
   await rig.addNote('db', 'precious');
   await rig.apply('db', [version('db', 2)]);
@@ -72,9 +72,9 @@ test('a bad migration is undone with the data that its rollout has kept', async 
 
   await succeeds('rollout', 'undo', 'db');
   await succeeds('rollout', 'status', 'db');
-  const { id } = await untilKept('db', 'rollout');
+  const { id, time } = await untilKept('db', 'rollout');
   expect(await succeeds('volume', 'history', 'db')).toMatch(new RegExp(`${id} .* kept before a rollout`));
-  await succeeds('volume', 'restore', 'db', '--at', id);
+  await succeeds('volume', 'restore', 'db', '--at', time.replace(/\.\d+/, ''));
   expect(await rig.notes('db')).toEqual(['precious']);
   expect(notesIn((await untilKept('db', 'replaced')).path)).toBe('version 2\n');
 });
@@ -119,7 +119,7 @@ test('a copy is restored into a new volume, or in place on its node', async () =
 test('an imported directory is exported as a tar file that GNU tar unpacks to the same files', async () => {
   const [source, unpacked] = [directory('source'), directory('unpacked')];
   const script = `mkdir -m 700 private && echo old > notes && ln notes private/same && ln -s /etc/passwd link
-    echo odd > "$(printf 'a\\nb\\377')" && touch ${'n'.repeat(200)} && truncate -s 64M sparse && echo end >> sparse
+    echo odd > "$(printf 'a\\nb\\377')" && touch ${'n'.repeat(200)} && truncate -s 8M sparse && echo end >> sparse
     if [ "$(id -u)" = 0 ]; then chown -R 999:998 private; fi`;
   execFileSync('sh', ['-ec', script], { cwd: source });
   fs.writeFileSync(join(source, 'large'), randomBytes(48 * MiB));

@@ -51,7 +51,7 @@ export function messageFor(error: OrionError): string {
   const parts = [
     detail,
     help.startsWith(nothingApplied) ? nothingApplied : '',
-    hint,
+    error.code === 'NOT_FOUND' && detail.includes('`orion ') ? '' : hint, // It has a better one.
     operation === undefined ? '' : `To find out, ask any peer: curl PEER${operation}`,
   ].filter((part) => part !== '');
   return parts.map((part, i) => (i < parts.length - 1 && !/[.!?]$/.test(part) ? `${part}.` : part)).join(' ');

@@ -64,7 +64,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       if (entry?.kind !== 'kept')
         throw new OrionError(
           'NOT_FOUND',
-          `The volume "${name}" has no kept data "${id}". Copies and backups expire on their own.`,
+          `The volume "${name}" has no kept data "${id}": see \`orion volume history ${name}\`. Copies and backups expire on their own.`,
         );
       await forget(context, clock, { node: entry.node, name, id });
       context.log({ caller: callerOf(request.raw).name, volume: name, id }, 'kept data removed');

@@ -19,7 +19,13 @@ export async function receiveExport(
   to: Writable,
   { onProgress, signal }: ExportOptions,
 ): Promise<void> {
-  createInterface(tunnel.errorOutput).on('line', (line) => onProgress?.(JSON.parse(line) as Progress));
+  /** Of the files, and so an estimate for the tar file. */
+  let totalBytes: number | undefined;
+  createInterface(tunnel.errorOutput).on('line', (line) => {
+    const progress = JSON.parse(line) as Progress;
+    totalBytes = progress.totalBytes;
+    onProgress?.(progress);
+  });
   async function* received(): AsyncGenerator<Buffer, void, undefined> {
     let doneBytes = 0;
     let nextMs = 0;
@@ -27,7 +33,7 @@ export async function receiveExport(
       doneBytes += chunk.length;
       if (performance.now() >= nextMs) {
         nextMs = performance.now() + progressMs;
-        onProgress?.({ activity: 'receiving', doneBytes });
+        onProgress?.({ activity: 'receiving', doneBytes, totalBytes });
       }
       yield chunk;
     }

@@ -120,7 +120,8 @@ export class VolumeRestoreCommand extends VolumeCommand {
 function timeOrId(text: string): string {
   const now = new Date();
   try {
-    return new Date(parseMoment(withZone(text, now), '--at', now.getTime())).toISOString();
+    const time = new Date(parseMoment(withZone(text, now), '--at', now.getTime())).toISOString();
+    return text.includes('.') ? time : time.replace('.000Z', 'Z'); // It then includes its whole second.
   } catch {
     return text;
   }

@@ -1,6 +1,7 @@
 // Stop-first replacement: the new replica is prepared on its node while the old one still runs.
 //
-// H1. The new replica is placed `held`: its agent fetches the image or the files and runs the build, but does not start it.
+// H1. The new replica is placed `held`: its agent fetches the image or the files, runs the build and keeps the data of its
+//     volumes, but does not start it.
 // H2. Old replicas stop only after their successors are prepared. With `recreate`, that means all successors.
 // H3. An old replica that serves does not stop while the rollout's allowance is used up by other indexes, or the rollout is paused or has failed.
 // H4. A held replica is released when its predecessors have ended. If its node lacks capacity by then, it is placed again.
@@ -29,8 +30,8 @@ export function heldCreation(
   view: View,
 ): CreateCommand | undefined {
   const node = view.nodes.get(name);
-  if (view.level < 3 || !hasOwnFiles(service.spec) || !old.some(isReserving) || node === undefined)
-    return undefined;
+  const needsPreparation = hasOwnFiles(service.spec) || service.spec.volumes !== undefined;
+  if (view.level < 3 || !needsPreparation || !old.some(isReserving) || node === undefined) return undefined;
   if (node.status.capabilities?.includes('holding') !== true) return undefined;
   if (misfitWhileHeld(service, node, freeCapacityOf(node, view.assignmentsOfNode(name))) !== undefined)
     return undefined;
