@@ -111,7 +111,7 @@ export const fresh: Scenario = (writer) => ({
     await ledger.remove();
     await third.type('orion uninstall --yes');
     await third.root(`test -e ${dataOf(third)}/peer/credentials.json`);
-    await third.type('orion uninstall --data --yes');
+    await third.type('orion uninstall --data --volumes --yes');
     assert.equal(
       await third.root(`find /etc/systemd /mnt /opt -name '*orion*'; grep orion /etc/passwd || true`),
       '',

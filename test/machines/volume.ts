@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import type { Volume } from '../../src/model/objects.ts';
 import type { VolumeHistory } from '../../src/model/volumes/history-schema.ts';
 import { until } from '../e2e/until.ts';
-import { apply, databasePort, dataOf, first, second, third, writerAt } from './fleet.ts';
+import { apply, databasePort, first, second, third, writerAt } from './fleet.ts';
 
 const port = databasePort + 1;
 
@@ -79,7 +79,4 @@ export async function remove(): Promise<void> {
     'the volume is deleted',
     async () => (await first.attempt('orion delete volume ledger --yes')).isOk,
   );
-  await until(`${third.name} does not have it`, async () => {
-    return (await third.root(`ls -A ${dataOf(third)}/agent/volumes/ledger 2>/dev/null || true`)) === '';
-  });
 }

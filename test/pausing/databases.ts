@@ -122,7 +122,7 @@ db.executescript("""
   create table if not exists accounts (id integer primary key, balance, filler);
   with recursive ids(id) as (select 0 union all select id + 1 from ids where id < ${accounts})
     insert or ignore into accounts select id, 0, randomblob(950) from ids;
-  commit""")
+  commit; pragma wal_checkpoint(truncate)""")
 while True:
     amount = random.randrange(1, 1000000)
     db.execute('begin')
