@@ -45,6 +45,8 @@ export class Access {
 
   /** Waits for the present pins of `uid`. */
   async released(uid: string): Promise<void> {
-    for (const { uids, released } of [...this.#pins]) if (uids.includes(uid)) await released;
+    await Promise.all(
+      [...this.#pins].flatMap(({ uids, released }) => (uids.includes(uid) ? [released] : [])),
+    );
   }
 }
