@@ -1,7 +1,6 @@
 // `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
 // client.ts, which browsers use directly.
 
-import type { Writable } from 'node:stream';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
 import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
@@ -75,7 +74,7 @@ export class OrionClient extends Client {
   }
 
   /** Writes a volume to `to` as a tar file, and leaves `to` open. If this throws, tar rejects what was written. */
-  async exportVolume(name: string, to: Writable, options: ExportOptions = {}): Promise<void> {
+  async exportVolume(name: string, to: NodeJS.WritableStream, options: ExportOptions = {}): Promise<void> {
     const path = `${objectPath('volumes', name)}/export`;
     const tunnel = await this.connect((peer, check) =>
       openTunnel(peer, path, undefined, { refused: problemError, check }),

@@ -187,7 +187,9 @@ test('objects come and change', async () => {
   await untilAnswered(api, 'post /api/services/{name}/move', 200); // it is on that node already
   const known = { headers: { 'if-none-match': '*' } };
   for (const name of contract.answering(304)) {
-    if (!/assignments\/|events\//.test(name)) await ask(name, '304', known);
+    // Other reads of volumes have the live status, which has no version.
+    if (name.includes('/volumes')) await ask(name, '304', { ...known, query: 'consistency=stale' });
+    else if (!/assignments\/|events\//.test(name)) await ask(name, '304', known);
   }
   await untilAnswered(api, 'get /api/nodes/{name}/usage', 200);
   const path = { name: assignment!.metadata.name };

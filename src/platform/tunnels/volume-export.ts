@@ -1,7 +1,6 @@
 // The client's end of the export of a volume (T5 of src/protocol/agent/tunnel.ts).
 
 import { createInterface } from 'node:readline';
-import type { Writable } from 'node:stream';
 import type { Progress } from '../../model/volumes/status-schema.ts';
 import { cutSafe } from '../tar/cut-safe.ts';
 import type { Tunnel } from './client-tunnel.ts';
@@ -16,7 +15,7 @@ const progressMs = 200;
 /** Does not end `to`, nor handle its `error` event. */
 export async function receiveExport(
   tunnel: Tunnel,
-  to: Writable,
+  to: NodeJS.WritableStream,
   { onProgress, signal }: ExportOptions,
 ): Promise<void> {
   /** Of the files, and so an estimate for the tar file. */
