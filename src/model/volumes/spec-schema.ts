@@ -61,7 +61,9 @@ export const volumeSpecSchema = z.strictObject({
     .min(0)
     .max(10)
     .optional()
-    .describe('Number of rollouts whose previous data is kept on the node. A rollout fails if that is not possible. Absent: 1, with only a warning.'),
+    .describe(
+      'Number of rollouts whose previous data is kept on the node. A rollout fails if that is not possible. Absent: 1, with only a warning.',
+    ),
   backup: backupSpecSchema.optional().describe('Off-site backups by restic. Absent: none.'),
 });
 

@@ -39,10 +39,10 @@ export async function receiveExport(
     await tunnel.ended; // Its error says more than that the archive is cut.
   }
   /** Ends the wait for a write, which a stalled reader would prolong for ever. */
-  let endWrite: (error?: unknown) => void = () => {};
+  let endWrite: ((error?: unknown) => void) | undefined;
   const close = (): void => {
     tunnel.close();
-    endWrite(signal?.reason);
+    endWrite?.(signal?.reason);
   };
   signal?.addEventListener('abort', close);
   try {
