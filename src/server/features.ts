@@ -7,5 +7,5 @@ export { certificateFeature } from '../features/certificates/feature.ts';
 export { dnsRecordFeature } from '../features/dns-records/feature.ts';
 export { pluginFeature } from '../features/plugins/feature.ts';
 export { queueFeature } from '../features/queues/feature.ts';
-export { volumeFeature, volumeOperationFeature } from '../features/volumes/feature.ts';
+export { volumeFeature } from '../features/volumes/feature.ts';
 export { webhookFeature } from '../features/webhooks/feature.ts';

@@ -33,30 +33,18 @@ export const volumeFeature = {
   },
   start: ({ peer, dispatcher, clock, log }) => {
     const facts = { view: peer.view, states: dispatcher.volumes.states };
-    const controller = new VolumeController({
+    const common = {
       ...facts,
       propose: peer.proposeAsLeader.bind(peer),
-      spareBytesOf: (node) => dispatcher.usage.spareBytesOf(node),
       nowMs: () => clock.monotonicMs(),
-      onError: (error) => log({ error: messageOf(error) }, 'failed to update a volume'),
-    });
+      onError: (error: unknown) => log({ error: messageOf(error) }, 'failed to update a volume'),
+    };
     return {
-      controllers: [controller],
+      controllers: [
+        new VolumeController({ ...common, spareBytesOf: (node) => dispatcher.usage.spareBytesOf(node) }),
+        new OperationController(common),
+      ],
       metrics: volumeMetrics(facts, () => peer.controlTerm() !== undefined),
     };
   },
-} satisfies Feature;
-
-export const volumeOperationFeature = {
-  start: ({ peer, dispatcher, clock, log }) => ({
-    controllers: [
-      new OperationController({
-        view: peer.view,
-        states: dispatcher.volumes.states,
-        propose: peer.proposeAsLeader.bind(peer),
-        nowMs: () => clock.monotonicMs(),
-        onError: (error) => log({ error: messageOf(error) }, 'failed to continue an operation of a volume'),
-      }),
-    ],
-  }),
 } satisfies Feature;
