@@ -122,6 +122,23 @@ test('a drained holder keeps its copy until its successor has one, and while the
   expect([world.status().holders, world.copies()]).toEqual([['n3'], ['n3']]);
 });
 
+test('the drain of a holder waits for the copy of a successor, unless there can be none', async () => {
+  const world = await CopyWorld.with();
+  const isDrained = (node: string): string | undefined =>
+    world.lab.node(node).status.conditions.find(({ type }) => type === 'Drained')?.status;
+  world.lagging.add('n3');
+  world.run({ kind: 'node.drain', name: 'n2' });
+  await world.pass(3);
+  expect(isDrained('n2')).toBe('False');
+  world.lagging.clear();
+  await world.pass(4);
+  expect([isDrained('n2'), world.copies()]).toEqual(['True', ['n3']]);
+
+  world.run({ kind: 'node.drain', name: 'n3' });
+  await world.pass(3);
+  expect([isDrained('n3'), world.copies()]).toEqual(['True', ['n3']]);
+});
+
 test('a holder is replaced after a long outage, but not after a reboot', async () => {
   const world = await CopyWorld.with();
   world.kill('n2');

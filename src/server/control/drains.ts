@@ -1,7 +1,8 @@
 // Node drains: their progress, blockers and deadlines. The service reconciler moves the replicas
 // (relocation.ts), and the operation controller moves the volumes with their users (volumes/evacuation.ts).
 // Pure: the node's row holds the whole state of its drain, so a new leader continues it.
-// D1. A node is drained when it has no volume, and runs nothing but replicas of services with `everyNode`.
+// D1. A node is drained when it has no volume and no copy that another node could take, and runs nothing but replicas of services
+//     with `everyNode`. After the deadline, copies do not count.
 // D2. After the deadline the remaining replicas are asked to stop, in one entry.
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
 
@@ -17,7 +18,7 @@ import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
 import { waitText } from './scheduler/app-placement.ts';
 import type { SchedulingPass } from './scheduler/scheduler.ts';
-import { groupsOn, obstacleToEvacuation } from './volumes/evacuation.ts';
+import { copiesToHandOver, groupsOn, obstacleToEvacuation } from './volumes/evacuation.ts';
 import { rowsOf } from './volumes/operation-rows.ts';
 
 /** Obstacles that a node's condition lists; the rest are only counted. */
@@ -43,7 +44,7 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
   if (isOver && left.some((one) => isLive(one) && one.spec.evicted !== true)) {
     return { kind: 'node.evict', node: name, cause: 'deadline' }; // D2
   }
-  const condition = conditionOf(left, node, draining);
+  const condition = conditionOf(left, isOver ? [] : copiesToHandOver(node, view), node, draining);
   const existing = node.status.conditions.find(({ type }) => type === drainedType);
   if (existing?.status === condition.status && existing.message === condition.message) return undefined; // D3
   return { kind: 'node.drained', node: name, resourceVersion, condition };
@@ -51,6 +52,7 @@ export function stepOfDrain(node: Node, draining: Draining): DrainCommand | unde
 
 function conditionOf(
   left: readonly Assignment[],
+  copies: readonly string[],
   node: Node,
   draining: Draining,
 ): Omit<Condition, 'lastTransitionTime'> {
@@ -59,7 +61,10 @@ function conditionOf(
   const groups = groupsOn(node, view);
   const volumes = groups.flat();
   if (left.length + volumes.length === 0) {
-    return { type, status: 'True', reason: 'Empty', message: 'no replica is left' };
+    if (copies.length === 0) return { type, status: 'True', reason: 'Empty', message: 'no replica is left' };
+    const names = copies.slice(0, obstaclesShownMax).join(', ');
+    const message = `its copy of ${names} waits for another holder: \`orion get volumes\` shows problems`;
+    return { type, status: 'False', reason: 'Moving', message };
   }
   const users = new Set(usersOf(volumes, rowsOf(view)).map(({ metadata }) => metadata.name));
   const obstacles = [

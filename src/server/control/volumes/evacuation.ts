@@ -5,9 +5,11 @@
 
 import type { Node, Volume } from '../../../model/objects.ts';
 import { runsOnce } from '../../../model/scheduling/app.ts';
+import { holdersOf } from '../../../model/volumes/groups.ts';
 import { obstacleAtSource, obstacleToBegin, usersAsApp } from '../../../model/volumes/operations.ts';
 import type { VolumeResult } from '../../../model/volumes/status-schema.ts';
 import type { View } from '../../state/view.ts';
+import { canCopy, copiesWanted } from './copies.ts';
 import { groupsIn } from './groups.ts';
 import { rowsOf } from './operation-rows.ts';
 
@@ -26,6 +28,19 @@ export const groupsOn = ({ metadata }: Node, view: View): readonly Moving[] =>
   groupsIn(view).flatMap(({ node, volumes: [first, ...others] }): Moving[] =>
     node === metadata.name && first !== undefined ? [[first, ...others]] : [],
   );
+
+/** The volumes that a draining node still holds, although enough other nodes are up to take its place (H2 of holders.ts). */
+export function copiesToHandOver({ metadata }: Node, view: View): readonly string[] {
+  const ready = [...view.nodes.values()].filter((node) => node.status.state === 'ready' && canCopy(node));
+  return groupsIn(view)
+    .filter((group) => {
+      if (!holdersOf(group).includes(metadata.name)) return false;
+      const others = ready.filter((node) => node.metadata.name !== group.node);
+      const successors = others.filter(({ spec }) => spec.drain === undefined);
+      return others.length < ready.length && successors.length >= copiesWanted(group);
+    })
+    .flatMap(({ volumes }) => volumes.map((volume) => volume.metadata.name));
+}
 
 export function outlookOf(volumes: Moving, source: Node, view: View): Outlook {
   const rows = rowsOf(view);
