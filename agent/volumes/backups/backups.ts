@@ -11,12 +11,20 @@ import type {
   BackupOrder,
   BackupOrders,
   BackupOutcome,
+  Snapshot,
   TestOrder,
 } from '../../../src/protocol/agent/backup-orders.ts';
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
-import type { ExtensionState, Staging, VolumeExtension, VolumeHost, Work } from '../orders/extension.ts';
+import type {
+  ExtensionState,
+  HeldGeneration,
+  Staging,
+  VolumeExtension,
+  VolumeHost,
+  Work,
+} from '../orders/extension.ts';
 import { applyRetention, prepareRepository, restoreSnapshot, writeSnapshot } from './repository.ts';
-import { resticFor } from './restic.ts';
+import { type Restic, resticFor } from './restic.ts';
 import { type TestParts, testRestore } from './restore-test.ts';
 
 export interface BackupsOptions extends TestParts {
@@ -31,6 +39,15 @@ interface Task {
   readonly abort: AbortController;
   progress: VolumeState['progress'][number];
   result?: VolumeState['results'][number];
+}
+
+/** A backup whose repository is open. */
+interface Run {
+  readonly order: BackupOrder;
+  readonly task: Task;
+  readonly restic: Restic;
+  readonly earlier: readonly Snapshot[] | undefined;
+  outcome?: BackupOutcome;
 }
 
 const errorCharsMax = 4_096;
@@ -122,14 +139,13 @@ export class Backups implements VolumeExtension {
   }
 
   /** Runs `step` for a task that has not ended, and ends the task if it fails. */
-  async #attempt<Result>(task: Task, step: (work: Work) => Promise<Result>): Promise<Result | undefined> {
-    if (task.result !== undefined) return undefined;
+  async #attempt(task: Task, step: (work: Work) => Promise<void>): Promise<void> {
+    if (task.result !== undefined) return;
     try {
       task.abort.signal.throwIfAborted();
-      return await step(this.#workOf([task]));
+      await step(this.#workOf([task]));
     } catch (cause) {
       this.#end(task, { cause });
-      return undefined;
     }
   }
 
@@ -141,55 +157,50 @@ export class Backups implements VolumeExtension {
   }
 
   async #backUp(members: readonly { readonly order: BackupOrder; readonly task: Task }[]): Promise<void> {
-    const { host, directory } = this.#options;
-    const runs = [];
+    const runs: Run[] = [];
     for (const { order, task } of members) {
-      const restic = resticFor(directory, order.repository);
-      const earlier = await this.#attempt(task, ({ signal, onProgress }) => {
+      const restic = resticFor(this.#options.directory, order.repository);
+      await this.#attempt(task, async ({ signal, onProgress }) => {
         onProgress({ activity: `opening the repository at ${order.repository.target}` });
-        return prepareRepository(restic, signal);
+        runs.push({ order, task, restic, earlier: await prepareRepository(restic, signal) });
       });
-      if (task.result === undefined) runs.push({ order, task, restic, earlier });
     }
-    if (runs.length === 0) return;
-    const opened = runs;
-    const outcomes = new Map<Task, BackupOutcome | undefined>();
-    const volumes = opened.map(({ order }) => order.volume);
-    try {
-      await host.withGenerations(
-        volumes,
-        this.#workOf(opened.map(({ task }) => task)),
-        async (held, signal) => {
-          for (const { order, task, restic, earlier } of opened) {
-            const { data, generation } = present(
-              held.find(({ uid }) => uid === task.uid),
-              'each volume is held',
-            ); // A3
-            const input = { order, earlier, data, time: generation.time };
-            outcomes.set(
-              task,
-              await this.#attempt(task, (work) => writeSnapshot(restic, input, { ...work, signal })),
-            );
-          }
-        },
-      );
-    } catch (cause) {
-      for (const { task } of opened) if (task.result === undefined) this.#end(task, { cause });
-    }
-    for (const { order, task, restic } of opened) {
-      const outcome = outcomes.get(task);
+    if (runs.length > 0) await this.#writeSnapshots(runs);
+    for (const { order, task, restic, outcome } of runs) {
       if (outcome === undefined) continue;
       await this.#attempt(task, async ({ signal, onProgress }) => {
         onProgress({ activity: 'removing old backups' });
         const latest = this.#orders?.backups.find(({ id }) => id === task.id) ?? order;
         const error = await applyRetention(restic, latest, { ...outcome, signal });
-        this.#end(task, {
-          backup: {
-            ...outcome,
-            ...(error !== undefined && { retentionError: error.slice(0, errorCharsMax) }),
-          },
-        });
+        const retentionError = error?.slice(0, errorCharsMax);
+        this.#end(task, { backup: { ...outcome, ...(retentionError !== undefined && { retentionError }) } });
       });
+    }
+  }
+
+  /** A3. Gives each run its outcome, or ends its task. */
+  async #writeSnapshots(runs: readonly Run[]): Promise<void> {
+    const volumes = runs.map(({ order }) => order.volume);
+    const write = async (held: readonly HeldGeneration[], signal: AbortSignal): Promise<void> => {
+      for (const run of runs) {
+        const { order, task, restic, earlier } = run;
+        const { data, generation } = present(
+          held.find(({ uid }) => uid === task.uid),
+          'each volume is held',
+        );
+        const work = { ...this.#workOf([task]), signal };
+        try {
+          run.outcome = await writeSnapshot(restic, { order, earlier, data, time: generation.time }, work);
+        } catch (cause) {
+          if (signal.aborted) throw cause; // The host knows the reason.
+          this.#end(task, { cause });
+        }
+      }
+    };
+    try {
+      await this.#options.host.withGenerations(volumes, this.#workOf(runs.map(({ task }) => task)), write);
+    } catch (cause) {
+      for (const { task } of runs) if (task.result === undefined) this.#end(task, { cause });
     }
   }
 }

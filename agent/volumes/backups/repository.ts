@@ -121,7 +121,11 @@ export async function writeSnapshot(
     const { bytes_done: doneBytes, files_done: files, total_bytes: totalBytes } = line;
     if (doneBytes + files > seen.done) deadline.extend();
     seen.done = doneBytes + files;
-    onProgress({ activity: 'backing up', doneBytes, ...(totalBytes !== undefined && { totalBytes }) });
+    onProgress({
+      activity: `sending to ${order.repository.target}`,
+      doneBytes,
+      ...(totalBytes !== undefined && { totalBytes }),
+    });
   };
   try {
     await restic(args, { signal: deadline.signal, cwd: dirname(data), onLine });
