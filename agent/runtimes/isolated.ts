@@ -31,7 +31,7 @@ export interface Isolated {
 }
 
 /** A node runs one at a time, so the next agent knows the name of its files. No assignment has a dot in its id. */
-export const isolatedId = 'restore.test';
+const isolatedId = 'restore.test';
 
 /** I1. A new option of containers is left out until it is in `keptOptions`. */
 export function forIsolation({ service, revision, workload, health, secrets, pin }: Assigned): Assigned {

@@ -14,7 +14,7 @@ const assignedOf = (workload: Partial<Workload>, health?: Health): Assigned => (
   index: 0,
   revision: 1,
   desired: 'running',
-  workload: { ...spec({ runtime: 'container', image: 'db:1', ports: [] }), ...workload },
+  workload: { ...spec({ runtime: 'container', image: 'db:1', ports: [] }), files: [], ...workload },
   ...(health && { health }),
 });
 

@@ -5,7 +5,12 @@ import { BackupController } from '../../src/features/backups/controller.ts';
 import { backupOrdersFor } from '../../src/features/backups/orders.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
-import { type BackupOrders, backupOrdersSchema } from '../../src/protocol/agent/backup-orders.ts';
+import {
+  type BackupOrder,
+  type BackupOrders,
+  backupOrdersSchema,
+  type TestOrder,
+} from '../../src/protocol/agent/backup-orders.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { drained } from './world.ts';
@@ -27,7 +32,9 @@ export function manifest(spec: object, name = 'shop'): CommandBody {
 export const shop = (volumes: Readonly<Record<string, object>>, service: object = {}): CommandBody =>
   manifest({
     services: [{ name: 'db', image: 'db:1', ...mounting(...Object.keys(volumes)), ...service }],
-    volumes: Object.entries(volumes).map(([name, spec]) => ({ name, backup: { to: 'nas' }, ...spec })),
+    volumes: Object.entries(volumes).map(([name, spec]) =>
+      Object.assign({ name, backup: { to: 'nas' } }, spec),
+    ),
   });
 
 export class BackupWorld {
@@ -106,24 +113,26 @@ export class BackupWorld {
 
   #resultsOf(node: string): VolumeState['results'] {
     const { backups = [], tests = [] } = this.isSlow ? {} : (this.orders(node) ?? {});
-    return [...backups, ...tests].map((order) => {
-      const { id, volume } = order;
-      const known = this.#results.get(id);
-      if (known !== undefined) return known;
-      this.runs.push(`${'service' in order ? 'test' : 'backup'} ${volume.name}@${node}`);
-      const backup = {
-        snapshot: this.runs.length.toString(16).padStart(8, '0'),
-        time: new Date(this.world.lab.time).toISOString(),
-        sizeBytes: this.sizeBytes,
-        target: 'nas',
-        isSuccessor: false,
-        isNewRepository: false,
-      };
-      const ending = this.error === undefined ? !('service' in order) && { backup } : { error: this.error };
-      const result = { id, uid: volume.uid, ...ending };
-      this.#results.set(id, result);
-      return result;
-    });
+    return [...backups, ...tests].map((order) => this.#resultOf(order, node));
+  }
+
+  #resultOf(order: BackupOrder | TestOrder, node: string): VolumeState['results'][number] {
+    const { id, volume } = order;
+    const known = this.#results.get(id);
+    if (known !== undefined) return known;
+    this.runs.push(`${'service' in order ? 'test' : 'backup'} ${volume.name}@${node}`);
+    const backup = {
+      snapshot: this.runs.length.toString(16).padStart(8, '0'),
+      time: new Date(this.world.lab.time).toISOString(),
+      sizeBytes: this.sizeBytes,
+      target: 'nas',
+      isSuccessor: false,
+      isNewRepository: false,
+    };
+    const ending = this.error === undefined ? !('service' in order) && { backup } : { error: this.error };
+    const result = { id, uid: volume.uid, ...ending };
+    this.#results.set(id, result);
+    return result;
   }
 }
 

@@ -4,7 +4,7 @@ import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterEach, describe, expect, test, vi } from 'vitest';
+import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseCredentials, withRestCredentials } from '../../agent/volumes/backups/credentials.ts';
 import { failureIn } from '../../agent/volumes/backups/failures.ts';
 import {
@@ -79,8 +79,12 @@ class Bench {
   /** Resolves, with the function that kills it, when an operator's restic holds a lock. */
   async lock(): Promise<() => Promise<unknown>> {
     const restic = spawn(this.#program, ['backup', '--stdin'], { env: this.#environment });
+    onTestFinished(() => void restic.kill('SIGKILL'));
     await until('it holds a lock', () => this.locks().length > 0);
-    return () => Promise.all([once(restic, 'exit'), restic.kill('SIGKILL')]);
+    return () => {
+      restic.kill('SIGKILL');
+      return once(restic, 'exit');
+    };
   }
 
   locks(): string[] {
@@ -110,7 +114,8 @@ describe.for([
     // A lock that is in use blocks retention, but no backup. That of a killed restic blocks nothing.
     const kill = await bench.lock();
     const data = bench.data('n2', { rows: 'new rows' });
-    const blocked = await bench.backUp(data, 2, { keep }).finally(kill);
+    const blocked = await bench.backUp(data, 2, { keep });
+    await kill();
     expect(blocked.retentionError).toMatch(/another restic has locked/);
     fs.symlinkSync('/nowhere', join(data, 'link'));
     fs.chmodSync(data, 0o750);

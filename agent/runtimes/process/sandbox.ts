@@ -75,10 +75,11 @@ exec chroot "$root" /bin/sh -c 'echo "$0"; exec 2> /dev/null; read -r _' "$pid $
 /** If memory runs out, the kernel kills these processes before the live ones. */
 const enterScript = 'echo 1000 > /proc/self/oom_score_adj; cd "$0" && exec "$@"';
 
+const impossible = (reason: string): Error =>
+  new Error(`a process cannot be isolated on this node: ${reason}`);
+
 /** Rejects with the reason if the node cannot provide one. */
 export async function openSandbox({ base, shared, own, paths }: SandboxOptions): Promise<Sandbox> {
-  const impossible = (reason: string): Error =>
-    new Error(`a process cannot be isolated on this node: ${reason}`);
   if (process.platform !== 'linux' || process.getuid?.() !== 0)
     throw impossible('that needs an agent that runs as root on Linux');
   const namespaces = ['--mount', '--net', '--ipc', '--uts', '--pid', '--kill-child'];

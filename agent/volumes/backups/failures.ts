@@ -1,6 +1,6 @@
 // Reads restic's error output. Only restic 0.17 and later have exit codes for the causes of a failure.
 
-export type Cause = 'password' | 'unreachable' | 'missing' | 'locked';
+type Cause = 'password' | 'unreachable' | 'missing' | 'locked';
 
 export interface Failure {
   readonly cause: Cause | undefined;

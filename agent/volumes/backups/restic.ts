@@ -23,7 +23,7 @@ export type ResticReport =
   | { readonly kind: 'ended'; readonly failure: Failure; readonly code: number | null }
   | { readonly kind: 'failed'; readonly message: string };
 
-export interface ResticCall {
+interface ResticCall {
   readonly signal: AbortSignal;
   readonly cwd?: string;
   readonly onLine?: (line: string) => void;

@@ -91,7 +91,7 @@ function healthAttempt(
 
 async function runOnce({ start, timeoutMs }: Attempt, signal: AbortSignal): Promise<BesideEnd> {
   const over = new AbortController();
-  let cancel = (): void => {};
+  let cancel: (() => void) | undefined;
   const ended = new Promise<BesideEnd>((resolve) => (cancel = start(resolve)));
   const late: BesideEnd = {
     words: `did not end within ${timeoutMs / 1_000} s`,
@@ -105,6 +105,6 @@ async function runOnce({ start, timeoutMs }: Attempt, signal: AbortSignal): Prom
     ]);
   } finally {
     over.abort();
-    cancel();
+    cancel?.();
   }
 }

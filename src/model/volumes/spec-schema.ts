@@ -6,7 +6,7 @@ import { nameSchema } from '../name-schema.ts';
 const kept = (what: string): z.ZodOptional<z.ZodInt> =>
   z.int().min(0).max(1_000).optional().describe(`Keeps the last backup of this many ${what}.`);
 
-export const backupSpecSchema = z.strictObject({
+const backupSpecSchema = z.strictObject({
   to: nameSchema.describe('Name of a backup target.'),
   schedule: z.string().max(200).optional().describe('A cron expression. Default: "0 3 * * *".'),
   keep: z
@@ -68,4 +68,3 @@ export const volumeSpecSchema = z.strictObject({
 });
 
 export type VolumeSpec = z.infer<typeof volumeSpecSchema>;
-export type BackupSpec = z.infer<typeof backupSpecSchema>;

@@ -65,7 +65,7 @@ export class BackupLists {
     if (repository === undefined) throw failure(`its secrets cannot be sent to ${node}`);
     const { snapshots, error } = await this.#ask(node, repository);
     if (error !== undefined) throw failure(`on ${node}, ${error}`);
-    return snapshots.map((snapshot) => ({ ...snapshot, target }));
+    return snapshots.map((snapshot) => Object.assign(snapshot, { target }));
   }
 
   #ask(node: string, repository: Repository): Promise<Pick<Listed, 'snapshots' | 'error'>> {
