@@ -1,11 +1,11 @@
-// The example of docs/guides/backups.md, with PostgreSQL in Podman.
+// A backup, a restore test and a restore of PostgreSQL in Podman.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { AppLab, canRunApps } from '../apps/app-lab.ts';
 import { loadImage, postgresImage } from '../apps/images.ts';
-import { systemRestic } from './backup-tools.ts';
+import { systemRestic } from '../volumes/backup-tools.ts';
 
 const image = 'localhost/postgres:1';
 const psql = ['psql', '-U', 'postgres', '-At', '-v', 'ON_ERROR_STOP=1', '-c'];
