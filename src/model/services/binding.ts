@@ -124,10 +124,10 @@ export function unbindHint(service: Service): string {
   const { metadata, spec, status } = service;
   const { name } = metadata;
   const volume = status.volumes?.[0]?.name;
-  if (volume !== undefined) {
-    const first = activeBindings(service).length > 0 ? ', unless a directory of the node binds it too' : '';
-    return `\`orion volume move\` or \`orion volume failover\` takes it to another node with the volume ${volume}${first}`;
-  }
+  if (volume !== undefined)
+    return activeBindings(service).length === 0
+      ? `\`orion volume move\` or \`orion volume failover\` takes it to another node with the volume ${volume}`
+      : `it has the volume ${volume} and a directory of the node; to start without their data, mount a volume with another name, and run \`orion unbind ${name}\``;
   return spec.app === undefined
     ? `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`
     : `to move the app, stop its services, copy the data of all of them and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start all of them without data`;
