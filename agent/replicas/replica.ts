@@ -332,7 +332,9 @@ function settle(replica: Replica, ended: ReplicaEnd): Step {
     effects: [
       {
         kind: 'retry',
-        attempt: replica.failures + (['HOOK_FAILED', 'KEEP_FAILED', 'SOURCE_FAILED'].includes(ended.reason) ? longPause : 0),
+        attempt:
+          replica.failures +
+          (['HOOK_FAILED', 'KEEP_FAILED', 'SOURCE_FAILED'].includes(ended.reason) ? longPause : 0),
       },
     ],
   };
