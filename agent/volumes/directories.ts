@@ -15,7 +15,7 @@ import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
-import { readWhole, writeWhole } from '../files.ts';
+import { isErrno, readWhole, writeWhole } from '../files.ts';
 import { dataName, isDiskMissing, volumesDirectoryOf } from './paths.ts';
 
 export const markerName = 'volume.json';
@@ -60,17 +60,12 @@ export class VolumeDirectories {
 
   /** Every directory with a valid marker. */
   list(): (VolumeMarker & VolumeId)[] {
-    if (!fs.existsSync(this.#root)) return [];
-    return fs.readdirSync(this.#root).flatMap((name) => {
-      try {
-        const marker = name.startsWith('.') ? undefined : this.markerOf(name);
-        return marker !== undefined &&
-          volumeEpochSchema.safeParse({ name, uid: marker.uid, epoch: marker.epoch }).success
-          ? [{ ...marker, name }]
-          : [];
-      } catch {
-        return [];
-      }
+    return entriesIn(this.#root).flatMap((name) => {
+      const marker = name.startsWith('.') ? undefined : unlessUnreadable(() => this.markerOf(name));
+      return marker !== undefined &&
+        volumeEpochSchema.safeParse({ name, uid: marker.uid, epoch: marker.epoch }).success
+        ? [{ ...marker, name }]
+        : [];
     });
   }
 
@@ -135,6 +130,18 @@ export class VolumeDirectories {
     }
   }
 }
+
+/** What is damaged, or on a disk that fails, counts as missing. So it blocks no other volume, and can fail over. */
+export function unlessUnreadable<Result>(read: () => Result): Result | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (isErrno(error, 'EMFILE', 'ENFILE', 'ENOMEM')) throw error;
+    return undefined;
+  }
+}
+
+export const entriesIn = (path: string): string[] => unlessUnreadable(() => fs.readdirSync(path)) ?? [];
 
 /** False for a link. */
 export const isDirectory = (path: string): boolean =>

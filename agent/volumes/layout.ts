@@ -2,7 +2,7 @@
 // one into the other, and only the agent can enter it.
 //
 //   .copies/UID/           the copy of another node's volume
-//   .sending/UID.EPOCH/    the copier's index and spool for a volume of this node
+//   .sending/UID/          the copier's index and spool for a volume of this node
 //   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
 //   .kept/ID/              kept.json and data/: from before a rollout, or set aside
 //   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
@@ -15,8 +15,8 @@ import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type Kept, keptSchema } from '../../src/model/volumes/status-schema.ts';
-import { isErrno, readWhole, writeWhole } from '../files.ts';
-import { removeAll, syncDirectory } from './directories.ts';
+import { readWhole, writeWhole } from '../files.ts';
+import { entriesIn, removeAll, syncDirectory } from './directories.ts';
 import { dataName, isDiskMissing, volumesDirectoryOf } from './paths.ts';
 
 export type Area = 'copies' | 'sending' | 'staged' | 'kept' | 'scratch';
@@ -58,12 +58,7 @@ export class VolumeLayout {
   }
 
   entriesOf(area: Area): string[] {
-    try {
-      return fs.readdirSync(this.pathOf(area));
-    } catch (error) {
-      if (isErrno(error, 'ENOENT', 'ENOTDIR')) return [];
-      throw error;
-    }
+    return entriesIn(this.pathOf(area));
   }
 
   /** The entry in `staged` for the origin `id` of a volume. */

@@ -1,11 +1,14 @@
 // Two agents with their copiers follow the orders of leaders that the test plays, also orders that arrive late or cannot be met.
 
+import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { VolumeDirectories } from '../../agent/volumes/directories.ts';
+import { Sizes } from '../../agent/volumes/orders/sizes.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { impatient, script } from '../agent/rig.ts';
+import { impatient, script, temporaryDirectory } from '../agent/rig.ts';
 import { claim, VolumeRig } from '../agent/volume-rig.ts';
 import { until } from '../e2e/until.ts';
 
@@ -83,6 +86,13 @@ async function withData(): Promise<[owner: VolumeRig, other: VolumeRig]> {
   return [owner, other];
 }
 
+async function withCopy(): Promise<VolumeRig> {
+  const [owner, holder] = await withData();
+  order(owner, { ...group, holders: await hold(holder, group) });
+  await reported(holder, 'a copy', ({ copies }) => copies[0]);
+  return holder;
+}
+
 const untilWaits = (rig: VolumeRig, id: string, what: string): Promise<unknown> =>
   rig.leader.status(id, ({ message }) => message?.includes(what) === true);
 
@@ -97,10 +107,7 @@ test('a holder refuses a former owner, which has not heard of the next epoch', a
 });
 
 test('a copy becomes the volume only if it is as new as the origin, and its whole group is there', async () => {
-  const [owner, holder] = await withData();
-  order(owner, { ...group, holders: await hold(holder, group) });
-  await reported(holder, 'a copy', ({ copies }) => copies[0]);
-
+  const holder = await withCopy();
   const uploads = { ...from(1), name: 'uploads', uid: 'uid-2' };
   for (const volumes of [[from(2)], [from(1), uploads]]) {
     order(holder, { ...group, owner: 'node-2', volumes });
@@ -184,4 +191,95 @@ test('with automatic failover, a node acknowledges the fence only for replicas t
   await untilWaits(owner, 'second', 'the leader to confirm');
   order(owner, fenced);
   await owner.leader.status('second', { reason: 'COMPLETED' });
+});
+
+test('a new owner without its disk reports the volume as missing, and promotes its copy once the disk is back', async () => {
+  const holder = await withCopy();
+  const [link, disk] = [join(holder.dataDir, 'volumes'), temporaryDirectory()];
+  await holder.restart(() => {
+    fs.renameSync(link, join(disk, 'away'));
+    fs.symlinkSync(join(disk, 'mounted'), link);
+  });
+  order(holder, { ...group, owner: 'node-2', volumes: [from(1)] });
+  await reported(holder, 'a missing volume', ({ missing }) => missing[0]);
+
+  fs.renameSync(join(disk, 'away'), join(disk, 'mounted'));
+  await holder.run('second', appending, { ...claim, epoch: 2 });
+  expect(rowsIn(holder.data)).toBe('xx');
+});
+
+test('an import takes effect although another volume of its group is missing, and its owner gives up its former copy', async () => {
+  const [holder, path] = [await withCopy(), temporaryDirectory()];
+  fs.writeFileSync(join(path, 'rows'), 'imported');
+  const operation = { ...move, kind: 'import', step: 'preparing', source: { kind: 'path', path } } as const;
+  order(holder, { ...group, volumes: [{ ...db, operation }] });
+  expect(await reported(holder, 'a result', ({ results }) => results[0])).not.toHaveProperty('error');
+
+  const imported = { ...db, epoch: 2, origin: { kind: 'staged', operation: move.id } } as const;
+  const groups = [
+    { ...group, owner: 'node-2', volumes: [imported, { ...from(1), name: 'uploads', uid: 'uid-2' }] },
+  ];
+  order(holder, ...groups);
+  await reported(holder, 'a directory', ({ directories }) => directories[0]);
+  expect(rowsIn(holder.data)).toBe('imported');
+  expect(stateOf(holder)).toMatchObject({ missing: [{ name: 'uploads' }], copies: [{ uid: db.uid }] });
+
+  const { epoch, term, version } = holder.leader;
+  const discard = [{ ...claim, epoch: 2 }];
+  holder.leader.broadcast({ type: 'volumes.orders', version: { epoch, term, version }, groups, discard });
+  await reported(holder, 'no copy', ({ copies }) => copies.length === 0);
+});
+
+test('the target of a move that has failed removes what has arrived', async () => {
+  const [owner, target] = await withData();
+  fs.writeFileSync(join(owner.data, 'large'), randomBytes(8_000_000));
+  const operation = { ...move, step: 'preparing' } as const;
+  const moving = { ...group, megabytesPerSecond: 0.01, volumes: [{ ...db, operation }] };
+  order(owner, { ...moving, holders: await hold(target, moving) });
+  const copies = join(target.dataDir, 'volumes', '.copies');
+  await until('the copy has begun', () => fs.existsSync(join(copies, db.uid, 'data')));
+
+  for (const rig of [target, owner]) order(rig);
+  await until('the copy is gone', () => fs.readdirSync(copies).length === 0);
+  expect(stateOf(target)?.copies).toEqual([]);
+});
+
+test('what cannot be read counts as missing, and stops neither the agent nor other volumes', async () => {
+  const owner = await nodeNamed('node-1');
+  await owner.create('first', appending);
+  await owner.restart(() => {
+    for (const name of ['.scratch', '.copies', 'uploads'])
+      fs.symlinkSync(name, join(owner.dataDir, 'volumes', name));
+  });
+  order(owner, { ...group, volumes: [{ ...db, name: 'uploads', uid: 'uid-2' }] }, group);
+  await reported(owner, 'a missing volume', ({ missing }) => missing[0]);
+  expect(stateOf(owner)).toMatchObject({ missing: [{ name: 'uploads' }], directories: [claim] });
+});
+
+/** `spawn` then throws, as it does without memory. */
+function preventSpawning(): void {
+  vi.stubEnv('TOO_LARGE', 'x'.repeat(4_000_000));
+  onTestFinished(() => void vi.unstubAllEnvs());
+}
+
+test('a copier that cannot be spawned is reported, and tried again', async () => {
+  const holder = await nodeNamed('node-2');
+  preventSpawning();
+  const holding = hold(holder, group);
+  const { message } = await reported(holder, 'a warning', ({ warnings }) => warnings[0]);
+  expect(message).toContain('E2BIG');
+  vi.unstubAllEnvs();
+  await holding;
+});
+
+test('a volume has no size while du cannot be spawned', async () => {
+  preventSpawning();
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const onChange = vi.fn<() => void>();
+  const sizes = new Sizes(new VolumeDirectories(temporaryDirectory()), onChange);
+  sizes.want([claim]);
+  await vi.runAllTimersAsync();
+  expect(onChange).toHaveBeenCalledOnce();
+  expect(sizes.of(claim.uid)).toEqual({});
 });

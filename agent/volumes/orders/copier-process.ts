@@ -2,7 +2,7 @@
 //
 // P1. It runs while it is wanted or a call is in flight, and for `idleMs` after that.
 // P2. At most one copier works in a directory. It exits with its agent, and the next agent kills one that has not.
-// P3. One that dies is replaced, with back-off. Its calls reject.
+// P3. One that dies or cannot start is replaced, with back-off. Its calls reject.
 
 import { type ChildProcess, fork } from 'node:child_process';
 import { join } from 'node:path';
@@ -109,16 +109,10 @@ export class CopierProcess {
   async #start(): Promise<Running> {
     await this.#turn;
     if (this.#isClosed) throw new Error('the agent is stopping');
-    const { directory, nodeId, handlers } = this.#options;
-    const child = fork(helperPath('copier'), [directory, nodeId], {
-      stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-      env: { ...process.env, MALLOC_ARENA_MAX: '1' },
-      // Frees buffers early: a quarter less memory during a transfer, for a fifth more CPU time.
-      execArgv: ['--optimize-for-size'],
-    });
+    const child = this.#fork();
     const link = new Link<AgentCalls, CopierCalls>(
       (message) => child.connected && child.send(message, () => {}),
-      handlers,
+      this.#options.handlers,
     );
     const running = (this.#running = { child, link });
     const startMs = performance.now();
@@ -131,14 +125,36 @@ export class CopierProcess {
     }).then(async (cause) => {
       if (running !== this.#running) return;
       if (performance.now() - startMs > stableMs) this.#failures = 0;
-      this.#options.log({ cause, errors }, 'the copier has exited');
-      this.#end(`the copier of ${nodeId} has exited (${cause}): see the log of its agent`);
-      this.#failures += 1;
-      await sleep(backoffMs(this.#failures - 1, 1, restartBackoff), undefined, { ref: false }); // P3
+      await this.#replace(cause, errors);
     });
     this.#record(child);
     this.#sendConfig();
     return running;
+  }
+
+  /** Throws some errors, such as ENOMEM. The child emits the others. */
+  #fork(): ChildProcess {
+    const { directory, nodeId } = this.#options;
+    try {
+      return fork(helperPath('copier'), [directory, nodeId], {
+        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+        env: { ...process.env, MALLOC_ARENA_MAX: '1' },
+        // Frees buffers early: a quarter less memory during a transfer, for a fifth more CPU time.
+        execArgv: ['--optimize-for-size'],
+      });
+    } catch (error) {
+      this.#turn = this.#turn.then(() => this.#replace(messageOf(error), ''));
+      throw error;
+    }
+  }
+
+  /** P3. Part of `#turn`, which the next one waits for. */
+  async #replace(cause: string, errors: string): Promise<void> {
+    const { nodeId, log } = this.#options;
+    log({ cause, errors }, 'the copier has exited');
+    this.#end(`the copier of ${nodeId} has exited (${cause}): see the log of its agent`);
+    this.#failures += 1;
+    await sleep(backoffMs(this.#failures - 1, 1, restartBackoff), undefined, { ref: false });
   }
 
   #sendConfig(): void {
@@ -148,11 +164,11 @@ export class CopierProcess {
   /** The copier is crash-safe, so it needs no orderly stop. */
   #end(problem: string | undefined): void {
     const running = this.#running;
-    if (running === undefined) return this.#review();
+    if (running === undefined && problem === undefined) return this.#review();
     this.#running = undefined;
     this.#starting = undefined;
-    running.child.kill('SIGKILL');
-    running.link.close(new Error(problem ?? 'the copier was stopped'));
+    running?.child.kill('SIGKILL');
+    running?.link.close(new Error(problem ?? 'the copier was stopped'));
     this.#options.onExit(problem);
     this.#review();
   }

@@ -83,7 +83,7 @@ export class OrderFollower implements VolumeHost {
       directories: this.#directories,
       orders: () => this.orders(),
       isUsed,
-      copies: () => this.#copier.state?.copies ?? [],
+      copies: () => (this.#copier.problem === undefined ? this.#copier.state?.copies : undefined),
       take: (volumes, use) =>
         this.#copier.borrow('take', volumes, undefined, async (held) =>
           use(Object.fromEntries(held.map(({ uid, generation }) => [uid, generation]))),
@@ -139,7 +139,6 @@ export class OrderFollower implements VolumeHost {
     if (!this.#orders.accept({ clusterId, version, orders }))
       return 'the orders about volumes are older than those already accepted';
     this.#source = 'session';
-    this.#ownership.onOrders();
     this.#review();
     for (const extension of this.#extensions) extension.onOrders?.(orders);
     return undefined;
@@ -252,12 +251,13 @@ export class OrderFollower implements VolumeHost {
     const sent = owned.filter(({ holders }) => holders.length > 0);
     const hasFiles = this.layout.entriesOf('copies').length + this.layout.entriesOf('sending').length > 0;
     const isWanted = sent.length + held.length > 0 || hasFiles;
-    const ownedUids = this.#ownership.owned.flatMap(({ volumes }) => volumes.map(({ uid }) => uid));
+    const elsewhere = groups.filter((group) => !owned.includes(group));
     this.#copier.process.configure(
       {
         owned,
         held,
-        discard: discard.filter(({ uid }) => !ownedUids.includes(uid)),
+        discard,
+        awaited: elsewhere.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
         handedOver: this.#directories.list().flatMap(({ uid, handedOver }) => (handedOver ? uid : [])),
         credentials: credentials.current,
         insecure,

@@ -2,7 +2,7 @@
 //
 // W1. A directory is never merged into, overwritten, or moved while a program uses it.
 // W2. A promotion marks the complete data with its epoch, and then renames it into place. After a crash it is done again, unless the
-//     volume has that epoch. No volume of a group is promoted until all have their origin.
+//     volume has that epoch. The copies of a group are promoted together or not at all, since they show one moment.
 // W3. An outdated directory is kept, unless its data is exactly what a move has committed. On a holder, that one becomes the
 //     copy, or stays until there is one. Elsewhere it is removed.
 // W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
@@ -10,14 +10,14 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { isOrionError, messageOf } from '../../../src/lib/errors.ts';
+import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
-import type { Origin } from '../../../src/model/volumes/status-schema.ts';
+import type { Generation, Origin } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
-import { isDirectory, type VolumeDirectories } from '../directories.ts';
+import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Generations } from '../replication/calls.ts';
@@ -34,7 +34,8 @@ export interface OwnershipOptions {
   readonly orders: () => VolumeOrders;
   /** Whether a program runs on the directory of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
-  readonly copies: () => VolumeState['copies'];
+  /** Undefined while the copier has yet to tell. */
+  readonly copies: () => VolumeState['copies'] | undefined;
   /** Calls `use` while the copier leaves these copies alone. */
   readonly take: (volumes: readonly VolumeId[], use: (copies: Generations) => void) => Promise<void>;
   /** Asks the copier to move the data of a directory into its copies. */
@@ -47,8 +48,6 @@ export class Ownership {
   readonly #options: OwnershipOptions;
   /** The uids of volumes whose promotion waits for the copier. */
   readonly #promoting = new Set<string>();
-  /** `UID.EPOCH` of volumes that lack their origin. Looked for again with the next orders. */
-  readonly #withoutOrigin = new Set<string>();
   /** By `UID.EPOCH` of a directory that has left for a move. */
   readonly #adoptions = new Map<string, 'running' | 'ended'>();
   /** By uid. */
@@ -72,9 +71,12 @@ export class Ownership {
 
   /** Whether a promotion will bring its directory. */
   isComing(volume: Ordered): boolean {
-    if (volume.origin === undefined || this.#withoutOrigin.has(keyOf(volume))) return false;
-    const marker = this.#markerOf(volume.name);
-    return marker?.uid !== volume.uid || marker.epoch < volume.epoch;
+    if (!this.#isDue(volume)) return false;
+    if (!isFromCopy(volume)) return this.#hasOrigin(volume);
+    const group = this.owned.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
+    return (group?.volumes ?? []).every(
+      (one) => !isFromCopy(one) || !this.#isDue(one) || this.#hasOrigin(one),
+    ); // W2
   }
 
   /** The volume with this uid, if the orders mention it. */
@@ -110,21 +112,21 @@ export class Ownership {
     return this.#markerOf(name)?.handedOver !== undefined;
   }
 
-  onOrders(): void {
-    this.#withoutOrigin.clear();
-  }
-
   /** `isConfirmed`: the orders are from the current leader, and saved. */
   review(isConfirmed: boolean): void {
-    if (this.#retry === undefined) this.#errors.clear();
+    const mayRetry = this.#retry === undefined;
+    if (mayRetry) this.#errors.clear();
     for (const { volumes } of this.owned) {
       const coming = volumes.filter((volume) => this.isComing(volume));
-      const isBusy = coming.some(({ name, uid }) => this.#promoting.has(uid) || this.#options.isUsed(name)); // W1
-      if (coming.length > 0 && !isBusy) this.#promoteAll(coming);
-      for (const volume of isConfirmed ? volumes : []) this.#try([volume], () => this.#takeBack(volume));
+      const copied = coming.filter(isFromCopy);
+      if (mayRetry && copied.length > 0 && copied.every((one) => this.#isFree(one)))
+        this.#promoteCopies(copied);
+      for (const volume of coming.filter((one) => !isFromCopy(one) && this.#isFree(one)))
+        this.#try(volume, () => this.#promote(volume));
+      for (const volume of isConfirmed ? volumes : []) this.#try(volume, () => this.#takeBack(volume));
     }
     for (const directory of this.#options.directories.list())
-      this.#try([directory], () => this.#retireIfOutdated(directory));
+      this.#try(directory, () => this.#retireIfOutdated(directory));
   }
 
   close(): void {
@@ -132,55 +134,55 @@ export class Ownership {
     clearTimeout(this.#retry);
   }
 
-  /** W2. */
-  #promoteAll(volumes: readonly Ordered[]): void {
-    const copied = volumes.filter(({ origin }) => origin?.kind === 'copy');
-    if (copied.length === 0) return this.#try(volumes, () => this.#promoteFrom(volumes, {}));
-    if (this.#retry !== undefined) return;
+  /** Whether its epoch has an origin, and has yet to get its directory. */
+  #isDue({ name, uid, epoch, origin }: Ordered): boolean {
+    if (origin === undefined) return false;
+    const marker = this.#markerOf(name);
+    return marker?.uid !== uid || marker.epoch < epoch;
+  }
+
+  /** W1. */
+  #isFree({ name, uid }: Ordered): boolean {
+    return !this.#promoting.has(uid) && !this.#options.isUsed(name);
+  }
+
+  #hasOrigin(volume: Ordered): boolean {
+    const { name, uid, origin } = volume;
+    if (origin?.kind === 'directory') return this.has({ name, uid, epoch: origin.epoch });
+    if (!fs.existsSync(join(this.#sourceOf(volume), dataName))) return false;
+    const copies = this.#options.copies();
+    if (!isFromCopy(volume) || copies === undefined) return true;
+    return isRecent(copies.find((copy) => copy.uid === uid)?.generation, volume);
+  }
+
+  /** The directory whose `data` is the staged or copied origin. */
+  #sourceOf(volume: Ordered): string {
+    const { layout } = this.#options;
+    return volume.origin?.kind === 'staged'
+      ? layout.pathOf('staged', layout.stagedEntryOf(volume, volume.origin.operation))
+      : layout.pathOf('copies', volume.uid);
+  }
+
+  /** W2. The orders, the users and the copies may change until the copier lets go of them. */
+  #promoteCopies(volumes: readonly Ordered[]): void {
+    const { take, isUsed, onChange } = this.#options;
     for (const { uid } of volumes) this.#promoting.add(uid);
-    void this.#options
-      .take(copied, (generations) => this.#promoteFrom(volumes, generations))
+    void take(volumes, (copies) => {
+      const owned = this.owned.flatMap((group) => group.volumes.map(keyOf));
+      if (this.#isClosed || volumes.some((one) => !owned.includes(keyOf(one)) || isUsed(one.name))) return;
+      if (!volumes.every((one) => isRecent(copies[one.uid], one)))
+        throw new Error('its copy is not whole or too old');
+      for (const volume of volumes) this.#promote(volume);
+    })
       .catch((error: unknown) => this.#fail(volumes, error))
       .then(() => {
         for (const { uid } of volumes) this.#promoting.delete(uid);
-        this.#options.onChange();
+        onChange();
       });
   }
 
-  #promoteFrom(volumes: readonly Ordered[], copies: Generations): void {
-    const owned = new Set(this.owned.flatMap((group) => group.volumes.map(keyOf)));
-    const isCurrent = (volume: Ordered): boolean =>
-      owned.has(keyOf(volume)) && !this.#options.isUsed(volume.name);
-    if (this.#isClosed || !volumes.every(isCurrent)) return;
-    const sources = volumes.flatMap((volume) => {
-      const source = this.#sourceOf(volume, copies);
-      return source !== undefined && isDirectory(join(source, dataName)) ? [{ volume, source }] : [];
-    });
-    if (sources.length === volumes.length) {
-      for (const { volume, source } of sources) this.#promote(volume, source);
-      return;
-    }
-    for (const volume of volumes) this.#withoutOrigin.add(keyOf(volume));
-    this.#options.log(
-      { volumes: volumes.map(({ name }) => name) },
-      'the data of a volume is not on this node',
-    );
-  }
-
-  /** The directory whose `data` is the origin. */
-  #sourceOf({ name, uid, origin }: Ordered, copies: Generations): string | undefined {
-    const { layout, directories } = this.#options;
-    if (origin?.kind === 'staged')
-      return layout.pathOf('staged', layout.stagedEntryOf({ name, uid }, origin.operation));
-    if (origin?.kind === 'directory')
-      return this.has({ name, uid, epoch: origin.epoch }) ? directories.pathOf(name) : undefined;
-    const copy = copies[uid];
-    const isRecent =
-      origin !== undefined && copy !== undefined && compareGenerations(copy, origin.generation) >= 0;
-    return isRecent ? layout.pathOf('copies', uid) : undefined;
-  }
-
-  #promote(volume: Ordered, source: string): void {
+  /** W2. */
+  #promote(volume: Ordered): void {
     const { directories, log } = this.#options;
     const { name, uid, epoch, origin } = volume;
     const marker: VolumeMarker = { format: 1, uid, epoch };
@@ -188,7 +190,7 @@ export class Ownership {
       directories.mark(name, marker);
     } else {
       if (fs.existsSync(directories.pathOf(name))) this.#retire(volume, this.#markerOf(name));
-      directories.install(name, source, marker);
+      directories.install(name, this.#sourceOf(volume), marker);
     }
     log({ volume: name, uid, epoch, origin }, 'volume promoted');
   }
@@ -211,7 +213,7 @@ export class Ownership {
     if (group?.owner === this.#options.nodeId) return;
     const awaitsCopy =
       group?.volumes.some(({ uid, isCopied }) => uid === volume.uid && isCopied) === true &&
-      !copies().some(({ uid, generation }) => uid === volume.uid && generation.epoch >= volume.epoch);
+      !(copies() ?? []).some(({ uid, generation }) => uid === volume.uid && generation.epoch >= volume.epoch);
     if (awaitsCopy && hasMoved(directory, volume) && directories.hasData(directory.name))
       return this.#adopt(directory);
     this.#retire({ ...volume, name: directory.name }, directory);
@@ -250,19 +252,14 @@ export class Ownership {
   }
 
   #markerOf(name: string): VolumeMarker | undefined {
-    try {
-      return this.#options.directories.markerOf(name);
-    } catch (error) {
-      if (isOrionError(error, 'CONFIG_INVALID')) return undefined;
-      throw error;
-    }
+    return unlessUnreadable(() => this.#options.directories.markerOf(name));
   }
 
-  #try(volumes: readonly VolumeId[], act: () => void): void {
+  #try(volume: VolumeId, act: () => void): void {
     try {
       act();
     } catch (error) {
-      this.#fail(volumes, error);
+      this.#fail([volume], error);
     }
   }
 
@@ -282,6 +279,11 @@ export class Ownership {
 }
 
 const keyOf = ({ uid, epoch }: VolumeEpoch): string => `${uid}.${epoch}`;
+
+const isFromCopy = ({ origin }: Ordered): boolean => origin?.kind === 'copy';
+
+const isRecent = (copy: Generation | undefined, { origin }: Ordered): boolean =>
+  origin?.kind === 'copy' && copy !== undefined && compareGenerations(copy, origin.generation) >= 0;
 
 /** Whether the epoch of `volume` began with exactly the data of this directory. */
 function hasMoved({ uid, handedOver }: VolumeMarker, volume: Ordered): boolean {

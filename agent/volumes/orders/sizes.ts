@@ -1,6 +1,7 @@
 // Measures the volumes that the copier does not, because they have no copy yet, or get none. One at a time, and rarely.
 
 import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { VolumeDirectories } from '../directories.ts';
 
@@ -10,12 +11,20 @@ const intervalMs = 60_000;
 /** Measuring takes at most one part in this many of the time. */
 const stretch = 200;
 
+const run = promisify(execFile);
+
+interface Measured {
+  readonly name: string;
+  dueMs: number;
+  sizeBytes?: number;
+}
+
 export class Sizes {
   readonly #directories: VolumeDirectories;
   readonly #onChange: () => void;
   readonly #closing = new AbortController();
   /** By uid. */
-  #volumes = new Map<string, { readonly name: string; dueMs: number; sizeBytes?: number }>();
+  #volumes = new Map<string, Measured>();
   #timer: NodeJS.Timeout | undefined;
   #isMeasuring = false;
 
@@ -43,28 +52,23 @@ export class Sizes {
   #schedule(): void {
     clearTimeout(this.#timer);
     const [next] = [...this.#volumes.values()].toSorted((a, b) => a.dueMs - b.dueMs);
+    if (next === undefined || this.#isMeasuring || this.#closing.signal.aborted) return;
+    this.#timer = setTimeout(() => void this.#measure(next), Math.max(0, next.dueMs - performance.now()));
+  }
+
+  async #measure(volume: Measured): Promise<void> {
+    this.#isMeasuring = true;
+    const startMs = performance.now();
     const { signal } = this.#closing;
-    if (next === undefined || this.#isMeasuring || signal.aborted) return;
-    this.#timer = setTimeout(
-      () => {
-        this.#isMeasuring = true;
-        const startMs = performance.now();
-        // du fails if a file vanishes meanwhile, and still prints the sum.
-        execFile(
-          'nice',
-          ['du', '-skx', this.#directories.dataOf(next.name)],
-          { signal },
-          (_error, output) => {
-            const kibibytes = Number.parseInt(output, 10);
-            if (Number.isInteger(kibibytes)) next.sizeBytes = kibibytes * 1_024;
-            const restMs = Math.max(intervalMs, (performance.now() - startMs) * stretch);
-            next.dueMs = performance.now() + Math.min(restMs, 86_400_000);
-            this.#isMeasuring = false;
-            this.#onChange();
-          },
-        );
-      },
-      Math.max(0, next.dueMs - performance.now()),
-    );
+    const du = async (): Promise<{ stdout?: string }> =>
+      run('nice', ['du', '-skx', this.#directories.dataOf(volume.name)], { signal });
+    // du fails if a file vanishes meanwhile, and still prints the sum.
+    const { stdout = '' } = await du().catch((error: unknown) => error as { stdout?: string });
+    const kibibytes = Number.parseInt(stdout, 10);
+    if (Number.isInteger(kibibytes)) volume.sizeBytes = kibibytes * 1_024;
+    const restMs = Math.max(intervalMs, (performance.now() - startMs) * stretch);
+    volume.dueMs = performance.now() + Math.min(restMs, 86_400_000);
+    this.#isMeasuring = false;
+    this.#onChange();
   }
 }

@@ -14,6 +14,8 @@ export interface CopierConfig {
   /** The groups of other nodes that this node receives. */
   readonly held: readonly GroupOrder[];
   readonly discard: VolumeOrders['discard'];
+  /** The uids of the volumes in the orders, other than those of `owned`. */
+  readonly awaited: readonly string[];
   /** The uids of directories that have left for a move. Their indexes stay, so that they can become copies. */
   readonly handedOver: readonly string[];
   /** Undefined in an insecure cluster. */

@@ -1,7 +1,8 @@
 // The copier as a holder: which pushes it admits, and when its copies are lent, verified and removed.
 //
-// L1. A push is admitted only from the owner and in the epoch that the orders name, and never replaces a later epoch.
+// L1. A push is admitted only from the owner and in the epoch that the orders name.
 // L2. A failover, a move to this node and a deletion do not wait for a reader: they end its loan.
+// L3. The leader knows only of whole copies. Any other, as after a move that has failed, is removed once nothing will complete it.
 
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -37,14 +38,17 @@ export class Holding {
     void this.#verifyRegularly();
   }
 
-  configure({ held, discard }: CopierConfig): void {
+  configure({ held, discard, awaited }: CopierConfig): void {
     const { nodeId, copies } = this.#options;
     this.#held = held;
     for (const { uid, operation } of held.flatMap(({ volumes }) => volumes))
       if (operation?.kind === 'move' && operation.to === nodeId)
         this.#endLoans(uid, 'the volume moves to this node');
-    for (const copy of copies.stored())
-      if (discard.some(({ uid, epoch }) => uid === copy.uid && epoch >= copy.epoch)) void this.#discard(copy);
+    const needed = new Set([...awaited, ...copies.list().map(({ uid }) => uid)]); // L3
+    for (const copy of copies.stored()) {
+      const isOrdered = discard.some(({ uid, epoch }) => uid === copy.uid && epoch >= copy.epoch);
+      if (isOrdered || !needed.has(copy.uid)) void this.#discard(copy);
+    }
   }
 
   state(): Pick<CopierState, 'copies' | 'warnings'> {
@@ -121,8 +125,6 @@ export class Holding {
     );
     if (group === undefined || group.owner !== (from ?? group.owner))
       throw new OrionError('CONFLICT', `it has no order to take ${name} from this node`);
-    if (this.#options.copies.stored().some((copy) => copy.uid === uid && copy.epoch > epoch))
-      throw new OrionError('CONFLICT', `it has newer data of ${name}`);
   }
 
   /** L2. */

@@ -77,6 +77,7 @@ export class Owning {
       if (orders.has(key)) continue;
       this.#groups.delete(key);
       clearTimeout(group.timer);
+      group.regular?.abort();
       group.ended.abort(new Error('the volume has changed its node, its data or its group'));
     }
     const sent = owned.flatMap(({ volumes, holders }) => (holders.length > 0 ? volumes : []));
@@ -171,7 +172,8 @@ export class Owning {
       [group.progress, shownMs] = [progress, performance.now()];
       onChange();
     };
-    const signal = AbortSignal.any([group.regular.signal, group.ended.signal]);
+    // Not `AbortSignal.any` with `ended`: in Node 20, that signal would keep a reference for every copy.
+    const { signal } = group.regular;
     await this.#push(group, planOf(group.order), { signal, onProgress }).catch(() => {}); // It has left a warning.
     group.regular = undefined;
     group.progress = undefined;

@@ -1,7 +1,8 @@
 // What the leader tells an agent about volumes, and what the agent reports (capability `copies`).
 //
 // O1. Both messages are complete, so the newest one is enough. Each side repeats its own on every connection.
-// O2. An agent never removes data because orders no longer mention it, only for `discard` or `volumes.remove`.
+// O2. An agent never removes data because orders no longer mention it, only for `discard` or `volumes.remove`. A copy that is
+//     not whole does not count as data.
 // O3. A holder takes generations only from the owner and in the epoch that its orders name.
 // O4. An agent reports the result of a task or step until its orders no longer have it. Doing one twice is harmless.
 

@@ -19,7 +19,15 @@ function transportOf(credentials: Credentials | undefined, isHolder = false): Tr
     onChange: () => {},
     log: () => {},
   });
-  const config = { owned: [], held: [], discard: [], handedOver: [], credentials, insecure: false };
+  const config = {
+    owned: [],
+    held: [],
+    discard: [],
+    awaited: [],
+    handedOver: [],
+    credentials,
+    insecure: false,
+  };
   transport.configure({ ...config, held: isHolder ? [{ volumes: [{ uid: 'uid-1' }] } as GroupOrder] : [] });
   onTestFinished(() => transport.configure(config));
   return transport;

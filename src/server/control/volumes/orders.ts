@@ -1,5 +1,6 @@
 // Derives each node's orders from the state and the reports (src/protocol/agent/volume-orders.ts).
-// D1. A node gives up a copy only while the owner serves the volume and each holder has a current copy.
+// D1. A node gives up a copy only while the owner serves the volume and each holder has a current copy. So does the owner,
+//     which has one if it was a holder until a restore or an import.
 // D2. A former owner gives up its directory only while the new owner serves the volume. Until then, it has no claim to start on.
 
 import type { Volume } from '../../../model/objects.ts';
@@ -29,7 +30,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     for (const node of concerned) of(node).groups.push(order);
     const withData = group.volumes.flatMap(({ metadata }) => facts.states.named(metadata.name));
     for (const node of new Set(withData.map((one) => one.node))) {
-      if (node === group.node || targets.includes(node)) continue;
+      if (targets.includes(node)) continue;
       const unneeded = group.volumes.filter((volume) => isUnneeded(volume, node, group, facts));
       if (unneeded.length > 0) of(node).discard.push(...unneeded.map(discardOf));
     }
