@@ -2,13 +2,13 @@
 
 import { statfs } from 'node:fs/promises';
 import { copierLimits } from './copier/limits.ts';
-import { volumesDirectoryOf } from './paths.ts';
+import { isDiskMissing, volumesDirectoryOf } from './paths.ts';
 
 /** The free bytes of the volumes' disk, less the reserve that the copier keeps. Negative: it refuses copies. */
 export async function spareBytesIn(agentDirectory: string): Promise<number> {
-  const { bavail, blocks, bsize } = await statfs(volumesDirectoryOf(agentDirectory)).catch(() =>
-    statfs(agentDirectory),
-  );
+  const volumes = volumesDirectoryOf(agentDirectory);
+  if (process.platform !== 'linux' || isDiskMissing(volumes)) return -1;
+  const { bavail, blocks, bsize } = await statfs(volumes).catch(() => statfs(agentDirectory));
   const reserve = Math.min(copierLimits.reserveBytes, blocks * bsize * copierLimits.reserveShare);
   return Math.floor(bavail * bsize - reserve);
 }

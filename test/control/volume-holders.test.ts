@@ -42,6 +42,19 @@ test('a volume gets a holder, and regular copies write nothing to the log', asyn
   ]);
 });
 
+test('an owner gives up a copy from its time as a holder, but only while its holder has one', async () => {
+  const world = await CopyWorld.with();
+  const { copies } = world.disk('n2');
+  for (const [name, copy] of copies) world.disk('n1').copies.set(name, copy);
+  copies.clear();
+  world.lagging.add('n2');
+  await world.pass(3);
+  expect(world.copies()).toEqual(['n1']);
+  world.lagging.clear();
+  await world.pass(3);
+  expect(world.copies()).toEqual(['n2']);
+});
+
 test('groups merge and split with the mounts, and a merged one has common holders and the strictest values', async () => {
   const volumes = [
     { name: 'a', everySeconds: 5 },

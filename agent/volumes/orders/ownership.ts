@@ -74,9 +74,8 @@ export class Ownership {
     if (!this.#isDue(volume)) return false;
     if (!isFromCopy(volume)) return this.#hasOrigin(volume);
     const group = this.owned.find(({ volumes }) => volumes.some(({ uid }) => uid === volume.uid));
-    return (group?.volumes ?? []).every(
-      (one) => !isFromCopy(one) || !this.#isDue(one) || this.#hasOrigin(one),
-    ); // W2
+    const copied = group?.volumes.filter((one) => isFromCopy(one) && this.#isDue(one)) ?? [];
+    return copied.every((one) => this.#hasOrigin(one)); // W2
   }
 
   /** The volume with this uid, if the orders mention it. */
@@ -168,8 +167,8 @@ export class Ownership {
     const { take, isUsed, onChange } = this.#options;
     for (const { uid } of volumes) this.#promoting.add(uid);
     void take(volumes, (copies) => {
-      const owned = this.owned.flatMap((group) => group.volumes.map(keyOf));
-      if (this.#isClosed || volumes.some((one) => !owned.includes(keyOf(one)) || isUsed(one.name))) return;
+      const owned = new Set(this.owned.flatMap((group) => group.volumes.map(keyOf)));
+      if (this.#isClosed || volumes.some((one) => !owned.has(keyOf(one)) || isUsed(one.name))) return;
       if (!volumes.every((one) => isRecent(copies[one.uid], one)))
         throw new Error('its copy is not whole or too old');
       for (const volume of volumes) this.#promote(volume);
