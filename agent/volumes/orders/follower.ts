@@ -11,6 +11,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { CredentialFile } from '../../../src/platform/pki/credentials.ts';
+import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import { hasProc } from '../../runtimes/process/process-table.ts';
@@ -308,14 +309,7 @@ export class OrderFollower implements VolumeHost {
     const copyEntries = this.layout.entriesOf('copies');
     return {
       ...(copier?.port !== undefined && { port: copier.port }),
-      directories: this.#directories.list().map(({ name, uid, epoch, isNew }) => ({
-        ...copier?.directories.find((one) => one.uid === uid && one.epoch === epoch),
-        ...this.#sizes.of(uid),
-        name,
-        uid,
-        epoch,
-        ...(isNew !== undefined && { isNew }),
-      })),
+      directories: this.#directories.list().map((directory) => this.#reportOf(directory)),
       missing,
       copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
       kept: this.layout.kept().map(({ rollout: _rollout, ...kept }) => kept),
@@ -324,6 +318,11 @@ export class OrderFollower implements VolumeHost {
       warnings: parts.flatMap((part) => part.warnings ?? []),
       results: parts.flatMap((part) => part.results ?? []),
     };
+  }
+
+  #reportOf({ name, uid, epoch, isNew }: VolumeMarker & VolumeId): VolumeState['directories'][number] {
+    const figures = this.#copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
+    return { ...figures, ...this.#sizes.of(uid), name, uid, epoch, ...(isNew !== undefined && { isNew }) };
   }
 
   #inBackground(removal: Promise<void>): void {
