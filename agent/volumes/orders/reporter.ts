@@ -48,13 +48,16 @@ export class Reporter {
 const bounded = (state: VolumeState): VolumeState => ({
   ...state,
   kept: state.kept.slice(0, listMax),
-  progress: state.progress
-    .slice(0, listMax)
-    .map((one) => ({ ...one, activity: one.activity.slice(0, activityCharsMax) })),
-  warnings: state.warnings
-    .slice(0, listMax)
-    .map(({ uid, message }) => ({ uid, message: message.slice(0, messageCharsMax) })),
-  results: state.results
-    .slice(0, listMax)
-    .map((one) => (one.error === undefined ? one : { ...one, error: one.error.slice(0, messageCharsMax) })),
+  progress: cut(state.progress, 'activity', activityCharsMax),
+  warnings: cut(state.warnings, 'message', messageCharsMax),
+  results: cut(state.results, 'error', messageCharsMax),
 });
+
+/** Bounds a list, and the text in `field` of its items. */
+function cut<Item>(list: readonly Item[], field: keyof Item, charsMax: number): Item[] {
+  const shortened = (item: Item): Item => {
+    const text = item[field];
+    return typeof text === 'string' ? { ...item, [field]: text.slice(0, charsMax) } : item;
+  };
+  return list.slice(0, listMax).map(shortened);
+}

@@ -32,14 +32,14 @@ export async function stage(
 
 /** The staged data of operations that have ended without a commit. Its source still exists. */
 export function abandonedStagings(layout: VolumeLayout, { groups }: VolumeOrders): string[] {
-  const needed = groups
-    .flatMap(({ volumes }) => volumes)
-    .flatMap((volume) => [
-      ...(volume.operation === undefined ? [] : [layout.stagedEntryOf(volume, volume.operation.id)]),
-      ...(volume.origin?.kind === 'staged' ? [layout.stagedEntryOf(volume, volume.origin.operation)] : []),
-    ]);
+  const needed = new Set<string>();
+  for (const volume of groups.flatMap(({ volumes }) => volumes)) {
+    const { operation, origin } = volume;
+    if (operation !== undefined) needed.add(layout.stagedEntryOf(volume, operation.id));
+    if (origin?.kind === 'staged') needed.add(layout.stagedEntryOf(volume, origin.operation));
+  }
   return layout
     .entriesOf('staged')
-    .filter((entry) => !needed.includes(entry))
+    .filter((entry) => !needed.has(entry))
     .map((entry) => layout.pathOf('staged', entry));
 }

@@ -71,15 +71,17 @@ export class Tasks {
     };
     try {
       const generations = (await run({ signal, onProgress })) ?? {};
-      started.results = volumes.map(({ uid }) => {
+      const resultOf = ({ uid }: VolumeId): VolumeState['results'][number] => {
         const generation = generations[uid];
         return { ...common, uid, ...(generation !== undefined && { generation }) };
-      });
+      };
+      started.results = volumes.map(resultOf);
     } catch (cause) {
       if (signal.aborted) return;
       const error = messageOf(cause);
       this.#log({ ...common, volumes: volumes.map(({ name }) => name), error }, 'volume task failed');
-      started.results = volumes.map(({ uid }) => ({ ...common, uid, error }));
+      const failed = { ...common, error };
+      started.results = volumes.map(({ uid }) => Object.assign({ uid }, failed));
     }
     started.progress = undefined;
     this.#onChange();
