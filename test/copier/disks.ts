@@ -39,7 +39,7 @@ export function mountDisk(type: FileSystem): Disk {
   fs.truncateSync(image, 512 * MiB);
   fs.mkdirSync(path);
   run(`mkfs.${type}`, '-q', image);
-  const mount = (): void => run('mount', '-o', 'loop', image, path);
+  const mount = (): void => run('mount', '-o', type === 'xfs' ? 'loop,nouuid' : 'loop', image, path);
   mount();
   return {
     path,
@@ -47,6 +47,9 @@ export function mountDisk(type: FileSystem): Disk {
       // ext4 has the same ioctl as XFS.
       run('xfs_io', '-x', '-c', 'shutdown', path);
       run('umount', path);
+      // A mount namespace that was created meanwhile keeps the dead file system, and mount would reuse it for the same file.
+      run('cp', '--sparse=always', image, `${image}.next`);
+      fs.renameSync(`${image}.next`, image);
       mount();
     },
   };
