@@ -65,7 +65,9 @@ export async function assertFailsOver(pullPlug: () => Promise<unknown>): Promise
 export async function assertSetAside(): Promise<void> {
   const { path } = await until('its former node has set the directory aside', async () => {
     const { entries } = JSON.parse(await first.type('orion volume history ledger -o json')) as VolumeHistory;
-    return entries.find(({ node, reason }) => node === second.name && reason === 'failover');
+    return entries
+      .filter((one) => one.kind === 'kept')
+      .find(({ node, reason }) => node === second.name && reason === 'failover');
   });
   assert.equal(await second.root(`stat -c '%u %a' ${path}/PG_VERSION`), '999 600');
   assert.equal(await second.root('podman ps --quiet --filter name=ledger'), '');

@@ -62,7 +62,7 @@ test('a failover continues from the copy, and the returning node keeps what was 
   rig.agent(from).start();
   await rig.untilCopied('notes');
   const { entries } = await rig.client.volume('notes').history();
-  const kept = entries.find(({ reason }) => reason === 'failover');
+  const kept = entries.filter((one) => one.kind === 'kept').find(({ reason }) => reason === 'failover');
   expect(readFileSync(join(kept?.path ?? '', 'notes'), 'utf8')).toBe('one\ntwo\nlost\n');
 });
 
