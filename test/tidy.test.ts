@@ -159,10 +159,10 @@ const bans: readonly Ban[] = [
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
     // Health checks, hooks, webhooks and proxies connect to the programs of users, containers have an engine on their machine, and a machine that joins
-    // has nothing yet to prove who it is. A browser secures its WebSockets itself.
+    // has nothing yet to prove who it is. A browser secures its WebSockets itself. Copiers call other agents, not peers.
     where: (file) =>
       product(file) &&
-      !/^(src\/lib\/http|src\/platform\/(net\/(node-http|sockets)|pki\/(peer-call|dialling))|src\/proxy\/dialler|web\/session\/session|src\/features\/plugins\/notify\/webhook|agent\/(checks\/loopback-probes|runtimes\/containers\/(engine|secret-call-main)|tunnels\/loopback|hooks\/request|network\/proxy-link))\.ts$/.test(
+      !/^(src\/lib\/http|src\/platform\/(net\/(node-http|sockets)|pki\/(peer-call|dialling))|src\/proxy\/dialler|web\/session\/session|src\/features\/plugins\/notify\/webhook|agent\/(checks\/loopback-probes|runtimes\/containers\/(engine|secret-call-main)|tunnels\/loopback|volumes\/replication\/transport|hooks\/request|network\/proxy-link))\.ts$/.test(
         file,
       ),
     pattern:
