@@ -54,7 +54,7 @@ export function duplicate(from: string, to: string): string {
 }
 
 /** Plays the services of a group. */
-export class FakeWriters implements Writers {
+class FakeWriters implements Writers {
   mapped = new Set<bigint>();
   isPaused = false;
   pauses = 0;
@@ -86,7 +86,7 @@ export class FakeWriters implements Writers {
 }
 
 /** `tap` sees each chunk from the first to the second, and may change it. */
-export function pipePair(tap: (chunk: Buffer) => Buffer | undefined): [Duplex, Duplex] {
+function pipePair(tap: (chunk: Buffer) => Buffer | undefined): [Duplex, Duplex] {
   const waiting: ((() => void) | undefined)[] = [];
   const end = (side: number): Duplex =>
     new Duplex({

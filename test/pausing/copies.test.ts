@@ -55,7 +55,7 @@ const databases = [
 interface Copying {
   readonly writers: Writers;
   /** Makes the next generation, and returns what is wrong with it. */
-  next(writers: Writers): Promise<string | undefined>;
+  readonly next: (writers: Writers) => Promise<string | undefined>;
 }
 
 async function startCopying(make: (directory: string) => Database): Promise<Copying> {

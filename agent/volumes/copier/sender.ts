@@ -139,8 +139,8 @@ export class Sender {
       const destinations = links.flatMap((link) => link.destinationOf(uid) ?? []);
       return { data, exclude, key, index, destinations };
     });
-    // Only a first copy is known to read everything.
-    if (sources.some(({ destinations }) => destinations.some(({ base }) => base === undefined))) {
+    // Only the first copy from this node is known to read everything.
+    if (sources.some(({ index }) => index === undefined)) {
       let totalBytes = 0;
       for (const source of sources) totalBytes += (await measure(source, work)).sizeBytes;
       work.totalBytes = totalBytes;

@@ -30,7 +30,7 @@ export const originSchema = z.discriminatedUnion('kind', [
 ]);
 
 /** The data that a restore or an import puts into a volume. */
-export const dataSourceSchema = z.discriminatedUnion('kind', [
+const dataSourceSchema = z.discriminatedUnion('kind', [
   z.strictObject({
     kind: z.literal('path').describe('A directory of the node.'),
     path: z.string().max(4_096).describe('Its absolute path.'),
@@ -77,7 +77,7 @@ export const operationSchema = z.strictObject({
 
 const taskKindSchema = z.enum(['copy', 'backup', 'test']);
 
-export const taskSchema = z.strictObject({
+const taskSchema = z.strictObject({
   id: z.string().describe('Its id.'),
   kind: taskKindSchema.describe('What it does.'),
   node: z.string().describe('The node that does it.'),
@@ -85,7 +85,7 @@ export const taskSchema = z.strictObject({
   isPlaced: z.literal(true).optional().describe('Of a backup: `node` is final. Absent: it waits for a copy.'),
 });
 
-export const resultSchema = z.strictObject({
+const resultSchema = z.strictObject({
   id: z.string().describe('The id of the task or operation.'),
   kind: z.enum([...taskKindSchema.options, ...operationSchema.shape.kind.options]).describe('What it did.'),
   time: time.describe('When it ended.'),
@@ -99,7 +99,7 @@ export const progressSchema = z.strictObject({
   totalBytes: z.number().min(0).optional().describe('Bytes in all, if that is known.'),
 });
 
-export const copyMethodSchema = z.enum(['snapshot', 'reflink', 'quiet', 'pause']);
+const copyMethodSchema = z.enum(['snapshot', 'reflink', 'quiet', 'pause']);
 
 export const pauseSchema = z.strictObject({
   time: time.describe('When the last changed copy was made.'),

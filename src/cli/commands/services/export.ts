@@ -75,11 +75,11 @@ interface Known {
 
 /** The volumes and the generated secrets that the `workloads` of `owner` use. */
 function sectionsOf(owner: string, workloads: readonly Workload[], known: Known): object {
+  const entryOf = ({ metadata, spec }: Known['volumes'][number]): object =>
+    metadata.owner === owner ? { name: metadata.name, ...spec } : { name: metadata.name, external: true };
   const volumes = known.volumes
     .filter(({ metadata }) => workloads.some(({ spec }) => mountsVolume(spec, metadata.name)))
-    .map(({ metadata, spec }) =>
-      metadata.owner === owner ? { name: metadata.name, ...spec } : { name: metadata.name, external: true },
-    );
+    .map(entryOf);
   const secrets = known.secrets.flatMap(({ metadata: { name }, spec: { generated } }) =>
     generated !== undefined && workloads.some(({ spec }) => secretsOf(spec).has(name))
       ? { name, ...generated }
