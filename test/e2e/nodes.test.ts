@@ -60,7 +60,7 @@ test('the replicas of a machine that shuts down are replaced before the node wou
     return body.status.state === 'down' && body;
   });
   // It never was `unknown`: nobody waited for its heartbeats.
-  expect(node.status.conditions).toMatchObject([{ type: 'Ready', reason: 'ShutDown' }]);
+  expect(node.status.conditions.find(({ type }) => type === 'Ready')?.reason).toBe('ShutDown');
   agent.start();
   await cluster.ready();
   const { body } = await cluster.get<Node>('/api/nodes/node-1');

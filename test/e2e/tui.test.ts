@@ -88,7 +88,7 @@ describe.skipIf(!canDraw)('the screen', () => {
     screen.keys('8');
     await screen.shows(/▾ talker +1\/1 ready/);
     screen.keys('9');
-    await screen.shows(':describe');
+    await screen.shows(/8 :xray +services, their replicas/);
     screen.keys(':');
     screen.type('why talker');
     await screen.shows('One more replica would fit 1 of 1 node');
