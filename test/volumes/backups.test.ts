@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { orion } from '../cli/terminal.ts';
 import { whyNoNamespaces } from '../hosts/namespace.ts';
 import { rclone, s3Credentials, type S3Server, secretKey, serveS3, systemRestic } from './backup-tools.ts';
 import { notesService, VolumeRig } from './rig.ts';
@@ -105,6 +106,12 @@ describe.skipIf(rclone === undefined || systemRestic === undefined)('backups to 
     await startCluster(1);
 
     await rig.apply('notes', [], sections());
+    const developer = (await rig.cli('token', 'create', '--name', 'dev', '--role', 'developer')).stdout;
+    const refused = await orion(['volume', 'restore', 'notes'], {
+      ...rig.env,
+      ORION_TOKEN: developer.trim(),
+    });
+    expect(refused.stderr).toContain('of an earlier volume named "notes"');
     expect(await rig.cli('volume', 'restore', 'notes')).toMatchObject({ exitCode: 0 });
     await deploy();
     expect(await rig.addNote('notes', 'three')).toEqual(['one', 'three']);

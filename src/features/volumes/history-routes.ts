@@ -9,7 +9,7 @@ import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { importBodySchema, restoreBodySchema } from '../../model/volumes/history-schema.ts';
 import { chooseEntry, newestFirst } from '../../model/volumes/history.ts';
-import { callerOf } from '../../server/api/callers.ts';
+import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';
 import { bodyTextOf, optionalBodyOf, queryOf, renewDeadline } from '../../server/api/request.ts';
@@ -82,6 +82,12 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       const { at, as } = parseFields(restoreBodySchema, fields);
       assertUnprotected(context.controlPlane.view, request.raw, volume);
       const entry = await entryAt(context, volume, at);
+      // Nothing tells whether the services of that volume were privileged.
+      if (entry.uid !== volume.metadata.uid && restrictedRoleOf(request.raw) !== undefined)
+        throw new OrionError(
+          'FORBIDDEN',
+          `The entry ${entry.id} is of an earlier volume named "${volume.metadata.name}". This needs the role admin.`,
+        );
       renewDeadline(request); // The list of backups may have used it up.
       if (as !== undefined) assertFree(context, request, as);
       const name = as ?? volume.metadata.name;

@@ -8,8 +8,8 @@ import type { DataSource } from '../../model/volumes/status-schema.ts';
 import type { ApiContext } from '../../server/api/context.ts';
 import { copyIn } from '../../server/control/volumes/states.ts';
 
-/** An entry, with how a node stages it. */
-export type Restorable = HistoryEntry & { readonly source: DataSource };
+/** An entry, with how a node stages it, and the uid of the volume that had this data. */
+export type Restorable = HistoryEntry & { readonly source: DataSource; readonly uid: string };
 
 export interface Backups {
   readonly entries: readonly Restorable[];
@@ -26,23 +26,24 @@ export function entriesOnNodes({ volumes }: Pick<ApiContext, 'volumes'>, { metad
     // By name: after a restore of the cluster, kept data may have an earlier uid.
     const kept = state.kept
       .filter(({ name, uid }) => name === volume && !volumes.isDeleted(uid))
-      .map(({ id, reason, time, path }): Restorable => {
-        return { kind: 'kept', id, reason, time, path, node, source: { kind: 'kept', volume, id } };
+      .map(({ id, uid, reason, time, path }): Restorable => {
+        return { kind: 'kept', id, uid, reason, time, path, node, source: { kind: 'kept', volume, id } };
       });
     const copy = copyIn(state, metadata);
     if (copy === undefined) return kept;
     const { time, ...generation } = copy;
     const id = `copy-${node}-${generation.epoch}.${generation.number}`;
-    return kept.concat({ kind: 'copy', id, time, node, source: { kind: 'copy', volume, generation } });
+    const source = { kind: 'copy', volume, generation } as const;
+    return kept.concat({ kind: 'copy', id, uid: metadata.uid, time, node, source });
   });
 }
 
 export async function backupsOf({ backups }: Pick<ApiContext, 'backups'>, volume: Volume): Promise<Backups> {
   try {
     const listed = (await backups?.list(volume)) ?? [];
-    const entries = listed.map(({ snapshot, time, target }): Restorable => {
+    const entries = listed.map(({ snapshot, uid, time, target }): Restorable => {
       const source = { kind: 'backup', volume: volume.metadata.name, target, snapshot } as const;
-      return { kind: 'backup', id: snapshot.slice(0, 8), time, target, source };
+      return { kind: 'backup', id: snapshot.slice(0, 8), uid, time, target, source };
     });
     return { entries, doubt: doubtAboutNewest(listed) };
   } catch (error) {
@@ -50,4 +51,4 @@ export async function backupsOf({ backups }: Pick<ApiContext, 'backups'>, volume
   }
 }
 
-export const withoutSource = ({ source: _source, ...entry }: Restorable): HistoryEntry => entry;
+export const withoutSource = ({ source: _source, uid: _uid, ...entry }: Restorable): HistoryEntry => entry;
