@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { asDamaged, filesOf, writeRecord } from '../../agent/volumes/copier/records.ts';
 import { VolumeDirectories } from '../../agent/volumes/directories.ts';
 import { Sizes } from '../../agent/volumes/orders/sizes.ts';
 import { spareBytesIn } from '../../agent/volumes/space.ts';
@@ -246,6 +247,29 @@ test('the target of a move that has failed removes what has arrived', async () =
   expect(stateOf(target)?.copies).toEqual([]);
 });
 
+test('a damaged copy stays although no order names it', async () => {
+  const holder = await withCopy();
+  const copies = join(holder.dataDir, 'volumes', '.copies');
+  order(holder);
+  await holder.restart(() => {
+    writeRecord(copies, asDamaged(claim));
+    fs.mkdirSync(filesOf(copies, 'uid-2').data, { recursive: true });
+    writeRecord(copies, { ...claim, uid: 'uid-2' });
+  });
+  await until('the unfinished copy is gone', () => fs.readdirSync(copies).length < 2);
+  expect(rowsIn(filesOf(copies, db.uid).data)).toBe('x');
+});
+
+test('a requested copy fails during a move, whose target alone would get it', async () => {
+  const [owner, target] = await withData();
+  const moving = { ...group, volumes: [{ ...db, operation: { ...move, step: 'preparing' } as const }] };
+  order(owner, { ...moving, holders: await hold(target, moving), copyTasks: ['copy-1'] });
+  const { error } = await reported(owner, 'a result', ({ results }) =>
+    results.find(({ id }) => id === 'copy-1'),
+  );
+  expect(error).toContain('a move is in progress');
+});
+
 test('what cannot be read counts as missing, and stops neither the agent nor other volumes', async () => {
   const owner = await nodeNamed('node-1');
   await owner.create('first', appending);
@@ -272,6 +296,13 @@ test('a copier that cannot be spawned is reported, and tried again', async () =>
   expect(message).toContain('E2BIG');
   vi.unstubAllEnvs();
   await holding;
+});
+
+test('a holder reports its copies although no copier has started', async () => {
+  const holder = await withCopy();
+  await holder.restart(preventSpawning);
+  const state = await reported(holder, 'a warning', (one) => one.warnings.length > 0 && one);
+  expect(state.copies).toMatchObject([{ uid: db.uid, generation: { epoch: 1, number: 1 } }]);
 });
 
 test('a volume has no size while du cannot be spawned', async () => {

@@ -16,8 +16,7 @@ import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts'
 import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
 import { FrameBuffer, FrameParser } from './frames.ts';
 import { copierLimits } from './limits.ts';
-
-export const keySchema = z.string().regex(/^[\da-f]{32}$/);
+import { keySchema } from './records.ts';
 
 const offerSchema = volumeEpochSchema.extend({ key: keySchema, digest: z.string().optional() });
 

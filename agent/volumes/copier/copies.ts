@@ -1,4 +1,4 @@
-// The copies that a node holds for other nodes. journal.ts has the layout.
+// The copies that a node holds for other nodes. records.ts and journal.ts have the layout.
 //
 // H1. A listed copy is one whole generation, and all copies of a transfer change together. Its directory is handed out only after
 //     its journal is applied.
@@ -13,8 +13,8 @@ import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { syncDirectory } from '../directories.ts';
 import { Access } from './access.ts';
 import { Channel } from './channel.ts';
-import { filesOf } from './journal.ts';
 import { receiveGroup } from './receiver.ts';
+import { filesOf } from './records.ts';
 import type { Sender } from './sender.ts';
 import { Shelf } from './shelf.ts';
 import { syncFileSystem } from './tools.ts';
@@ -58,8 +58,13 @@ export class Copies {
   }
 
   /** Also those that are not whole. */
-  stored(): StoredCopy[] {
-    return [...this.#shelf.records.values()].map(({ name, uid, epoch }) => ({ name, uid, epoch }));
+  stored(): (StoredCopy & { readonly wasWhole: boolean })[] {
+    return [...this.#shelf.records.values()].map(({ name, uid, epoch, whole, isDamaged = false }) => ({
+      name,
+      uid,
+      epoch,
+      wasWhole: whole !== undefined || isDamaged,
+    }));
   }
 
   /**

@@ -1,7 +1,5 @@
-// The files of a holder, and the journal that updates the copies of a group atomically.
+// The journal that updates the copies of a group atomically.
 //
-//   UID/copy.json            the record; with `whole` if the copy is a whole generation
-//   UID/index, UID/data/     the index and the files
 //   .journal.ID/UID.N        the changes of pass N
 //   .journal.ID/UID.index    the index after all passes
 //   .journal.ID/commit.json  the new records
@@ -14,41 +12,19 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
-import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
-import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { removeAll, syncDirectory } from '../directories.ts';
-import { dataName } from '../paths.ts';
 import { applyPass } from './applier.ts';
 import { decodeChange } from './changes.ts';
-import { keySchema } from './channel.ts';
 import { readFrames, syncFile } from './frames.ts';
+import { asDamaged, type CopyRecord, filesOf, recordSchema, writeRecord } from './records.ts';
 import { isDamage, Work } from './work.ts';
-
-const recordSchema = volumeEpochSchema.extend({
-  whole: z.object({ generation: generationSchema, key: keySchema, digest: z.string() }).optional(),
-});
 
 const commitSchema = z.array(z.object({ record: recordSchema, passes: z.int() }));
 
-export type CopyRecord = z.infer<typeof recordSchema>;
 export type Commit = z.infer<typeof commitSchema>;
 
 export const journalPrefix = '.journal.';
-
-export function filesOf(
-  directory: string,
-  uid: string,
-): Record<'home' | 'record' | 'index' | 'data', string> {
-  const home = join(directory, uid);
-  return { home, record: join(home, 'copy.json'), index: join(home, 'index'), data: join(home, dataName) };
-}
-
-export const readRecord = (directory: string, uid: string): CopyRecord | undefined =>
-  readWhole(filesOf(directory, uid).record, recordSchema);
-
-export const writeRecord = (directory: string, record: CopyRecord): void =>
-  writeWhole(filesOf(directory, record.uid).record, record);
 
 export class Journal {
   readonly path: string;
@@ -106,7 +82,7 @@ export class Journal {
       } catch (error) {
         if (!isDamage(error)) throw error;
         work.warn(messageOf(error));
-        applied = { ...record, whole: undefined };
+        applied = asDamaged(record);
       }
       writeRecord(directory, applied);
       records.push(applied);

@@ -13,10 +13,10 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { syncDirectory } from '../directories.ts';
 import { newKey } from './blocks.ts';
-import { keySchema } from './channel.ts';
 import { syncFile } from './frames.ts';
 import { summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
+import { keySchema } from './records.ts';
 import type { Index } from './scan.ts';
 import { Damage, type Work } from './work.ts';
 

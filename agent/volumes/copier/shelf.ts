@@ -5,15 +5,8 @@ import { join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { isDirectory, removeAll, syncDirectory } from '../directories.ts';
-import {
-  type Commit,
-  type CopyRecord,
-  filesOf,
-  Journal,
-  journalPrefix,
-  readRecord,
-  writeRecord,
-} from './journal.ts';
+import { type Commit, Journal, journalPrefix } from './journal.ts';
+import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
 
 interface Unapplied {
   readonly journal: Journal;
@@ -65,7 +58,7 @@ export class Shelf {
   markDamaged(uid: string): void {
     const record = this.records.get(uid);
     if (record?.whole === undefined) return;
-    const damaged = { ...record, whole: undefined };
+    const damaged = asDamaged(record);
     this.records.set(uid, damaged);
     writeRecord(this.directory, damaged);
   }

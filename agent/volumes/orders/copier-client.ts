@@ -5,7 +5,10 @@ import { present } from '../../../src/lib/assert.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import { readRecord } from '../copier/records.ts';
 import type { Pause } from '../copier/writers.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { VolumeLayout } from '../layout.ts';
 import type { Pausing } from '../pausing/pausing.ts';
 import type { AgentCalls, CopierState } from '../replication/calls.ts';
 import { CopierProcess } from './copier-process.ts';
@@ -97,9 +100,22 @@ export class CopierClient {
   #onExit(problem: string | undefined): void {
     this.#pauses.clear();
     this.#options.pausing.resumeAll();
-    const { copies = [], directories = [] } = this.state ?? {};
-    this.state = { copies, directories, progress: [], warnings: [] };
+    const { copies = recordedCopies(this.#options.directory), directories = [] } = this.state ?? {};
+    this.state = copies && { copies, directories, progress: [], warnings: [] };
     this.problem = problem;
     this.#options.onChange();
+  }
+}
+
+/** For a copier that has died before its first report: without these, a failover would pass this node over. */
+function recordedCopies(directory: string): CopierState['copies'] | undefined {
+  const layout = new VolumeLayout(directory);
+  try {
+    return layout.entriesOf('copies').flatMap((uid) => {
+      const { name = '', whole } = unlessUnreadable(() => readRecord(layout.pathOf('copies'), uid)) ?? {};
+      return whole === undefined ? [] : { name, uid, generation: whole.generation };
+    });
+  } catch {
+    return undefined; // Out of memory or descriptors. The next exit tries again.
   }
 }

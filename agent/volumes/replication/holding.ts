@@ -2,7 +2,8 @@
 //
 // L1. A push is admitted only from the owner and in the epoch that the orders name.
 // L2. A failover, a move to this node and a deletion do not wait for a reader: they end its loan.
-// L3. The leader knows only of whole copies. Any other, as after a move that has failed, is removed once nothing will complete it.
+// L3. The leader knows only of whole copies. One that never was whole, as after a failed move, is removed once nothing will complete it.
+//     A damaged one stays until its volume is deleted, because it may be all that is left.
 
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -44,10 +45,10 @@ export class Holding {
     for (const { uid, operation } of held.flatMap(({ volumes }) => volumes))
       if (operation?.kind === 'move' && operation.to === nodeId)
         this.#endLoans(uid, 'the volume moves to this node');
-    const needed = new Set([...awaited, ...copies.list().map(({ uid }) => uid)]); // L3
     for (const copy of copies.stored()) {
       const isOrdered = discard.some(({ uid, epoch }) => uid === copy.uid && epoch >= copy.epoch);
-      if (isOrdered || !needed.has(copy.uid)) void this.#discard(copy);
+      const isAbandoned = !copy.wasWhole && !awaited.includes(copy.uid); // L3
+      if (isOrdered || isAbandoned) void this.#discard(copy);
     }
   }
 

@@ -20,7 +20,7 @@ import type { Work } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
 import { Figures } from './figures.ts';
-import { type Attempt, dueMsOf, isCopiedRegularly, type Plan, planOf } from './schedule.ts';
+import { type Attempt, dueMsOf, isCopiedRegularly, moveOf, type Plan, planOf } from './schedule.ts';
 import type { Transport } from './transport.ts';
 import type { TimedWriters } from './writers.ts';
 
@@ -189,6 +189,8 @@ export class Owning {
       await once(this.#events, 'orders', { signal: waiting }).catch(() => {});
     clearTimeout(timer);
     signal.throwIfAborted();
+    if (to === undefined && moveOf(group.order) !== undefined)
+      throw new OrionError('CONFLICT', 'a move is in progress; retry when it has ended');
     const plan = planOf(group.order, to);
     if (plan.volumes.length > 0 && !plan.holders.every(isDeaf)) return plan;
     throw new OrionError('UNREACHABLE', plan.holders.map(deafnessOf)[0] ?? 'no node holds a copy of it');

@@ -18,7 +18,7 @@ export interface Plan {
   readonly holders: GroupOrder['holders'];
 }
 
-const moveOf = ({ volumes }: GroupOrder): GroupOrder['volumes'][number]['operation'] =>
+export const moveOf = ({ volumes }: GroupOrder): GroupOrder['volumes'][number]['operation'] =>
   volumes.find(({ operation }) => operation?.kind === 'move')?.operation;
 
 /** E1. */

@@ -1,0 +1,41 @@
+// The files of one copy on a holder.
+//
+//   UID/copy.json            the record; with `whole` if the copy is a whole generation
+//   UID/index, UID/data/     the index and the files
+
+import { join } from 'node:path';
+import { z } from 'zod';
+import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
+import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { dataName } from '../paths.ts';
+
+export const keySchema = z.string().regex(/^[\da-f]{32}$/);
+
+export const recordSchema = volumeEpochSchema.extend({
+  whole: z.object({ generation: generationSchema, key: keySchema, digest: z.string() }).optional(),
+  /** It was whole until damage was found. */
+  isDamaged: z.boolean().optional(),
+});
+
+export type CopyRecord = z.infer<typeof recordSchema>;
+
+export const asDamaged = (record: CopyRecord): CopyRecord => ({
+  ...record,
+  whole: undefined,
+  isDamaged: true,
+});
+
+export function filesOf(
+  directory: string,
+  uid: string,
+): Record<'home' | 'record' | 'index' | 'data', string> {
+  const home = join(directory, uid);
+  return { home, record: join(home, 'copy.json'), index: join(home, 'index'), data: join(home, dataName) };
+}
+
+export const readRecord = (directory: string, uid: string): CopyRecord | undefined =>
+  readWhole(filesOf(directory, uid).record, recordSchema);
+
+export const writeRecord = (directory: string, record: CopyRecord): void =>
+  writeWhole(filesOf(directory, record.uid).record, record);
