@@ -95,7 +95,8 @@ function pipePair(tap: (chunk: Buffer) => Buffer | undefined): [Duplex, Duplex] 
         waiting[side] = undefined;
         resume?.();
       },
-      write: (chunk: Buffer, _, done) => {
+      write: (written: Buffer, _, done) => {
+        const chunk = Buffer.from(written); // As a socket does.
         const passed = side === 0 ? tap(chunk) : chunk;
         if (passed === undefined) done(new Error('the network is cut'));
         else if (ends[1 - side]?.push(passed) === true) done();

@@ -17,21 +17,21 @@ export type Change =
 
 const tags = { put: 1, putNew: 2, block: 3, remove: 4 } as const;
 
-export function encodeChange(change: Change): Buffer {
+/** The parts of its body, which share the data of a block. */
+export function encodeChange(change: Change): Buffer[] {
   switch (change.kind) {
     case 'put': {
       const entry = encodeEntry({ ...change.entry, hashes: noBytes });
-      return Buffer.concat([Buffer.of(change.isNew ? tags.putNew : tags.put), entry]);
+      return [Buffer.of(change.isNew ? tags.putNew : tags.put), entry];
     }
     case 'block': {
-      const body = Buffer.allocUnsafe(5 + change.data.length);
-      body.writeUInt8(tags.block, 0);
-      body.writeUInt32LE(change.block, 1);
-      change.data.copy(body, 5);
-      return body;
+      const head = Buffer.allocUnsafe(5);
+      head.writeUInt8(tags.block, 0);
+      head.writeUInt32LE(change.block, 1);
+      return [head, change.data];
     }
     case 'remove':
-      return Buffer.concat([Buffer.of(tags.remove), Buffer.from(change.path, 'latin1')]);
+      return [Buffer.of(tags.remove), Buffer.from(change.path, 'latin1')];
     default:
       return unreachable(change);
   }

@@ -40,6 +40,12 @@ export type MessageOf<Kind extends Message['kind']> = Extract<Message, { kind: K
 /** The first byte of a frame. */
 const tags = { ping: 0, message: 1, data: 2 } as const;
 
+const ping = ((frames) => {
+  frames.add(Buffer.of(tags.ping));
+  return frames.take();
+})(new FrameBuffer());
+
+/** One send at a time. The stream must be done with a chunk when its write calls back, as a socket is. */
 export class Channel {
   readonly #stream: Duplex;
   readonly #chunks: AsyncIterator<Buffer>;
@@ -55,20 +61,18 @@ export class Channel {
     this.#chunks = stream[Symbol.asyncIterator]() as AsyncIterator<Buffer>;
     stream.on('error', (error) => this.close(error));
     this.#pings = setInterval(() => {
-      if (stream.writableLength > 0 || !stream.writable) return;
-      this.#unsent.add(Buffer.of(tags.ping));
-      stream.write(this.#unsent.take());
+      if (stream.writableLength === 0 && stream.writable) stream.write(ping);
     }, copierLimits.pingMs).unref();
   }
 
   send(message: Message): Promise<void> {
-    this.#unsent.add(Buffer.concat([Buffer.of(tags.message), Buffer.from(JSON.stringify(message))]));
+    this.#unsent.add(Buffer.of(tags.message), Buffer.from(JSON.stringify(message)));
     return this.#flush();
   }
 
   /** Sends a change or an index entry. */
-  async sendData(body: Buffer): Promise<void> {
-    this.#unsent.add(Buffer.concat([Buffer.of(tags.data), body]));
+  async sendData(...parts: readonly Buffer[]): Promise<void> {
+    this.#unsent.add(Buffer.of(tags.data), ...parts);
     if (this.#unsent.isFull) await this.#flush();
   }
 
@@ -76,7 +80,7 @@ export class Channel {
     return expected(await this.#next(), kinds);
   }
 
-  /** Passes on data up to the next `end`, and returns its digest. */
+  /** Passes on data up to the next `end`, and returns its digest. Each body is valid until `take` resolves. */
   async receiveData(take: (body: Buffer) => Promise<void> | void): Promise<string> {
     for (;;) {
       const next = await this.#next();

@@ -107,6 +107,6 @@ export function decodeEntry(bytes: Buffer): Entry {
     inode: bytes.readBigUInt64LE(0),
     ctimeNs: bytes.readBigInt64LE(8),
     attributes: bytes.toString('latin1', targetEnd, textEnd),
-    hashes: bytes.subarray(textEnd),
+    hashes: textEnd === bytes.length ? noBytes : Buffer.from(bytes.subarray(textEnd)),
   };
 }

@@ -10,66 +10,78 @@ import { copierLimits } from './limits.ts';
 import { Damage, type Work } from './work.ts';
 
 const headerBytes = 8;
-const chunkBytes = 2 * copierLimits.blockBytes;
+const chunkBytes = 4 * copierLimits.blockBytes;
 
 const fsync = promisify(fs.fsync);
 
+/** A buffer of at least `bytes` that begins with `kept`. Reuse matters: the garbage collector frees large buffers late. */
+function withRoom(buffer: Buffer, kept: Buffer, bytes: number): Buffer {
+  const roomy = bytes <= buffer.length ? buffer : Buffer.allocUnsafe(Math.max(bytes, 2 * buffer.length));
+  kept.copy(roomy);
+  return roomy;
+}
+
 /** Collects frames, so that small ones share a write. */
 export class FrameBuffer {
-  #parts: Buffer[] = [];
+  #buffer = noBytes;
   #bytes = 0;
 
   get isFull(): boolean {
-    return this.#bytes >= copierLimits.blockBytes;
+    return this.#bytes >= chunkBytes;
   }
 
-  add(body: Buffer): void {
-    const header = Buffer.allocUnsafe(headerBytes);
-    header.writeUInt32LE(body.length, 0);
-    header.writeUInt32LE(crc32(body), 4);
-    this.#parts.push(header, body);
-    this.#bytes += headerBytes + body.length;
+  /** Adds one frame, whose body is a copy of `parts`. */
+  add(...parts: readonly Buffer[]): void {
+    const start = this.#bytes + headerBytes;
+    const end = parts.reduce((sum, { length }) => sum + length, start);
+    if (end > this.#buffer.length)
+      this.#buffer = withRoom(this.#buffer, this.#buffer.subarray(0, this.#bytes), end);
+    let at = start;
+    for (const part of parts) at += part.copy(this.#buffer, at);
+    this.#buffer.writeUInt32LE(end - start, this.#bytes);
+    this.#buffer.writeUInt32LE(crc32(this.#buffer.subarray(start, end)), this.#bytes + 4);
+    this.#bytes = end;
   }
 
+  /** Valid until the next `add`. */
   take(): Buffer {
-    const bytes = Buffer.concat(this.#parts);
-    this.#parts = [];
+    const bytes = this.#buffer.subarray(0, this.#bytes);
     this.#bytes = 0;
     return bytes;
   }
 }
 
 export class FrameParser {
-  #head = noBytes;
-  #tail: Buffer[] = [];
-  #bytes = 0;
+  #buffer = noBytes;
+  /** The part of the buffer that is not parsed yet. */
+  #start = 0;
+  #end = 0;
 
   get isEmpty(): boolean {
-    return this.#bytes === 0;
+    return this.#start === this.#end;
   }
 
   push(chunk: Buffer): void {
-    this.#tail.push(chunk);
-    this.#bytes += chunk.length;
+    if (this.#end + chunk.length > this.#buffer.length) {
+      const rest = this.#buffer.subarray(this.#start, this.#end);
+      this.#buffer = withRoom(this.#buffer, rest, rest.length + chunk.length);
+      [this.#start, this.#end] = [0, rest.length];
+    }
+    this.#end += chunk.copy(this.#buffer, this.#end);
   }
 
-  /** Undefined until a frame is complete. Throws if it is corrupt. */
+  /** Valid until the next `push`. Undefined until a frame is complete. Throws if it is corrupt. */
   next(): Buffer | undefined {
-    if (!this.#has(headerBytes)) return undefined;
-    const end = headerBytes + this.#head.readUInt32LE(0);
-    if (end > copierLimits.frameBytesMax) throw new Error('a frame is too long');
-    if (!this.#has(end)) return undefined;
-    const body = this.#head.subarray(headerBytes, end);
-    if (crc32(body) !== this.#head.readUInt32LE(4)) throw new Error('a frame has a wrong checksum');
-    this.#head = this.#head.subarray(end);
-    this.#bytes -= end;
+    const start = this.#start + headerBytes;
+    if (start > this.#end) return undefined;
+    const length = this.#buffer.readUInt32LE(this.#start);
+    if (length > copierLimits.frameBytesMax) throw new Error('a frame is too long');
+    if (start + length > this.#end) return undefined;
+    const body = this.#buffer.subarray(start, start + length);
+    if (crc32(body) !== this.#buffer.readUInt32LE(this.#start + 4))
+      throw new Error('a frame has a wrong checksum');
+    this.#start = start + length;
     return body;
-  }
-
-  #has(bytes: number): boolean {
-    if (this.#bytes < bytes) return false;
-    if (this.#head.length < bytes) this.#head = Buffer.concat([this.#head, ...this.#tail.splice(0)]);
-    return true;
   }
 }
 
@@ -82,7 +94,7 @@ export function writeAll(file: number, bytes: Buffer, position: number): void {
 export async function writeFrames<T>(
   path: string,
   work: Work,
-  fill: (add: (body: Buffer) => void) => Promise<T>,
+  fill: (add: FrameBuffer['add']) => Promise<T>,
 ): Promise<T> {
   const file = fs.openSync(path, 'w', 0o600);
   const buffer = new FrameBuffer();
@@ -94,8 +106,8 @@ export async function writeFrames<T>(
     position += bytes.length;
   };
   try {
-    const result = await fill((body) => {
-      buffer.add(body);
+    const result = await fill((...parts) => {
+      buffer.add(...parts);
       if (buffer.isFull) flush();
     });
     flush();
@@ -105,14 +117,14 @@ export async function writeFrames<T>(
   }
 }
 
-/** Throws {@link Damage}. */
+/** Each body is valid until the next. Throws {@link Damage}. */
 export function* readFrames(path: string): Generator<Buffer, void> {
   const parser = new FrameParser();
+  const chunk = Buffer.allocUnsafe(chunkBytes);
   let file: number | undefined;
   try {
     file = fs.openSync(path, 'r');
     for (;;) {
-      const chunk = Buffer.allocUnsafe(chunkBytes);
       const length = fs.readSync(file, chunk);
       if (length === 0) break;
       parser.push(chunk.subarray(0, length));

@@ -84,12 +84,13 @@ export class HolderLink {
         let isBegun = false;
         const summary = await pass((change) =>
           this.#try(async (channel) => {
-            const body = encodeChange(change);
+            const parts = encodeChange(change);
+            const bytes = parts.reduce((sum, { length }) => sum + length, 0);
             if (!isBegun) await channel.send({ kind: 'pass', uid });
             isBegun = true;
-            holding.sentBytes += body.length;
-            await this.#limit(body.length);
-            await channel.sendData(body);
+            holding.sentBytes += bytes;
+            await this.#limit(bytes);
+            await channel.sendData(...parts);
           }),
         );
         if (isBegun) await this.#try((channel) => channel.send({ kind: 'end', digest: summary.digest }));

@@ -124,7 +124,10 @@ async function spoolChangedBlocks(options: StillOptions): Promise<Delivery> {
     writeFrames(place, work, (add) =>
       runPass(
         { batches: scanEntries({ ...scan, tree }), open: (entry) => openPaused(tree, entry) },
-        { ...options, targets: [{ base: scan.previous?.file, send: (change) => add(encodeChange(change)) }] },
+        {
+          ...options,
+          targets: [{ base: scan.previous?.file, send: (change) => add(...encodeChange(change)) }],
+        },
       ),
     ),
   );

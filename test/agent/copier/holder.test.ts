@@ -184,7 +184,7 @@ describe.skipIf(!canCompare)('a holder', () => {
     await channel.receive('base');
     await channel.receiveData(() => {});
     await channel.send({ kind: 'pass', uid: 'uid' });
-    for (const change of [put('', 'directory'), ...changes]) await channel.sendData(encodeChange(change));
+    for (const change of [put('', 'directory'), ...changes]) await channel.sendData(...encodeChange(change));
     await channel.send({ kind: 'end', digest: '' });
     await expect(channel.receive('done')).rejects.toThrow(message);
     channel.close();
