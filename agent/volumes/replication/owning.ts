@@ -20,7 +20,7 @@ import type { Work } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
 import { Figures } from './figures.ts';
-import { type Attempt, dueMsOf, isCopiedRegularly, moveOf, type Plan, planOf } from './schedule.ts';
+import { type Attempt, costMsOf, dueMsOf, isCopiedRegularly, moveOf, type Plan, planOf } from './schedule.ts';
 import type { Transport } from './transport.ts';
 import type { TimedWriters } from './writers.ts';
 
@@ -210,7 +210,7 @@ export class Owning {
       const writers = writersOf(plan.volumes.map(({ name }) => name));
       const beganMs = performance.now();
       const record = (problems: readonly string[], pushed?: Pushed): void => {
-        const costMs = Math.max(writers.pausedMs(), pushed?.checkCpuMs ?? 0);
+        const costMs = costMsOf(writers.pausedMs(), pushed?.checkCpuMs ?? 0);
         const failures = problems.length === 0 ? 0 : (group.last?.failures ?? 0) + 1;
         const isEmpty = pushed?.sizeBytes.every((bytes) => bytes === 0) === true;
         group.last = { beganMs, endedMs: performance.now(), costMs, failures, isEmpty, tried };

@@ -39,7 +39,7 @@ export function isCopiedRegularly(group: GroupOrder): boolean {
 export interface Attempt {
   readonly beganMs: number;
   readonly endedMs: number;
-  /** The longer of its pauses and of the CPU time of its check. */
+  /** See {@link costMsOf}. */
   readonly costMs: number;
   /** The number of copies in a row, up to this one, that a holder did not take. */
   readonly failures: number;
@@ -47,6 +47,10 @@ export interface Attempt {
   /** The holders that it was meant for. */
   readonly tried: readonly string[];
 }
+
+/** E2. The CPU time of a check counts more, because it varies, and the rest of a push takes some, too. */
+export const costMsOf = (pausedMs: number, checkCpuMs: number): number =>
+  Math.max(pausedMs, 1.5 * checkCpuMs);
 
 /** E2. A holder that the last attempt has left out gets its copy at once. */
 export function dueMsOf(group: GroupOrder, last: Attempt | undefined): number {
