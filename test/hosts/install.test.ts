@@ -154,7 +154,7 @@ test.skipIf(!canHost)(
 );
 
 test.skipIf(!canHost)(
-  'a volume outlives uninstall, and the next installation does not start empty beside it',
+  'a volume outlives uninstall, and the next installation continues with its data',
   async () => {
     const hosts = await Hosts.start(['pi-1']);
     open.push(hosts);
@@ -179,8 +179,6 @@ test.skipIf(!canHost)(
     await untilShows(`cat ${volume}/data/starts`, 'orion\n');
     expect((await machine.type('orion uninstall --data --yes')).stderr).toContain('--volumes');
     await install();
-    await untilShows('orion get replicas -o json', 'VOLUME_MISSING');
-    await machine.type(`rm ${volume}/volume.json`);
     await untilShows(`cat ${volume}/data/starts`, 'orion\norion\n');
     expect((await machine.type('orion uninstall --data --volumes --yes')).exitCode).toBe(0);
     expect(machine.files('/var/lib')).toEqual([]);
