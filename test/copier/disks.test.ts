@@ -146,6 +146,17 @@ for (const [type, method] of [
   });
 }
 
+test.skipIf(!canMount('xfs'))('slow reflinks give way to reading, as long as that is faster', async () => {
+  const rig = new Rig(mountDisk('xfs').path);
+  const [{ volume }, holder] = [await busyVolume(rig), await rig.holder()];
+  const methods: string[] = [];
+  for (const milliseconds of [900, 2_000, 1_500, 3_000, 100]) {
+    rig.writers.milliseconds = milliseconds;
+    methods.push((await rig.push([volume], [holder])).method);
+  }
+  expect(methods).toEqual(['reflink', 'reflink', 'pause', 'pause', 'reflink']);
+});
+
 test.skipIf(!canMount('xfs'))('many new files are sent before the pause, not cloned in it', async () => {
   const rig = new Rig(mountDisk('xfs').path);
   onTestFinished(ageStamps());

@@ -59,6 +59,8 @@ class FakeWriters implements Writers {
   isPaused = false;
   pauses = 0;
   isWhole = true;
+  /** What each pause reports as its length. */
+  milliseconds = 1;
   /** Called before each pass that is not in a pause. */
   whileRunning: () => void = () => {};
   onPause: () => void = () => {};
@@ -70,16 +72,14 @@ class FakeWriters implements Writers {
   }
 
   pause(): Promise<Pause> {
-    const startMs = performance.now();
     this.isPaused = true;
     this.pauses++;
     this.onPause();
     return Promise.resolve({
       resume: () => {
-        const milliseconds = performance.now() - startMs;
         this.isPaused = false;
         this.onResume();
-        return Promise.resolve({ isWhole: this.isWhole, milliseconds });
+        return Promise.resolve({ isWhole: this.isWhole, milliseconds: this.milliseconds });
       },
     });
   }

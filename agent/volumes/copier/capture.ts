@@ -18,11 +18,18 @@ import type { Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { inputOf, runPass, type Target } from './pass.ts';
 import { compareStamps, type Index, type Outset, type Scan } from './scan.ts';
-import { chooseStill, CloneRefused, type Delivery, type StillMethod, stills } from './stills.ts';
+import {
+  chooseStill,
+  CloneRefused,
+  type Delivery,
+  type PauseLengths,
+  type StillMethod,
+  stills,
+} from './stills.ts';
 import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
-import type { Writers } from './writers.ts';
+import type { Pause, Writers } from './writers.ts';
 
 /** One copy of one volume. */
 export interface Destination {
@@ -46,6 +53,8 @@ export interface CaptureOptions {
   /** A private directory on the file system of the volumes. It is created when needed, and the caller removes it. */
   readonly scratch: string;
   readonly work: Work;
+  /** From earlier captures of these volumes. It is updated, also by a pause that is given up. */
+  readonly pauseLengths?: PauseLengths;
 }
 
 export interface Captured {
@@ -113,11 +122,11 @@ class Capture {
   async reachMoment(): Promise<Moment> {
     const { outset, changed } = await this.#check();
     if (changed.length === 0) return { timeMs: outset.timeMs, method: 'unchanged', pauseMs: 0 };
-    const { pausing, scratch } = this.#options;
+    const { pausing, scratch, pauseLengths = {} } = this.#options;
     fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
     const scans = this.volumes.map((volume) => ({ data: volume.data, scan: this.#scanOf(volume, outset) }));
-    const { method, isShort } = await chooseStill(scans, scratch);
+    const { method, isShort } = await chooseStill(scans, scratch, pauseLengths);
     const needsDraft = !isShort || this.volumes.some(({ isSent }) => !isSent);
     try {
       const quiet = needsDraft ? await this.#draftUntilQuiet(changed) : undefined;
@@ -192,6 +201,12 @@ class Capture {
     const preserved: { volume: Volume; file: string; delivery: Delivery }[] = [];
     const pause = await pausing.writers.pause(pausing.pauseMs);
     const timeMs = Date.now();
+    const resume: Pause['resume'] = async () => {
+      const ended = await pause.resume();
+      const { pauseLengths = {} } = this.#options;
+      pauseLengths[method] = ended.milliseconds;
+      return ended;
+    };
     try {
       await work.within(pausing.pauseMs, givenUp, async () => {
         for (const volume of this.volumes) {
@@ -206,10 +221,10 @@ class Capture {
         }
       });
     } catch (error) {
-      const { isWhole } = await pause.resume();
+      const { isWhole } = await resume();
       throw isWhole ? error : givenUp;
     }
-    const { isWhole, milliseconds } = await pause.resume();
+    const { isWhole, milliseconds } = await resume();
     if (!isWhole) throw givenUp;
     for (const { volume, file, delivery } of preserved)
       await this.#deliver(volume, { file, outset }, delivery);

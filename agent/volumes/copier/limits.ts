@@ -24,6 +24,8 @@ export const copierLimits = {
   writebackMs: 600_000,
   /** With more changed files, a draft sends them first, since each reflink takes time in the pause. */
   clonesMax: 128,
+  /** After a longer pause with reflinks, reading the changed files gets a try. */
+  slowClonesMs: 1_000,
   /** Drafts repeat while they shrink and send more than `draftBytesMin`, so that little is left for the pause. */
   draftsMax: 5,
   draftBytesMin: 32 * MiB,

@@ -15,6 +15,7 @@ import { type Ledger, readLedger, updateLedger } from './ledger.ts';
 import { copierLimits } from './limits.ts';
 import { measure } from './local-copy.ts';
 import { compareStamps } from './scan.ts';
+import type { PauseLengths } from './stills.ts';
 import { Tree } from './tree.ts';
 import { type CopyOptions, Work } from './work.ts';
 import type { Writers } from './writers.ts';
@@ -55,6 +56,8 @@ export class Sender {
   readonly #directory: string;
   readonly #reserveBytes: number | undefined;
   readonly #ledgers = new Map<string, Ledger>();
+  /** By the uid of a group's first volume. */
+  readonly #pauseLengths = new Map<string, PauseLengths>();
   readonly #busy = new Set<string>();
 
   /** `directory` is private, and on the file system of the volumes. */
@@ -115,6 +118,7 @@ export class Sender {
   /** Removes what it keeps for a volume that was deleted or has moved away. */
   forget(uid: string): Promise<void> {
     this.#ledgers.delete(uid);
+    this.#pauseLengths.delete(uid);
     return removeAll(join(this.#directory, uid));
   }
 
@@ -145,7 +149,10 @@ export class Sender {
       for (const source of sources) totalBytes += (await measure(source, work)).sizeBytes;
       work.totalBytes = totalBytes;
     }
-    const { captured, indexes } = await capture(sources, { pausing: push, scratch, work });
+    const first = present(volumes[0], 'a group has a volume').uid;
+    const pauseLengths = this.#pauseLengths.get(first) ?? {};
+    this.#pauseLengths.set(first, pauseLengths);
+    const { captured, indexes } = await capture(sources, { pausing: push, scratch, work, pauseLengths });
 
     const commit: { digest: string; generation: Generation }[] = [];
     for (const [position, { uid, epoch, ledger }] of volumes.entries()) {

@@ -38,10 +38,14 @@ export const stills: Record<StillMethod, (options: StillOptions) => Promise<Deli
   pause: spoolChangedBlocks,
 };
 
+/** How long the last pause of a group took with each method. */
+export type PauseLengths = Partial<Record<StillMethod, number>>;
+
 /** The cheapest method that the file system of `volumes` and `scratch` has, and whether its pause is short without a draft. */
 export async function chooseStill(
   volumes: readonly Pick<StillOptions, 'data' | 'scan'>[],
   scratch: string,
+  lastMs: PauseLengths,
 ): Promise<{ readonly method: StillMethod; readonly isShort: boolean }> {
   if (!hasReflinks(scratch)) return { method: 'pause', isShort: false };
   let canSnapshot = true;
@@ -54,6 +58,9 @@ export async function chooseStill(
     });
   }
   if (canSnapshot) return { method: 'snapshot', isShort: true };
+  // Writes to a cloned file fragment it, and each extent slows the next clone. Reading it may then be faster.
+  if ((lastMs.reflink ?? 0) > Math.max(copierLimits.slowClonesMs, lastMs.pause ?? 0))
+    return { method: 'pause', isShort: false };
   return { method: 'reflink', isShort: changedFiles <= copierLimits.clonesMax };
 }
 
