@@ -8,7 +8,7 @@ import { type Failover, type FailoverBody, failoverBodySchema } from '../../mode
 import { accepted, type ApiContext, sendJson, sendObject } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';
 import { optionalBodyOf, queryOf } from '../../server/api/request.ts';
-import { absent } from '../../server/api/resources/reading.ts';
+import { volumeNamed } from '../../server/api/resources/volume-access.ts';
 import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
 import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
@@ -45,11 +45,6 @@ export const failoverSpec: readonly Route[] = [
 export function failoverRoutes(app: FastifyInstance, context: ApiContext): void {
   const { controlPlane, bodies } = context;
   const { view } = controlPlane;
-  const volumeNamed = (name: string): Volume => {
-    const volume = view.table('volume').get(name);
-    if (volume === undefined) throw absent('volumes', name);
-    return volume;
-  };
 
   app.post<Named>('/api/volumes/:name/copy', async (request, reply) => {
     queryOf(request, []);
@@ -74,10 +69,10 @@ export function failoverRoutes(app: FastifyInstance, context: ApiContext): void 
     // The log answers a repeated request with its first result. Planning it again would find the new node up.
     const failover =
       view.operation(operation) === undefined
-        ? plan(volumeNamed(name), body, { view, states: context.volumes })
+        ? plan(volumeNamed(view, name), body, { view, states: context.volumes })
         : { to: '', volumes: [], isOwnerOutdated: false };
     accepted((await submit(context, request, { kind: 'volume.failover', ...failover })).result);
-    return sendObject(reply, 200, volumeNamed(name));
+    return sendObject(reply, 200, volumeNamed(view, name));
   });
 }
 
