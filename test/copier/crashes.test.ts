@@ -183,6 +183,8 @@ test.skipIf(!canMount('ext4'))(
     const { path } = mountDisk('ext4');
     const group = await Group.start(path, path);
     await group.change();
+    // A pass of several writes.
+    fs.writeFileSync(join(group.volumes[0]?.data ?? '', 'large'), randomBytes(1_024 * KiB));
     let cuts = 0;
     for (; ; cuts++) {
       let writes = 0;
