@@ -89,6 +89,8 @@ const lockTriesMax = 5;
  * applies it once. Membership changes are sent at most once.
  */
 export class OrionClient {
+  /** The option `cluster`. With it, {@link peers}, {@link sharedUrl} and {@link health} describe the hub. */
+  readonly member: string | undefined;
   /** For platform-specific subclasses (index.ts). */
   protected readonly connect: Connection['connect'];
   readonly #connection: Connection;
@@ -97,8 +99,9 @@ export class OrionClient {
 
   /** Without `seal`, the receiving peer encrypts secrets. */
   constructor(options: ConnectionOptions, http: Http = fetchHttp, seal?: SealSecret) {
+    this.member = options.cluster;
     this.#connection = new Connection(options, http);
-    this.#archives = new ArchiveClient(http, () => this.#connection.endpoints);
+    this.#archives = new ArchiveClient(this.#connection.http, () => this.#connection.endpoints);
     this.connect = (open) => this.#connection.connect(open);
     this.#seal = seal;
   }

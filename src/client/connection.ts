@@ -8,6 +8,7 @@
 //     key. Without one it fails with OUTCOME_UNKNOWN and is never sent again.
 // T4. 503 and RATE_LIMITED mean that nothing was applied: the next peer is tried, until the deadline.
 // T5. Once an outcome is unknown, only a result for the same key settles it. A refusal to serve does not.
+// T6. Requests for a member go only to the hub's peers. Addresses that the member reports never get the hub's token.
 
 import type { ApiEndpoint } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -16,6 +17,7 @@ import type { ClusterView } from '../protocol/api/api.ts';
 import { parsedProblem, problemError } from '../protocol/api/problem.ts';
 import { isFinal, isPassing, lastWord, unreachable } from './failures.ts';
 import { guarded } from './guarded.ts';
+import { memberPrefix, notMember, withPrefix } from './member.ts';
 import { pause } from './pause.ts';
 import { PeerList } from './peer-list.ts';
 import { firstResponse } from './race.ts';
@@ -33,6 +35,8 @@ export interface ConnectionOptions {
   readonly ca?: string | undefined;
   /** An access token. It is sent only over encrypted connections. */
   readonly token?: string | undefined;
+  /** The member of a federation that gets all requests. `peers`, `ca` and `token` are then those of its hub. */
+  readonly cluster?: string | undefined;
   /** Timeout for one response, in milliseconds. Keep it above the 2 s within which a peer responds. Default 3,000. */
   readonly timeoutMs?: number | undefined;
   /** No further peer is tried after this many milliseconds. Default 5,000. */
@@ -105,8 +109,18 @@ interface Contact {
   readonly view: ClusterView;
 }
 
+interface Probed {
+  /** The peer's own cluster. */
+  readonly own: ClusterView;
+  /** The cluster that gets the requests. */
+  readonly view: ClusterView;
+}
+
 export class Connection {
-  readonly #http: Http;
+  /** Reaches the member, if there is one. */
+  readonly http: Http;
+  readonly #direct: Http;
+  readonly #member: string | undefined;
   readonly #peers: PeerList;
   readonly #access: Omit<ApiEndpoint, 'target'>;
   readonly #timeoutMs: number;
@@ -119,7 +133,9 @@ export class Connection {
   #clusterId: string | null = null;
 
   constructor(options: ConnectionOptions, http: Http) {
-    this.#http = http;
+    this.#member = options.cluster;
+    this.#direct = http;
+    this.http = withPrefix(http, memberPrefix(this.#member));
     this.#peers = new PeerList(options.peers);
     this.#access = { security: securityOf(options.ca), token: options.token };
     this.#timeoutMs = options.timeoutMs ?? 3_000;
@@ -190,11 +206,11 @@ export class Connection {
       const timer = setTimeout(abort, this.#timeoutMs);
       try {
         const signal = AbortSignal.any([ended.signal, stop]);
-        const { status, body } = await this.#http.stream(this.#endpoint(peer), { path, headers, signal });
+        const { status, body } = await this.http.stream(this.#endpoint(peer), { path, headers, signal });
         if (status !== 200) throw problemError(status, await textOf(body));
         if (guard === undefined) return { peer, body };
         const check = async (): Promise<void> => {
-          const { term } = await this.#probe(peer, stop);
+          const { term } = (await this.#probe(peer, stop)).view;
           if (guard === 'leader' && term !== view.term) throw new Error('the leader changed');
         };
         return { peer, body: guarded(body, { afterMs: Math.min(silenceMs, this.#timeoutMs), check, abort }) };
@@ -208,18 +224,18 @@ export class Connection {
   async connect<T>(open: (peer: ApiEndpoint, check: () => Promise<void>) => Promise<T>): Promise<T> {
     return this.#somewhere({ canRepeat: true }, ({ peer, view }) => {
       const check = async (): Promise<void> => {
-        const { term } = await this.#probe(peer, new AbortController().signal);
+        const { term } = (await this.#probe(peer, new AbortController().signal)).view;
         if (term !== view.term) throw new Error('the leader changed');
       };
-      return open(this.#endpoint(peer), check);
+      return open(this.#endpoint(peer + memberPrefix(this.#member)), check);
     });
   }
 
-  /** The first response of any peer to a GET, whatever its status. */
+  /** The first response of any peer to a GET, whatever its status. It never comes from a member. */
   async answer(path: string): Promise<{ readonly status: number; readonly body: string }> {
     const failures = new Map<string, unknown>();
     const ask = (peer: string, loser: AbortSignal): Promise<{ status: number; body: string }> =>
-      withinMs(this.#timeoutMs, (signal) => this.#http.text(this.#endpoint(peer), { path, signal }), loser);
+      withinMs(this.#timeoutMs, (signal) => this.#direct.text(this.#endpoint(peer), { path, signal }), loser);
     const first = await firstResponse(this.#peers.urls, ask, (peer, error) => failures.set(peer, error));
     if (first === undefined) throw unreachable(failures);
     return first.value;
@@ -277,28 +293,39 @@ export class Connection {
       return known;
     }
     const order = this.#peers.urls.filter((peer) => round.has(peer));
-    const probe = (peer: string, loser: AbortSignal): Promise<ClusterView> => {
+    const probe = (peer: string, loser: AbortSignal): Promise<Probed> => {
       onTry?.(peer);
       return this.#probe(peer, loser);
     };
     const first = await firstResponse(order, probe, onFailure);
     if (first === undefined) return undefined;
-    const { peer, value: view } = first;
+    const { peer } = first;
+    const { own, view } = first.value;
     this.#peers.answered(peer);
     this.#peers.learn(
       peer,
-      view.peers.map(({ api }) => api),
+      own.peers.map(({ api }) => api), // T6
     );
     this.#clusterId = view.clusterId;
-    this.#sharedUrl = view.address?.api;
+    this.#sharedUrl = own.address?.api;
     this.#contact = { peer, view, atMs: performance.now() };
     return this.#contact;
   }
 
-  async #probe(peer: string, loser: AbortSignal): Promise<ClusterView> {
+  async #probe(peer: string, loser: AbortSignal): Promise<Probed> {
+    const own = await this.#readView(this.#direct, peer, Math.min(probeMs, this.#timeoutMs), loser);
+    if (this.#member === undefined) return { own, view: own };
+    try {
+      return { own, view: await this.#readView(this.http, peer, this.#timeoutMs, loser) };
+    } catch (error) {
+      throw isOrionError(error, 'NOT_FOUND') ? notMember(this.#member) : error;
+    }
+  }
+
+  async #readView(http: Http, peer: string, timeoutMs: number, loser: AbortSignal): Promise<ClusterView> {
     const { status, body } = await withinMs(
-      Math.min(probeMs, this.#timeoutMs),
-      (signal) => this.#http.text(this.#endpoint(peer), { path: '/api/cluster', signal }),
+      timeoutMs,
+      (signal) => http.text(this.#endpoint(peer), { path: '/api/cluster', signal }),
       loser,
     );
     const view = isSuccess(status) ? parsedView(body) : undefined;
@@ -316,7 +343,7 @@ export class Connection {
     const response = await withinMs(
       answerMs,
       (signal) =>
-        this.#http.text(this.#endpoint(peer), {
+        this.http.text(this.#endpoint(peer), {
           method,
           path,
           signal,

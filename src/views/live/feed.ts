@@ -153,7 +153,9 @@ export class Feed {
     else this.#lostSinceMs ??= nowMs;
     if (this.#lostSinceMs === undefined || nowMs - this.#lostSinceMs < patienceMs) return;
     this.#lostSinceMs = nowMs;
-    const others = new Set([...this.#peers, ...cluster.peers.map((peer) => peer.api)]);
+    const { member, peers: hubPeers } = this.#client;
+    const known = member === undefined ? cluster.peers.map((peer) => peer.api) : hubPeers; // never dial a member
+    const others = new Set([...this.#peers, ...known]);
     const urls = [...others].map((url) => url.replace(/\/+$/, '')).filter((url) => url !== this.#peer);
     if (urls.length === 0) return;
     this.#peers = [...urls, ...(this.#peer === undefined ? [] : [this.#peer])];
