@@ -4,7 +4,7 @@
 import type { ComponentChildren, VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
-import { complete, type Completion, indentAfter } from './completion.ts';
+import { complete, type Completion, indentAfter } from '../../src/views/completion.ts';
 
 interface CodeFieldProps {
   readonly area: { current: HTMLTextAreaElement | null };

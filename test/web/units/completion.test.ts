@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { jsonSchemas } from '../../../src/protocol/api/json-schemas.ts';
-import { complete } from '../../../web/editor/completion.ts';
+import { complete } from '../../../src/views/completion.ts';
 
 const { Manifest } = jsonSchemas();
 const service = 'spec:\n  services:\n    - name: web\n';

@@ -1,8 +1,8 @@
 // What the schema permits at the caret. It reads indentation instead of parsing YAML, since a text is rarely valid while it is typed.
 
-import { isOrionError } from '../../src/lib/errors.ts';
-import type { JsonSchema } from '../../src/protocol/api/json-schemas.ts';
-import { type Explained, explainPath } from '../../src/views/schema-path.ts';
+import { isOrionError } from '../lib/errors.ts';
+import type { JsonSchema } from '../protocol/api/json-schemas.ts';
+import { type Explained, explainPath } from './schema-path.ts';
 
 interface Suggestion {
   readonly label: string;
