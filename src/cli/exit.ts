@@ -51,6 +51,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   EXPIRED: exitFailed,
   SLOW_WATCHER: exitFailed,
   SCRAPE_FAILED: exitFailed,
+  CLUSTER_UNREACHABLE: exitFailed,
   OUTCOME_UNKNOWN: exitFailed,
   DIRECTORY_LOCKED: exitFailed,
   FORMAT_TOO_NEW: exitFailed,

@@ -48,6 +48,8 @@ export type ErrorCode =
   | 'SLOW_WATCHER'
   // A replica did not return its metrics.
   | 'SCRAPE_FAILED'
+  // A hub has no link to its member, or a member cannot reach its hub.
+  | 'CLUSTER_UNREACHABLE'
   // The client reached no peer.
   | 'UNREACHABLE'
   // A peer cannot use its data directory.

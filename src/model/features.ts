@@ -8,6 +8,7 @@ export { buildModel } from '../features/builds/schema.ts';
 export { certificateModel } from '../features/certificates/schema.ts';
 export { channelModel } from '../features/channels/schema.ts';
 export { diskSpaceModel } from '../features/disk-space/schema.ts';
+export { federationModel } from '../features/federation/schema.ts';
 export { generatedSecretModel } from '../features/generated-secrets/schema.ts';
 export { gitModel } from '../features/git/schema.ts';
 export { imageModel } from '../features/images/schema.ts';

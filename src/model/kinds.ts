@@ -38,6 +38,8 @@ export const kinds = {
   Silence: { table: 'silence', plural: 'silences', short: [] },
   Repository: { table: 'repository', plural: 'repositories', short: ['repo', 'repos'] },
   ModelUsage: { table: 'modelUsage', plural: 'modelusages', short: ['usage'] },
+  Cluster: { table: 'cluster', plural: 'clusters', short: [] },
+  Hub: { table: 'hub', plural: 'hubs', short: [] },
 } as const satisfies Readonly<Record<keyof ObjectOf, KindFacts>>;
 
 export type ObjectKind = keyof ObjectOf;
@@ -72,6 +74,8 @@ export const thirdLevelKinds: readonly ObjectKind[] = [
   'Silence',
   'Repository',
   'ModelUsage',
+  'Cluster',
+  'Hub',
 ];
 
 export const tableNames: readonly TableName[] = objectKinds.map((kind) => kinds[kind].table);

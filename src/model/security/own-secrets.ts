@@ -6,3 +6,6 @@ export const accountSecret = 'acme/account';
 
 /** The CAs that sign certificates for local names (src/features/certificates/local-cas.ts). */
 export const localCasSecret = 'authorities/local';
+
+/** The key with which a member opens the link to its hub (src/features/federation/). */
+export const linkKeySecret = 'federation/key';

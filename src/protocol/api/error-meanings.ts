@@ -124,6 +124,11 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
     title: 'Scrape failed',
     help: 'Check `metrics` of the service, and the logs of the replica.',
   },
+  CLUSTER_UNREACHABLE: {
+    status: 502,
+    title: 'Cluster unreachable',
+    help: 'Check that the member is running, and that it can reach an API port of the hub.',
+  },
   NO_LEADER: {
     status: 503,
     title: 'No leader',

@@ -7,6 +7,7 @@ export { buildState } from '../../features/builds/apply.ts';
 export { certificateState } from '../../features/certificates/apply.ts';
 export { channelState } from '../../features/channels/apply.ts';
 export { diskSpaceState } from '../../features/disk-space/apply.ts';
+export { federationState } from '../../features/federation/apply.ts';
 export { generatedSecretState } from '../../features/generated-secrets/apply.ts';
 export { gitState } from '../../features/git/apply.ts';
 export { imageState } from '../../features/images/apply.ts';

@@ -5,6 +5,7 @@ import { alertView, silenceView } from '../../features/alerts/view.ts';
 import { backupTargetView } from '../../features/backups/view.ts';
 import { certificateView } from '../../features/certificates/view.ts';
 import { channelView } from '../../features/channels/view.ts';
+import { clusterView, hubView } from '../../features/federation/view.ts';
 import { repositoryView } from '../../features/git/view.ts';
 import { imageView } from '../../features/images/view.ts';
 import { modelUsageView } from '../../features/model-usage/view.ts';
@@ -57,6 +58,8 @@ const kindViews: { readonly [Kind in KindName]: KindView<ItemOf[Kind]> } = {
   Plugin: pluginView,
   Release: releaseView,
   Upgrade: upgradeView,
+  Cluster: clusterView,
+  Hub: hubView,
 };
 
 export const kindNames = Object.keys(kindViews) as readonly KindName[];
