@@ -50,7 +50,7 @@ const restrictions = [
 
 /** Code without I/O. It imports no Node module, and only these packages. */
 const pure = [
-  { from: /^src\/(model|protocol|importing)\//, packages: ['zod', 'yaml', 'croner'] },
+  { from: /^src\/(model|protocol|importing)\//, packages: ['zod', 'yaml', 'smol-toml', 'croner'] },
   { from: /^src\/lib\//, packages: ['node:crypto', 'node:perf_hooks', 'msgpackr'] },
   { from: /^(raft|src\/(client|views|server\/(state|control|peer))|tui\/model)\//, packages: [] },
 ];

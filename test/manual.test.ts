@@ -1,8 +1,9 @@
-// The commands and manifests in the manual pass the real parsers. Nothing is run.
+// The commands and manifests in the manual pass the real parsers, and the schema for editors. Nothing is run.
 
 import { readdirSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { rootCertificates } from 'node:tls';
+import { parse as parseToml } from 'smol-toml';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { commandsOf, findCommand } from '../src/cli/commands.ts';
@@ -13,6 +14,7 @@ import { invalidOption } from '../src/cli/usage-error.ts';
 import { isOrionError, messageOf } from '../src/lib/errors.ts';
 import { parseManifests } from '../src/model/manifest/manifest.ts';
 import { splitShellWords } from '../src/model/manifest/shell-words.ts';
+import { schemaProblems } from './protocol/file-schema.ts';
 
 const root = resolve(import.meta.dirname, '..');
 const pages = readdirSync(join(root, 'docs'), { recursive: true, encoding: 'utf8' })
@@ -74,14 +76,16 @@ function manifestAround(excerpt: string): object {
   }
 }
 
-function parseManifest(excerpt: string): void {
-  parseManifests(JSON.stringify(manifestAround(excerpt)), 'json', {
+function parseManifest(manifest: object): void {
+  parseManifests(JSON.stringify(manifest), 'json', {
     resolvePath: (path = '.') => resolve('/srv', path),
     readSource: () => ({ digest: `sha256:${'0'.repeat(64)}`, bytes: 1024 }),
     readDigest: () => '0'.repeat(64),
     readEnvFile: () => ({}),
     readPage: () => rootCertificates[0] ?? '', // valid both as `ca` and as `errorPage`
   });
+  const problems = schemaProblems(manifest);
+  if (problems.length > 0) throw new Error(`orion schema rejects it: ${problems.join(', ')}`);
 }
 
 async function problemsIn(text: string): Promise<string[]> {
@@ -102,7 +106,9 @@ async function problemsIn(text: string): Promise<string[]> {
   for (const line of spans.flatMap(commandsIn)) await check(line, () => parseCommand(line, false));
   // Other YAML files begin with a comment that names them.
   const excerpts = blocksIn(text, 'yaml').filter((code) => !/^# \S+\.ya?ml\n/.test(code));
-  for (const excerpt of excerpts) await check(excerpt, () => parseManifest(excerpt));
+  for (const excerpt of excerpts) await check(excerpt, () => parseManifest(manifestAround(excerpt)));
+  for (const file of blocksIn(text, 'toml').filter((code) => code.includes('apiVersion')))
+    await check(file, () => parseManifest(parseToml(file)));
   return problems;
 }
 

@@ -35,7 +35,7 @@ export interface CommandEntry {
   readonly load: () => Promise<CommandClass<Context>>;
   /** Types of the positional arguments, in order. The last one applies to any further arguments. */
   readonly words?: readonly Word[];
-  /** Internal: not listed in help. */
+  /** Internal, or an alias: not listed in help. */
   readonly isHidden?: true;
 }
 
@@ -280,8 +280,17 @@ export const commands: readonly CommandEntry[] = [
     words: ['kind'],
   },
   {
+    path: 'schema',
+    load: async () => (await import('./commands/inspect/schema.ts')).SchemaCommand,
+  },
+  {
     path: 'ui',
     load: async () => (await import('./commands/inspect/ui.ts')).UiCommand,
+  },
+  {
+    path: 'dashboard',
+    load: async () => (await import('./commands/inspect/ui.ts')).UiCommand,
+    isHidden: true,
   },
   {
     path: 'tui',

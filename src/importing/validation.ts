@@ -1,7 +1,7 @@
 // The mistakes that an import finds: in the file that it reads, and in the manifest that it makes.
 
 import { isOrionError, OrionError } from '../lib/errors.ts';
-import { partsOf } from '../model/documents/document.ts';
+import { partsOf } from '../model/documents/value-path.ts';
 import { parseManifests } from '../model/manifest/manifest.ts';
 import { describeIssue } from '../views/issue-text.ts';
 import { documentOfDraft, type Finding, type ManifestDraft, namedPath } from './draft.ts';

@@ -213,7 +213,13 @@ test.each([
 test('the template node runs the project that is there, and keeps its password in a private file', async () => {
   writeFileSync('app.js', '');
   expect(await initTemplate('node', 'open')).toBe(0);
-  expect(readdirSync('.')).toEqual(['.orionignore', 'app.js', 'orion.yaml', 'passwords.env']);
+  expect(readdirSync('.')).toEqual([
+    '.orion.schema.json',
+    '.orionignore',
+    'app.js',
+    'orion.yaml',
+    'passwords.env',
+  ]);
   expect(statSync('passwords.env').mode & 0o077).toBe(0);
   const [app, database] = (await readManifest())?.services ?? [];
   expect(app?.spec).toMatchObject({
@@ -627,4 +633,28 @@ test('services that share a large anchor are sent with it: written out, they wou
   const body = api.asked[0]?.body ?? '';
   expect([exitCode, body.length < 100_000]).toEqual([0, true]);
   expect(parseManifests(body, 'yaml')[0]?.services.at(-1)?.spec.env).toEqual({ A: text });
+});
+
+test('in a folder, only orion.toml and *.orion.toml count; another TOML file is read when it is named', async () => {
+  const toml = (name: string): string =>
+    `apiVersion = "orion/v1"\nkind = "Config"\nmetadata.name = "${name}"\nspec.services = []\n`;
+  writeFileSync('orion.toml', toml('a'));
+  writeFileSync('web.orion.toml', Buffer.from(`\ufeff${toml('b')}`, 'utf16le'));
+  writeFileSync('myorion.toml', toml('c'));
+  writeFileSync('Cargo.toml', '[package');
+  const { manifests, stderr } = await readFiles('.');
+  expect(manifests.map(({ owner }) => owner)).toEqual(['a', 'b']);
+  expect(stderr).toBe(
+    'note: myorion.toml is skipped: rename it to end in .orion.toml if it is to be applied\n',
+  );
+  expect((await readFiles('myorion.toml')).manifests).toMatchObject([{ owner: 'c' }]);
+  expect((await orion(['init'])).stderr).toContain('orion.toml already exists');
+});
+
+test('init refers to the schema that orion schema prints, and a folder with both can be applied', async () => {
+  await orion(['init']);
+  const [, file = ''] =
+    /^# yaml-language-server: \$schema=(.+)/.exec(readFileSync('orion.yaml', 'utf8')) ?? [];
+  expect(readFileSync(file, 'utf8')).toBe((await orion(['schema'])).stdout);
+  expect((await readFiles('.')).manifests).toHaveLength(1);
 });

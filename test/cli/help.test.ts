@@ -21,7 +21,7 @@ test('help shows every command in a group, each with one line that says what it 
   const { stdout } = await orion(['--help']);
   expect(await orion(['help'])).toEqual({ exitCode: 0, stdout, stderr: '' });
   for (const { path, isHidden } of commands) {
-    if (isHidden === true) expect(stdout).not.toContain(path);
+    if (isHidden === true) expect(stdout).not.toContain(`orion ${path}`);
     else expect(stdout).toMatch(new RegExp(`^  orion ${path}\\b.*\\n?.*[.:]$`, 'm'));
   }
 });

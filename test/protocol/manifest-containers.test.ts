@@ -3,11 +3,12 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
-import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { keptVolumesOf } from '../../src/model/services/binding.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { parseManifests } from './file-schema.ts';
 
 /** `rest`: further lines of `spec`. */
 const manifestsOf = (fields: string, rest = 'together: true'): readonly Manifest[] =>

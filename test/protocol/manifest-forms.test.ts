@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { modelLimits } from '../../src/model/limits.ts';
-import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { parseManifests } from './file-schema.ts';
 
 const head = 'apiVersion: orion/v1\nkind: Config\nmetadata: { name: shop }\nspec:\n  services:\n';
 const server = '    - name: web\n      path: /srv\n      runtime: node\n      entry: server.js\n';

@@ -3,9 +3,10 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { lastTicksBetween, ticksBetween } from '../../src/model/jobs/schedule.ts';
-import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import { objectSchemas } from '../../src/model/objects.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { parseManifests } from './file-schema.ts';
 import { applyingJobs, jobsText } from './job-manifests.ts';
 
 const parsed = (fields: object) => parseManifests(jobsText({ a: fields }), 'json');

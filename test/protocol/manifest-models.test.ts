@@ -3,12 +3,13 @@
 import { expect, test } from 'vitest';
 import { expand } from '../../agent/runtimes/placeholders.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
-import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import { mistakesIn } from '../../src/model/manifest/mistakes.ts';
 import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { workloadWith } from '../../src/model/services/references.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { Lab, spec } from '../state/lab.ts';
+import { parseManifests } from './file-schema.ts';
 
 const program = 'path: /, command: [serve, "${port}"], ports: [{ name: http }]';
 const external = 'model: { url: "http://mac.lan/v1" }';

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { ManifestRoute } from '../../src/model/command.ts';
-import { parseManifests, type ParseOptions, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { type ParseOptions, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { parseManifests } from './file-schema.ts';
 
 const manifest = (route: string): string =>
   `{ apiVersion: orion/v1, kind: Config, metadata: { name: shop }, spec: { services: [], routes: [${route}] } }`;

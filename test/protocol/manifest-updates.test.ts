@@ -3,9 +3,10 @@
 import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
-import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { parseManifests } from './file-schema.ts';
 
 const head = `apiVersion: orion/v1
 kind: Config

@@ -4,8 +4,9 @@ import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import { randomSecret } from '../../src/lib/random-secret.ts';
 import type { Manifest } from '../../src/model/command.ts';
-import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { parseManifests } from './file-schema.ts';
 
 const parse = (spec: object): readonly Manifest[] =>
   parseManifests(

@@ -21,6 +21,7 @@ import { isOrionError, OrionError } from '../../lib/errors.ts';
 import type { Manifest } from '../../model/command.ts';
 import { type ClusterFacts, type CommitPlan, planLimits, type StoredValue } from '../../model/commit-plan.ts';
 import type { Commit } from '../../model/commit.ts';
+import { manifestNames } from '../../model/manifest/file-names.ts';
 import { renderManifests } from '../../model/manifest/manifest.ts';
 import { ownedManifest } from '../../model/manifest/owned.ts';
 import { isHttpPort } from '../../model/network/port-schemes.ts';
@@ -62,8 +63,6 @@ interface Project {
   readonly values?: readonly StoredValue[];
   readonly basis?: CommitPlan['basis'];
 }
-
-const manifestNames = ['orion.yaml', 'orion.yml', 'orion.json'];
 
 const context = { stdin: Readable.from([]), stderr: process.stderr, env: {} };
 

@@ -4,6 +4,7 @@ import { Option } from 'clipanion';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { OrionError } from '../../lib/errors.ts';
+import { manifestNames } from '../../model/manifest/file-names.ts';
 import { parseCount } from '../arguments.ts';
 import { applyFiles, renderChanges, warningsOf } from '../commands/services/apply.ts';
 import { checkRollouts } from '../commands/services/rollout-follow.ts';
@@ -20,7 +21,7 @@ import { renderSummary } from './summary.ts';
 /** How long to wait for the replicas of `--apply` before printing the summary. */
 const replicasMs = 30_000;
 /** What `--watch` applies without `--apply`. */
-const defaultManifest = 'orion.yaml';
+const defaultManifest = (): string => manifestNames.find((name) => existsSync(name)) ?? 'orion.yaml';
 const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
 interface Watched {
@@ -60,7 +61,7 @@ export class DevCommand extends OrionCommand {
   protected override async run(): Promise<void> {
     const peerCount = this.peerCount === undefined ? undefined : parseCount(this.peerCount, '--peer-count');
     const agentCount = parseCount(this.agentCount, '--agent-count');
-    const path = this.applyPath ?? (this.watch ? defaultManifest : undefined);
+    const path = this.applyPath ?? (this.watch ? defaultManifest() : undefined);
     if (this.applyPath === undefined && path !== undefined && !existsSync(path)) {
       throw new OrionError('USAGE', `there is no ${path} here: orion init writes one, --apply names another`);
     }

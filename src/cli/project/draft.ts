@@ -6,7 +6,7 @@ import { stringify } from 'yaml';
 import { type Issue, OrionError } from '../../lib/errors.ts';
 import { decodeText } from '../../lib/text-encoding.ts';
 import type { Manifest } from '../../model/command.ts';
-import { partsOf } from '../../model/documents/document.ts';
+import { partsOf } from '../../model/documents/value-path.ts';
 import { readManifests } from '../../model/manifest/manifest.ts';
 import { singleManifest } from '../../model/manifest/single.ts';
 import type { Job, Service } from '../../model/objects.ts';

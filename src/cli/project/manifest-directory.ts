@@ -7,11 +7,12 @@ import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { parseDocuments } from '../../model/documents/document.ts';
+import { manifestFile } from '../../model/manifest/file-names.ts';
 import { foreignKind } from '../../model/manifest/foreign-files.ts';
 import { textOfFile } from './input-text.ts';
 
 export const jsonFile = /\.json$/i;
-const manifestFile = /\.(?:ya?ml|json)$/i;
+export const tomlFile = /\.toml$/i;
 /** Locks, swap files and copies of editors, of macOS, and of programs that merge or synchronise. */
 const leftover = /^(?:\._|\.#|#.*#$|~\$|\.~)|(?:~|\.(?:sw[a-p]|bak|old|orig|rej|tmp|save|part))$/i;
 /** How much to read of a file with another extension, to detect a misnamed manifest. */
@@ -36,16 +37,17 @@ export function manifestsIn(directory: string): DirectoryFiles {
     if (leftover.test(name) || !isFile(file)) continue;
     if (!manifestFile.test(name)) {
       if (beginsAsManifest(file)) {
-        notes.push(`${file} is skipped: rename it to end in .yaml, .yml or .json if it is to be applied`);
+        const ending = tomlFile.test(name) ? '.orion.toml' : '.yaml, .yml or .json';
+        notes.push(`${file} is skipped: rename it to end in ${ending} if it is to be applied`);
       }
       continue;
     }
-    const other = otherKind(file);
+    const other = tomlFile.test(name) ? undefined : otherKind(file);
     if (other === undefined) manifests.push(file);
     else if (other !== '') notes.push(`${file} is skipped: it is ${other}`);
   }
   if (manifests.length > 0) return { manifests, notes };
-  const message = `${directory} holds no *.yaml or *.yml, and no *.json with an apiVersion`;
+  const message = `${directory} holds no *.yaml or *.yml, no orion.toml or *.orion.toml, and no *.json with an apiVersion`;
   throw new OrionError('USAGE', [message, ...notes].join('\n'));
 }
 
@@ -95,7 +97,7 @@ function beginsAsManifest(file: string): boolean {
     const descriptor = openSync(file, 'r');
     try {
       const text = bytes.toString('utf8', 0, readSync(descriptor, bytes)).replaceAll('\0', ''); // so that UTF-16 is seen, too
-      return /^\s*[{\ufeff\ufffd]*["']?apiVersion["']?\s*:\s*["']?orion\//m.test(text);
+      return /^\s*[{\ufeff\ufffd]*["']?apiVersion["']?\s*[:=]\s*["']?orion\//m.test(text);
     } finally {
       closeSync(descriptor);
     }

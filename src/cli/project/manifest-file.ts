@@ -2,12 +2,13 @@
 // locally so that errors and warnings can name file and line.
 
 import { readdirSync, statSync } from 'node:fs';
-import { basename, dirname, join, resolve } from 'node:path';
+import { basename, dirname, extname, join, resolve } from 'node:path';
 import { Readable } from 'node:stream';
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, type Issue, messageOf, OrionError } from '../../lib/errors.ts';
 import type { Manifest, ManifestJob, ManifestService } from '../../model/command.ts';
-import { parseDocument, partsOf } from '../../model/documents/document.ts';
+import { parseDocument } from '../../model/documents/document.ts';
+import { partsOf } from '../../model/documents/value-path.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import { type ParseOptions, readManifests, type SourceManifest } from '../../model/manifest/manifest.ts';
 import { type Mistake, mistakesIn, mistakeText } from '../../model/manifest/mistakes.ts';
@@ -20,7 +21,7 @@ import { messageFor } from '../output/hints.ts';
 import { checkoutRoot } from './checkout.ts';
 import { parseEnvFile } from './env-file.ts';
 import { textOfFile, textOfInput, unreadable } from './input-text.ts';
-import { jsonFile, manifestsIn } from './manifest-directory.ts';
+import { jsonFile, manifestsIn, tomlFile } from './manifest-directory.ts';
 import { SourceFiles } from './source-files.ts';
 import { absolutePath } from './working-directory.ts';
 
@@ -29,7 +30,7 @@ const standardInput = '-';
 
 /** What `-f` takes, for the help of commands. */
 export const manifestOption =
-  'A manifest (YAML or JSON, one or several documents), a directory of them, or - for standard input; may be repeated';
+  'A manifest (YAML, JSON or TOML), a directory of them, or - for standard input; may be repeated';
 
 interface FileManifest extends SourceManifest {
   /** As the user named it. */
@@ -81,8 +82,7 @@ export class ManifestFiles {
         given.startsWith('/') ? resolve(given) : absolutePath(join(directory, given), env);
       try {
         const readPage = (page: string): string => archives.textOf(resolve(directory, page));
-        const read = manifestsOf(text, {
-          isJson: jsonFile.test(file),
+        const read = manifestsOf(file, text, {
           resolvePath,
           readPage,
           replacePath: checkoutRoot() === undefined ? undefined : (given) => sentPath(given, path),
@@ -240,10 +240,11 @@ async function packed(
 }
 
 /** JSON is parsed as YAML to get line numbers. */
-function manifestsOf(
-  text: string,
-  { isJson, ...options }: ParseOptions & { readonly isJson: boolean },
-): readonly SourceManifest[] {
+function manifestsOf(file: string, text: string, options: ParseOptions): readonly SourceManifest[] {
+  // Pipes have no extension.
+  const isToml = tomlFile.test(file) || (extname(file) === '' && /^apiVersion\s*=/m.test(text));
+  if (isToml) return readManifests(text, 'toml', options);
+  const isJson = jsonFile.test(file);
   if (isJson) parseDocument(text, 'json');
   try {
     return readManifests(text, 'yaml', options);

@@ -1,4 +1,4 @@
-// Parses YAML or JSON, and reports errors with their line.
+// Parses YAML, JSON or TOML, and reports errors with their line.
 //
 // D1. Any text gives a value or an OrionError, including deep nesting and alias bombs. (The library recurses, and a
 //     stack overflow inside a regular expression kills the process, hence `nestingMax`.)
@@ -12,9 +12,12 @@ import { isNestedTooDeeply, jsonNestingMax } from '../../lib/nesting.ts';
 import { withLineFeeds } from '../../lib/text-encoding.ts';
 import { type JsonFault, jsonFault, repeatedKeys } from './json-fault.ts';
 import { pasteFaults } from './paste-faults.ts';
+import { TomlPlaces } from './toml-places.ts';
+import { parseToml } from './toml.ts';
+import { partsOf } from './value-path.ts';
 import { nestingMax, notYaml, type OddPlace, tooDeep, type ValuePath, YamlValue } from './yaml-value.ts';
 
-export type DocumentFormat = 'yaml' | 'json';
+export type DocumentFormat = 'yaml' | 'json' | 'toml';
 
 type Tags = readonly string[];
 
@@ -29,7 +32,7 @@ export interface SourceDocument {
    * Undefined for JSON.
    */
   readonly writtenAt: (path: ValuePath) => string | undefined;
-  /** The first confusable or invisible character at `path`, with its position. Undefined for JSON. */
+  /** The first confusable or invisible character at `path`, with its position. Only for YAML. */
   readonly oddAt: (path: ValuePath) => OddPlace | undefined;
   /** The explicit YAML tag of the value at `path`. */
   readonly tagAt: (path: ValuePath) => string | undefined;
@@ -102,6 +105,7 @@ function itemsOf(document: SourceDocument): readonly SourceDocument[] {
 function parseAll(source: string, format: DocumentFormat, tags: Tags): readonly SourceDocument[] {
   // A byte-order mark only indicates the encoding.
   const text = withLineFeeds(source.replace(/^\ufeff/, ''));
+  if (format === 'toml') return [tomlDocument(text)];
   try {
     return parsed(text, format, tags);
   } catch (error) {
@@ -147,6 +151,30 @@ function parseJson(text: string): unknown {
 function notJson({ line, column, message }: JsonFault): OrionError {
   const issues = [{ path: '', line, message: `column ${column}: ${message}` }];
   return new OrionError('MALFORMED', 'The text is not valid JSON.', { issues });
+}
+
+function tomlDocument(text: string): SourceDocument {
+  const read = parseToml(text);
+  if (read.kind === 'broken') {
+    const issue = { path: '', ...(read.line !== undefined && { line: read.line }), message: read.why };
+    throw new OrionError('MALFORMED', 'The text is not valid TOML.', { issues: [issue] });
+  }
+  if (isNestedTooDeeply(read.value)) throw tooDeep(); // D1
+  const places = new TomlPlaces(text);
+  const withDatesAsText = (value: unknown, path: ValuePath): unknown => {
+    if (value instanceof Date) return places.writtenAt(path);
+    if (typeof value !== 'object' || value === null) return value;
+    if (Array.isArray(value)) return value.map((item, at) => withDatesAsText(item, [...path, at]));
+    return Object.fromEntries(
+      Object.entries(value).map(([key, one]) => [key, withDatesAsText(one, [...path, key])]),
+    );
+  };
+  return {
+    ...nothing,
+    value: withDatesAsText(read.value, []),
+    lineOf: (path) => places.lineOf(path),
+    writtenAt: (path) => places.writtenAt(path),
+  };
 }
 
 function parseYaml(text: string, tags: Tags): readonly SourceDocument[] {
@@ -219,23 +247,6 @@ function duplicateKeys(document: Document): readonly Scalar[] {
     },
   });
   return duplicates;
-}
-
-/** `spec.services[0].replicas`, from a path's parts. */
-export function pathText(path: ValuePath): string {
-  let text = '';
-  for (const part of path) {
-    if (typeof part === 'number') text += `[${part}]`;
-    else text += text === '' ? String(part) : `.${String(part)}`;
-  }
-  return text;
-}
-
-/** The path that {@link pathText} wrote as `text`; a key that holds a dot comes back in parts. */
-export function partsOf(text: string): ValuePath {
-  return [...text.matchAll(/\[(\d+)\]|([^.[\]]+)/g)].map(([, index, key = '']) =>
-    index === undefined ? key : Number(index),
-  );
 }
 
 /**

@@ -171,7 +171,7 @@ export function renderManifests(manifests: readonly Manifest[]): string {
  */
 export function requestFor(manifests: readonly Manifest[]): {
   readonly text: string;
-  readonly format: DocumentFormat;
+  readonly format: 'json' | 'yaml';
 } {
   const json = renderManifests(manifests);
   if (utf8Bytes(json) <= limits.bodyBytesMax) return { text: json, format: 'json' };

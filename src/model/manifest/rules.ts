@@ -5,8 +5,9 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { utf8Bytes } from '../../lib/utf8.ts';
-import { pathText, type SourceDocument } from '../documents/document.ts';
+import { type SourceDocument } from '../documents/document.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
+import { pathText } from '../documents/value-path.ts';
 import { urlVariableOf } from '../network/service-address.ts';
 import { shellVariablePattern } from '../services/container-options.ts';
 import { malformedReference, partsOf } from '../services/reference-parts.ts';

@@ -17,10 +17,11 @@ import {
 } from '../../lib/address.ts';
 import { messageOf, OrionError, type Issue } from '../../lib/errors.ts';
 import { decodeText, withLineFeeds } from '../../lib/text-encoding.ts';
+import { TomlPlaces } from '../../model/documents/toml-places.ts';
+import { parseToml } from '../../model/documents/toml.ts';
+import { partsOf } from '../../model/documents/value-path.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { type PluginConfig, pluginsSchema } from './plugins.ts';
-import { tomlLines } from './toml-lines.ts';
-import { parseToml } from './toml.ts';
 
 const apiSchema = z
   .string()
@@ -102,7 +103,6 @@ export function parseCluster(
     const { line, why } = document;
     throw invalid(fileName, [{ path: '', ...(line === undefined ? {} : { line }), message: why }]);
   }
-  const lines = tomlLines(text);
   const parsed = clusterSchema.safeParse(document.value, {
     error: ({ input }) => (input === undefined ? 'it is required' : undefined),
   });
@@ -110,23 +110,19 @@ export function parseCluster(
     ? relationProblems(parsed.data, { joins, isEncrypted })
     : parsed.error.issues.flatMap(schemaProblems);
   if (!parsed.success || problems.length > 0) {
+    const places = new TomlPlaces(text);
     throw invalid(
       fileName,
-      problems.map((problem) => placed(problem, lines)),
+      problems.map((problem) => placed(problem, places)),
     );
   }
   return { ...parsed.data.cluster, peers: parsed.data.peer, plugins: parsed.data.plugin };
 }
 
 /** Adds the line of the problem's key, or of the nearest enclosing key or table. */
-function placed({ path, message }: Issue, lines: ReadonlyMap<string, number>): Issue {
-  const line = lineNear(path, lines);
+function placed({ path, message }: Issue, places: TomlPlaces): Issue {
+  const line = places.lineOf(partsOf(path));
   return line === undefined ? { path, message } : { path, line, message };
-}
-
-function lineNear(path: string, lines: ReadonlyMap<string, number>): number | undefined {
-  const outer = path.replace(/[.[][^.[]*$/, '');
-  return lines.get(path) ?? (outer === path ? undefined : lineNear(outer, lines));
 }
 
 function invalid(fileName: string, issues: readonly Issue[]): OrionError {

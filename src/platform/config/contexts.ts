@@ -4,8 +4,8 @@
 // X1. A change rewrites only the lines that it concerns. Comments, order and spelling of the others are preserved.
 
 import { OrionError } from '../../lib/errors.ts';
+import { parseToml } from '../../model/documents/toml.ts';
 import { type TomlStatement, tomlStatements } from './toml-statements.ts';
-import { parseToml } from './toml.ts';
 
 export interface Contexts {
   /** The context that commands use, if any. */

@@ -1,7 +1,7 @@
 // Splits valid TOML into statements with their positions, so that one can be edited while the rest, comments included, is
 // preserved. Finds only their boundaries, and leaves their meaning to the parser.
 
-import { parse } from 'smol-toml';
+import { tomlKeys, tomlText } from '../../model/documents/toml-places.ts';
 
 export interface TomlStatement {
   /** `table`: a header such as `[context.home]`; `pair`: a key with its value. */
@@ -19,8 +19,7 @@ export interface TomlStatement {
 const blankOrComment = /(?:[ \t\r\n]+|#[^\n]*)*/y;
 const spaces = /[ \t]*/y;
 const restOfLine = /[^\n]*\n?/y;
-/** Strings, comments and brackets; the three quotation marks first, so that they win. */
-const token = /"""(?:\\[^]|[^\\])*?"{3,5}|'''[^]*?'{3,5}|"(?:\\.|[^"\\\n])*"|'[^'\n]*'|#[^\n]*|[[\]{}=\n]/g;
+const token = new RegExp(`${tomlText.source}|[[\\]{}=\\n]`, 'g');
 
 export function tomlStatements(text: string): readonly TomlStatement[] {
   const statements: TomlStatement[] = [];
@@ -30,7 +29,7 @@ export function tomlStatements(text: string): readonly TomlStatement[] {
     if (text[at] === '[') {
       const open = text[at + 1] === '[' ? 2 : 1;
       const close = find(text, at + open, ']');
-      table = keysOf(text.slice(at + open, close));
+      table = tomlKeys(text.slice(at + open, close));
       const end = endOf(restOfLine, text, close);
       statements.push({ kind: 'table', path: table, start, end, valueStart: close, valueEnd: close });
       at = end;
@@ -39,23 +38,12 @@ export function tomlStatements(text: string): readonly TomlStatement[] {
       const valueStart = endOf(spaces, text, equals + 1);
       const valueEnd = endOfValue(text, valueStart);
       const end = endOf(restOfLine, text, valueEnd);
-      const path = [...table, ...keysOf(text.slice(at, equals))];
+      const path = [...table, ...tomlKeys(text.slice(at, equals))];
       statements.push({ kind: 'pair', path, start, end, valueStart, valueEnd });
       at = end;
     }
   }
   return statements;
-}
-
-/** The parts of a key as it is written: bare, quoted or dotted. */
-function keysOf(written: string): readonly string[] {
-  const keys: string[] = [];
-  for (let value: unknown = parse(`${written.trim()} = 0`); typeof value === 'object' && value !== null;) {
-    const [[key, next] = ['', undefined]] = Object.entries(value);
-    keys.push(key);
-    value = next;
-  }
-  return keys;
 }
 
 function endOf(pattern: RegExp, text: string, at: number): number {

@@ -9,6 +9,7 @@ import { limits } from '../../lib/limits.ts';
 import { mergeParts } from '../../lib/merge-parts.ts';
 import { rolloutActions } from '../../model/command.ts';
 import * as features from '../../model/features.ts';
+import { embeddable, type JsonSchema, showPiped } from '../../model/json-schema.ts';
 import { manifestSchema } from '../../model/manifest/schema.ts';
 import { objectSchemas } from '../../model/objects.ts';
 import { unbindBodySchema } from '../../model/services/data-schema.ts';
@@ -159,7 +160,7 @@ const taken = {
 
 export type SchemaName = keyof typeof given | keyof typeof taken;
 
-export type JsonSchema = Readonly<Record<string, unknown>>;
+export type { JsonSchema };
 
 /** The location of the schema `name` in the document. */
 export const schemaPath = (name: string): string => `#/components/schemas/${name}`;
@@ -175,17 +176,5 @@ function generated(
   const registry = z.registry<{ id: string }>();
   for (const [id, schema] of Object.entries(named)) registry.add(schema, { id });
   const { schemas } = z.toJSONSchema(registry, { io, uri: schemaPath, override: showPiped });
-  return Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, plain(schema)]));
-}
-
-/** Without what names it from outside. */
-function plain(schema: JsonSchema): JsonSchema {
-  return Object.fromEntries(Object.entries(schema).filter(([key]) => key !== '$schema' && key !== '$id'));
-}
-
-/** A pipe that begins with a check of anything is shown by what comes behind the check. */
-function showPiped({ zodSchema, jsonSchema }: { zodSchema: z.core.$ZodTypes; jsonSchema: JsonSchema }): void {
-  const { def } = zodSchema._zod;
-  if (def.type !== 'pipe' || def.in._zod.def.type !== 'unknown') return;
-  Object.assign(jsonSchema, plain(z.toJSONSchema(def.out, { io: 'input' })));
+  return Object.fromEntries(Object.entries(schemas).map(([id, schema]) => [id, embeddable(schema)]));
 }

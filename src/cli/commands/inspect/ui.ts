@@ -9,12 +9,12 @@ import { ClientCommand } from '../../orion-command.ts';
 import { dashboardOrigin } from './dashboard-url.ts';
 
 export class UiCommand extends ClientCommand {
-  static override paths = [['ui']];
+  static override paths = [['ui'], ['dashboard']];
   static override usage = {
     category: 'Inspection',
     description: 'Open the dashboard in a browser, logged in.',
     details:
-      'Prints the link, and opens it with the program in BROWSER or the default browser. It prefers a route with `dashboard: true`, then the shared address. In a secure cluster, the link logs in once, with the role of your token.',
+      'Prints the link, and opens it with the program in BROWSER or the default browser. It prefers a route with `dashboard: true`, then the shared address. In a secure cluster, the link logs in once, with the role of your token. `orion dashboard` is the same command.',
     examples: [
       ['Open the dashboard', '$0 ui'],
       ['A link for another device', '$0 ui --print'],

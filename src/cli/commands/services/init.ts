@@ -27,8 +27,10 @@ import {
   sampleProgram,
   sampleServer,
 } from '../../project/starters/project-manifest.ts';
+import { schemaFile, schemaText } from '../inspect/schema.ts';
 
 const fileName = 'orion.yaml';
+const schemaComment = `# yaml-language-server: $schema=./${schemaFile}\n# Editors check this file against that schema. To update it: orion schema > ${schemaFile}\n`;
 const ignoreFile = '.orionignore';
 const templateNames = [...Object.keys(templates), 'node'].join(', ');
 
@@ -49,7 +51,7 @@ export class InitCommand extends ClientCommand {
   static override usage = {
     category: 'This machine',
     description: `Write a commented ${fileName} for the project in this directory, or from a template.`,
-    details: `It runs what \`orion start .\` would run. Only a directory without a project gets a small ${sampleFile}, too. The passwords of a template are secrets if the current cluster is secure, and are otherwise written to ${passwordFile}, which is added to ${ignoreFile}. The command changes no other existing file, and never the cluster.`,
+    details: `It runs what \`orion start .\` would run. Only a directory without a project gets a small ${sampleFile}, too. The manifest refers editors to ${schemaFile}, which is written beside it. The passwords of a template are secrets if the current cluster is secure, and are otherwise written to ${passwordFile}, which is added to ${ignoreFile}. The command changes no other existing file, and never the cluster.`,
     examples: [
       ['For the project in this directory', '$0 init'],
       ['For a project that is not detected', "$0 init --build 'go build -o server .' --command ./server"],
@@ -75,16 +77,17 @@ export class InitCommand extends ClientCommand {
   build = Option.String('--build', { description: 'Shell command that prepares the files on each node' });
 
   protected override async run(): Promise<void> {
-    assertAbsent(fileName);
+    for (const name of [fileName, 'orion.toml']) assertAbsent(name);
     const result = await (this.template === undefined
       ? this.#ofDirectory()
       : this.#ofTemplate(this.template));
-    const files = { [fileName]: result.manifest, ...result.files };
+    const files = { [fileName]: schemaComment + result.manifest, ...result.files };
     for (const file of Object.keys(files)) assertAbsent(file);
     for (const [file, text] of Object.entries(files)) {
       const isPrivate = file === passwordFile || result.isPrivate === true;
       writeFileSync(file, text, { flag: 'wx', mode: isPrivate ? 0o600 : 0o666 });
     }
+    if (isAbsent(schemaFile)) writeFileSync(schemaFile, schemaText(), { flag: 'wx' });
     // An apply omits its `envFile`, but `orion start .` would send it.
     if (passwordFile in files && isSent(process.cwd(), resolve(passwordFile))) {
       appendFileSync(ignoreFile, `\n${passwordFile}\n`);
@@ -216,7 +219,9 @@ const ownName = (): string => nameFrom(basename(process.cwd()));
 const hasProject = (): boolean =>
   readdirSync('.').some((name) => !/^\.|^(?:readme|licen[cs]e|copying)\b|\.(?:md|log)$/i.test(name));
 
+const isAbsent = (file: string): boolean => lstatSync(file, { throwIfNoEntry: false }) === undefined;
+
 function assertAbsent(file: string): void {
-  if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return;
+  if (isAbsent(file)) return;
   throw new OrionError('CONFLICT', `${file} already exists; move it away to create a new one`);
 }

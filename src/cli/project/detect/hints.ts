@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
+import { manifestNames } from '../../../model/manifest/file-names.ts';
 
 interface Kind {
   readonly files: readonly string[];
@@ -15,7 +16,7 @@ const withCommand = (build: string, command: string): string =>
 
 const kinds: readonly Kind[] = [
   {
-    files: ['orion.yaml', 'orion.yml', 'orion.json'],
+    files: manifestNames,
     what: 'a manifest of orion',
     hint: 'orion apply -f PATH',
   },

@@ -11,7 +11,7 @@ const pattern =
 /** Undefined if `text` is not an image name, or is more likely a file name. */
 export function imageProgram(text: string): Program | undefined {
   const isFile =
-    /^[./~]/.test(text) || /^[^/:]+\.(?:[cm]?[jt]s|py|sh|rb|php|html?|ya?ml|json|wasm)$/.test(text);
+    /^[./~]/.test(text) || /^[^/:]+\.(?:[cm]?[jt]s|py|sh|rb|php|html?|ya?ml|json|toml|wasm)$/.test(text);
   if (isFile || !pattern.test(text)) return undefined;
   return {
     name: nameFrom(shortNameOf(text)),

@@ -151,7 +151,7 @@ function ofFile(file: string, directory: string, path: string): Program {
     };
   }
   if (extension === '.html') return site(directory);
-  const hint = /\.(?:ya?ml|json|[cm]?js)$|^Procfile/.test(basename(file))
+  const hint = /\.(?:ya?ml|json|toml|[cm]?js)$|^Procfile/.test(basename(file))
     ? `a manifest is applied (orion apply -f ${path}), and a file of Compose or PM2 imported (orion import ${path})`
     : `specify the command: orion start ${dirname(path)} --command 'PROGRAM ${basename(path)}'`;
   throw new OrionError('USAGE', `${path} is not a program that orion recognises: ${hint}`);

@@ -1,9 +1,10 @@
 // Reads the YAML documents of one Compose file as fields, with their variables filled in.
 
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
-import { parseDocuments, pathText, type SourceDocument } from '../../../model/documents/document.ts';
+import { parseDocuments, type SourceDocument } from '../../../model/documents/document.ts';
 import { strayCharactersIn } from '../../../model/documents/paste-faults.ts';
 import { isRaw } from '../../../model/documents/raw.ts';
+import { pathText } from '../../../model/documents/value-path.ts';
 import type { ValuePath } from '../../../model/documents/yaml-value.ts';
 import { describeIssue } from '../../../views/issue-text.ts';
 import { errorIn } from '../../validation.ts';
