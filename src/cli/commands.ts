@@ -24,6 +24,7 @@ export type Word =
   | 'alert'
   | 'channel'
   | 'peer'
+  | 'cluster'
   | 'context'
   | 'shell'
   | 'file'
@@ -511,6 +512,23 @@ export const commands: readonly CommandEntry[] = [
     path: 'restore',
     load: async () => (await import('./commands/cluster/restore.ts')).RestoreCommand,
     words: ['file'],
+  },
+  {
+    path: 'federation invite',
+    load: async () => (await import('./commands/cluster/federation.ts')).FederationInviteCommand,
+  },
+  {
+    path: 'federation join',
+    load: async () => (await import('./commands/cluster/federation.ts')).FederationJoinCommand,
+  },
+  {
+    path: 'federation leave',
+    load: async () => (await import('./commands/cluster/federation.ts')).FederationLeaveCommand,
+  },
+  {
+    path: 'federation remove',
+    load: async () => (await import('./commands/cluster/federation.ts')).FederationRemoveCommand,
+    words: ['cluster'],
   },
   {
     path: 'context ls',

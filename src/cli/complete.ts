@@ -113,6 +113,8 @@ export class CompleteCommand extends OrionCommand {
         return asCandidates(await this.#names('Queue', line));
       case 'peer':
         return asCandidates(await this.#names('Peer', line));
+      case 'cluster':
+        return asCandidates(await this.#names('Cluster', { ...line, cluster: undefined }));
       case 'context':
         return asCandidates([...readContexts(this.context.env).peers.keys()]);
       case 'shell':
@@ -128,6 +130,7 @@ export class CompleteCommand extends OrionCommand {
   async #valuesOf({ names }: CommandOption, line: Line): Promise<readonly Candidate[]> {
     if (names.includes('--output')) return asCandidates(outputFormats);
     if (names.includes('--context')) return this.#named('context', line);
+    if (names.includes('--cluster')) return this.#named('cluster', line);
     if (names.some((name) => /^--(file|config|data-dir|dir|apply)$/.test(name))) return files;
     return [];
   }
@@ -138,7 +141,12 @@ export class CompleteCommand extends OrionCommand {
       context: line.context,
       env: this.context.env,
     });
-    const client = openClient(peers, { ...credentials, timeoutMs: timeoutMs, deadlineMs: timeoutMs });
+    const client = openClient(peers, {
+      ...credentials,
+      cluster: line.cluster,
+      timeoutMs,
+      deadlineMs: timeoutMs,
+    });
     if (kind === 'Queue') return (await client.queues()).map(({ name }) => name);
     if (kind === 'Peer') return (await client.cluster()).peers.map(({ id }) => id);
     const list = await client.list(collectionOf(kind), { limit: namesMax, consistency: 'stale' });
@@ -153,6 +161,7 @@ interface Line {
   readonly open: CommandOption | undefined;
   readonly peers: string | undefined;
   readonly context: string | undefined;
+  readonly cluster: string | undefined;
 }
 
 function readLine(words: readonly string[], options: readonly CommandOption[]): Line {
@@ -169,7 +178,13 @@ function readLine(words: readonly string[], options: readonly CommandOption[]): 
       else open = options.find(({ names, takesValue }) => takesValue && names.includes(name));
     } else positionals.push(word);
   }
-  return { positionals, open, peers: values.get('--peers'), context: values.get('--context') };
+  return {
+    positionals,
+    open,
+    peers: values.get('--peers'),
+    context: values.get('--context'),
+    cluster: values.get('--cluster'),
+  };
 }
 
 /** The first word of a command, or the second one of those that have two. */

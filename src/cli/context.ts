@@ -47,8 +47,10 @@ interface AgentOptions {
 interface TuiOptions {
   /** URLs of peers' APIs. */
   readonly peers: readonly string[];
-  /** Creates a client for these peers. */
-  readonly openClient: (peers: readonly string[]) => OrionClient;
+  /** Creates a client for these peers, or for a member of their federation. */
+  readonly openClient: (peers: readonly string[], member?: string) => OrionClient;
+  /** The member to show first. */
+  readonly member: string | undefined;
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
   readonly readOnly: boolean;

@@ -13,6 +13,7 @@ const categories = [
   'Inspection',
   'Settings',
   'Cluster',
+  'Federation',
   'Access',
   'This machine',
   'Shell',

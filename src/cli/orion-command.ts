@@ -3,7 +3,9 @@
 
 import { Command, Option } from 'clipanion';
 import type { OrionClient } from '../client/index.ts';
+import { OrionError } from '../lib/errors.ts';
 import { collectionOf, type ObjectKind } from '../model/kinds.ts';
+import type { NamedCluster } from '../views/federation/clusters.ts';
 import { ClusterAccess } from './connection/cluster-access.ts';
 import type { Context } from './context.ts';
 import { exitCodeOf, exitOk } from './exit.ts';
@@ -24,6 +26,7 @@ export abstract class OrionCommand extends Command<Context> {
 
   override async execute(): Promise<number> {
     try {
+      await this.prepare();
       await this.run();
       this.finish();
       return this.exitCode;
@@ -50,6 +53,9 @@ export abstract class OrionCommand extends Command<Context> {
   protected advise(_error: unknown): string | undefined {
     return undefined;
   }
+
+  /** Runs before `run`. */
+  protected async prepare(): Promise<void> {}
 
   /** Runs after `run` has resolved. */
   protected finish(): void {}
@@ -78,29 +84,73 @@ export abstract class OrionCommand extends Command<Context> {
   }
 }
 
+/** Such as `back: orion rollout undo web`. */
+const suggestedCommand = /(?:^ +|: +|[`(]|\b(?:see|use|run|with) )orion [a-z]/m;
+
 export abstract class ClientCommand extends OrionCommand {
   peers = Option.String('--peers', {
     description:
       'Comma-separated peer URLs (default: ORION_PEERS, the `orion dev` of this directory, the current context, http://127.0.0.1:6060)',
   });
-  cluster = Option.String('--context', { description: 'Context to use (see orion context ls)' });
+  contextName = Option.String('--context', { description: 'Context to use (see orion context ls)' });
+  /** A command that must not act through a link overrides it with undefined. */
+  cluster = Option.String('--cluster', {
+    description: 'Cluster of the federation to use (see orion get clusters)',
+  });
+  /** Whether `--cluster` takes a list. */
+  protected readonly takesClusters: boolean = false;
+  /** Those that `--cluster` names. */
+  protected clusters: readonly NamedCluster[] = [];
   /** Set by commands that deploy, whose traces start at this time. */
   protected readonly startedMs: number | undefined;
   /** Set by commands that act for another program, so that the audit names it. */
   protected readonly userAgent: string | undefined;
   #access: ClusterAccess | undefined;
+  #hasSuggested = false;
+
+  override async execute(): Promise<number> {
+    const code = await super.execute();
+    // A suggested command would act on the hub if the user pasted it.
+    if (this.#hasSuggested && this.clusters.some(({ member }) => member !== undefined))
+      this.say(
+        `note: add --cluster ${this.clusters.length > 1 ? 'NAME' : this.member} to the commands above`,
+      );
+    return code;
+  }
+
+  protected override async prepare(): Promise<void> {
+    if (this.cluster === undefined) return;
+    if (this.cluster.includes(',') && !this.takesClusters)
+      throw new OrionError('USAGE', '--cluster takes one name here; only orion apply takes several');
+    const { findClusters } = await import('./connection/federation.ts');
+    this.clusters = await findClusters(this.access().client, this.cluster);
+  }
+
+  /** The member that `--cluster` names. */
+  protected get member(): string | undefined {
+    return this.clusters[0]?.member;
+  }
+
+  protected override say(text: string): void {
+    this.noteSuggestions(text);
+    super.say(text);
+  }
+
+  protected noteSuggestions(text: string): void {
+    this.#hasSuggested ||= this.cluster !== undefined && suggestedCommand.test(text);
+  }
 
   protected access(): ClusterAccess {
-    const { peers, cluster, context, startedMs, userAgent } = this;
+    const { peers, contextName, context, startedMs, userAgent } = this;
     this.#access ??= new ClusterAccess(
-      { peers, context: cluster, env: context.env },
+      { peers, context: contextName, env: context.env },
       { startedMs, userAgent },
     );
     return this.#access;
   }
 
   protected client(): OrionClient {
-    return this.access().client;
+    return this.access().clientOf(this.member);
   }
 
   protected override advise(error: unknown): string | undefined {
@@ -123,7 +173,9 @@ export abstract class OutputCommand extends ClientCommand {
 
   /** Prints `value` in `format`. */
   protected async show<T>(format: OutputFormat, value: T, views: Views<T>): Promise<void> {
-    this.print(await rendered(format, value, views, this.tableStyle(format)));
+    const text = await rendered(format, value, views, this.tableStyle(format));
+    if (format === 'table' || format === 'wide') this.noteSuggestions(text);
+    this.print(text);
   }
 
   /** Deletes an object and reports it with the verb `action`. */

@@ -40,6 +40,13 @@ async function runCommand(entry: CommandEntry, args: readonly string[], context:
   const cli = new OrionCli();
   cli.register(await entry.load());
   const typed = cli.separated(args);
+  // The parser would silently use the last one.
+  const options = typed.includes('--') ? typed.slice(0, typed.indexOf('--')) : typed;
+  if (options.filter((word) => /^--cluster(=|$)/.test(word)).length > 1)
+    return refuse(
+      context,
+      '--cluster is given twice; orion apply takes a list, such as --cluster home,cabin',
+    );
   let parsed;
   try {
     parsed = cli.process(typed, context);

@@ -8,6 +8,7 @@ import { addressLimits } from '../features/address/limits.ts';
 import type { Silence, SilenceBody } from '../features/alerts/schema.ts';
 import type { CertificateBody } from '../features/certificates/schema.ts';
 import { channelLimits } from '../features/channels/limits.ts';
+import type { ClusterInvitation, Hub } from '../features/federation/schema.ts';
 import type { Queue } from '../features/queues/schema.ts';
 import type { Upgrade, UpgradeBody } from '../features/upgrades/schema.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -81,6 +82,8 @@ const pageItems = 500;
 const listTriesMax = 3;
 /** Attempts to lock a cluster while the outcome stays unknown. */
 const lockTriesMax = 5;
+/** Timeout of a join, during which the peer calls the hub. */
+const joinHubMs = 30_000;
 
 /**
  * Every method throws an `OrionError`: with the code that a peer returned (`src/protocol/api/error-meanings.ts`), with
@@ -578,6 +581,21 @@ export class OrionClient {
   /** A token with which one machine can join, as a peer or only as an agent. */
   async invite({ role }: { readonly role: 'peer' | 'agent' }): Promise<InviteResponse> {
     return this.#json({ method: 'POST', path: '/api/invites', ...jsonBody({ role }) });
+  }
+
+  /** A token with which another cluster joins this hub as `name`. It dials `addresses` (`HOST:PORT`), or else the peers. */
+  async inviteCluster(name: string, addresses?: readonly string[]): Promise<ClusterInvitation> {
+    return this.#json({ method: 'POST', path: '/api/clusters', ...jsonBody({ name, addresses }) });
+  }
+
+  /** Makes this cluster a member of the hub that issued `token`. Deleting the returned object ends the link. */
+  async joinHub(token: string, allow: Hub['spec']['allow'] = 'readonly'): Promise<Hub> {
+    return this.#json({
+      method: 'POST',
+      path: '/api/hubs',
+      answerMs: joinHubMs,
+      ...jsonBody({ token, allow }),
+    });
   }
 
   /** Starts securing an insecure cluster. With `finish`, stops accepting plain text. */

@@ -265,7 +265,7 @@ export class Connection {
         try {
           return await attempt(contact);
         } catch (error) {
-          if (isFinal(error, canRepeat)) throw error;
+          if (isFinal(error, canRepeat) && !isOrionError(error, 'CLUSTER_UNREACHABLE')) throw error; // T5
           onFailure(contact.peer, error);
         }
       }

@@ -43,7 +43,7 @@ export async function consume(queue: QueueClient, handler: Handler, options: Con
         if (message !== undefined) await handle(queue, message, { handler, onError });
       } catch (error) {
         if (error === signal.reason) return;
-        if (!isOrionError(error, 'UNREACHABLE', 'OUTCOME_UNKNOWN', ...passingCodes))
+        if (!isOrionError(error, 'UNREACHABLE', 'CLUSTER_UNREACHABLE', 'OUTCOME_UNKNOWN', ...passingCodes))
           return fatal.abort(error);
         onError(error);
         await pause(outagePauseMs);

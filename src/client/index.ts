@@ -28,6 +28,7 @@ export type {
   Setting,
   Volume,
 } from '../model/objects.ts';
+export type { Cluster, Hub } from '../features/federation/schema.ts';
 export type { Delivery, Message, Queue } from '../features/queues/schema.ts';
 export type {
   NodeHistory,

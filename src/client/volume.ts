@@ -137,7 +137,7 @@ export class VolumeClient {
       try {
         return await this.#json({ method: 'GET', path: this.#path, stop: signal });
       } catch (error) {
-        if (!isOrionError(error, 'UNREACHABLE', ...passingCodes)) throw error;
+        if (!isOrionError(error, 'UNREACHABLE', 'CLUSTER_UNREACHABLE', ...passingCodes)) throw error;
         if (performance.now() > untilMs)
           throw new OrionError('OUTCOME_UNKNOWN', `${work} may still be in progress. ${error.message}`);
         if (isFirst) onOutage?.(error);

@@ -220,7 +220,7 @@ class Watch {
 }
 
 /** Errors after which a retry may succeed. */
-const passing = ['UNREACHABLE', 'SLOW_WATCHER', 'INTERNAL', ...passingCodes] as const;
+const passing = ['UNREACHABLE', 'CLUSTER_UNREACHABLE', 'SLOW_WATCHER', 'INTERNAL', ...passingCodes] as const;
 
 const isAfter = (version: string, floor: string | undefined): boolean =>
   floor === undefined || Number(version) > Number(floor);

@@ -109,7 +109,7 @@ async function reference(): Promise<{ index: string; pages: Record<string, strin
     '## Commands',
     rows.join('\n'),
     '## Common options',
-    'Commands that talk to a cluster take `--peers` and `--context`; those that print objects also take `-o`.',
+    'Commands that talk to a cluster take `--peers`, `--context` and `--cluster`; those that print objects also take `-o`.',
     shared.join('\n'),
   ].join('\n\n');
   return { index, pages };

@@ -15,13 +15,25 @@ import { openClient } from './open-client.ts';
 export class ClusterAccess {
   readonly #env: Wanted['env'];
   readonly #found: Found;
+  readonly #options: Omit<ConnectionOptions, 'peers'>;
+  readonly #members = new Map<string, OrionClient>();
   readonly client: OrionClient;
 
   /** Throws what {@link findPeers} throws. */
   constructor(wanted: Wanted, options: Pick<ConnectionOptions, 'startedMs' | 'userAgent'> = {}) {
     this.#env = wanted.env;
     this.#found = findPeers(wanted);
-    this.client = openClient(this.#found.peers, { ...this.#found.credentials, ...options });
+    this.#options = { ...this.#found.credentials, ...options };
+    this.client = openClient(this.#found.peers, this.#options);
+  }
+
+  /** The client for a member of this cluster's federation, or else {@link client}. */
+  clientOf(member: string | undefined): OrionClient {
+    if (member === undefined) return this.client;
+    const client =
+      this.#members.get(member) ?? openClient(this.client.peers, { ...this.#options, cluster: member });
+    this.#members.set(member, client);
+    return client;
   }
 
   /** The context that the cluster was found by. */

@@ -50,7 +50,7 @@ export class RemoteHelperCommand extends FollowCommand {
     const [remote = '', url] = this.words;
     if (url === undefined)
       throw new OrionError('USAGE', 'git runs this program: git push orion://CONTEXT/APP main');
-    ({ context: this.cluster, app: this.#app } = parseRemoteUrl(url));
+    ({ context: this.contextName, app: this.#app } = parseRemoteUrl(url));
     await serveGit(this.context.stdin, (text) => this.print(text), {
       list: (isForPush) => (isForPush ? this.#listForPush(remote) : this.#list()),
       push: async (updates, options) => {

@@ -52,6 +52,7 @@ export class CertCaCommand extends OutputCommand {
     ] as [string, string][],
   };
 
+  override cluster = undefined;
   isCluster = Option.Boolean('--cluster', false, {
     description: "Print the cluster CA, which signs the peers' certificates",
   });

@@ -28,6 +28,7 @@ export class ClusterLockCommand extends ClientCommand {
     ] as [string, string][],
   };
 
+  override cluster = undefined;
   isFinal = Option.Boolean('--finish', false, { description: 'Stop accepting plain text' });
   isYes = Option.Boolean('--yes', false, {
     description: 'Do not ask before disconnecting machines that still use plain text',

@@ -63,6 +63,7 @@ export class CertRotateCommand extends OutputCommand {
     ] as [string, string][],
   };
 
+  override cluster = undefined;
   isFinal = Option.Boolean('--finish', false, {
     description: 'Drop the earlier CAs and keys now, and revoke their tokens',
   });

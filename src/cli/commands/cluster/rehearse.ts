@@ -21,6 +21,7 @@ export class RehearseCommand extends OutputCommand {
     ] as [string, string][],
   };
 
+  override cluster = undefined;
   seconds = Option.String('--seconds', '5', {
     description: `Length of the pause, at most ${limits.pauseSecondsMax} (default: 5)`,
   });

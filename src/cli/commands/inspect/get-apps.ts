@@ -19,7 +19,7 @@ export async function readApps(client: OrionClient): Promise<readonly App[]> {
   return appsOf(world, endpoints);
 }
 
-const columns: readonly Column<App>[] = [
+export const appColumns: readonly Column<App>[] = [
   { title: 'NAME', cell: ({ name }) => name },
   { title: 'STATE', cell: ({ state }) => state, tone: ({ state }) => terminalTone(stateTones[state]) },
   { title: 'SERVICES', cell: ({ services }) => services.join(','), isCut: true, leaves: 1 },
@@ -35,6 +35,6 @@ const columns: readonly Column<App>[] = [
 export const appRecord = (app: App): object => ({ ...app, protection: app.protection.text });
 
 export const appViews = (apps: readonly App[]): Views<unknown> => ({
-  table: (_records, style) => renderTable(columns, apps, style),
+  table: (_records, style) => renderTable(appColumns, apps, style),
   names: () => apps.map(({ name }) => `app/${name}`),
 });

@@ -16,13 +16,13 @@ export async function readModels(client: OrionClient): Promise<readonly ListedMo
   return modelsOf(world, Date.now());
 }
 
-const columns = modelColumns.map(({ title, value, tone }): Column<ListedModel> => ({
+export const modelTableColumns = modelColumns.map(({ title, value, tone }): Column<ListedModel> => ({
   title,
   cell: (model) => String(value(model)),
   tone: (model) => tone && terminalTone(tone(model)),
 }));
 
 export const modelViews = (models: readonly ListedModel[]): Views<unknown> => ({
-  table: (_records, style) => renderTable(columns, models, style),
+  table: (_records, style) => renderTable(modelTableColumns, models, style),
   names: () => models.map(({ name }) => `model/${name}`),
 });

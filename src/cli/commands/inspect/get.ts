@@ -1,13 +1,18 @@
 // `orion get KIND [NAME]`: lists objects, and with `-w` follows their changes.
 
 import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/index.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { collectionOf } from '../../../model/kinds.ts';
+import { printable } from '../../../views/text.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
-import { kindNames, type Kind, parseTarget } from '../../kinds.ts';
+import { exitFailed } from '../../exit.ts';
+import { kindNames, type Kind, parseKind, parseTarget } from '../../kinds.ts';
+import { columnsOf, inOrder } from '../../output/columns.ts';
 import type { OutputFormat } from '../../output/output.ts';
-import { appRecord, appViews, readApps } from './get-apps.ts';
-import { modelViews, readModels } from './get-models.ts';
+import type { Listing } from './get-all-clusters.ts';
+import { appColumns, appRecord, appViews, readApps } from './get-apps.ts';
+import { modelTableColumns, modelViews, readModels } from './get-models.ts';
 import { KindCommand, listViews, oneViews } from './kind-command.ts';
 
 export class GetCommand extends KindCommand {
@@ -28,9 +33,13 @@ export class GetCommand extends KindCommand {
 
   kind = Option.String({ name: 'KIND' });
   name = Option.String({ name: 'NAME', required: false });
+  allClusters = Option.Boolean('--all-clusters', false, {
+    description: 'List the hub and all its members; exits with status 1 if one is missing',
+  });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
+    if (this.allClusters) return this.#showAllClusters(format);
     const app = /^apps?(?:\/(.+))?$/i.exec(this.kind);
     if (app !== null) return this.#showApps(format, app[1] ?? this.name);
     const model = /^models?(?:\/(.+))?$/i.exec(this.kind);
@@ -47,6 +56,54 @@ export class GetCommand extends KindCommand {
     if (this.watch) return this.showAll(format, kind.name, `metadata.name=${name}`);
     const object = await this.client().get(collectionOf(kind.name), name);
     return this.show(format, object, oneViews(kind, await this.lookupsFor(format, kind.name)));
+  }
+
+  async #showAllClusters(format: OutputFormat): Promise<void> {
+    const selectors = this.selectors();
+    const conflict = Object.entries({
+      '--cluster': this.cluster !== undefined,
+      '--watch': this.watch,
+      '-o name, which omits the cluster': format === 'name',
+      'a name: use --field-selector metadata.name=NAME': this.name !== undefined || this.kind.includes('/'),
+      [`selectors for ${this.kind}`]:
+        /^(app|model|peer)s?$/i.test(this.kind) && Object.keys(selectors).length > 0,
+    }).find(([, applies]) => applies);
+    if (conflict !== undefined)
+      throw new OrionError('USAGE', `--all-clusters does not work with ${conflict[0]}`);
+    if (/^apps?$/i.test(this.kind))
+      return this.#showMerged(format, async (client) => ({
+        items: await readApps(client),
+        columns: appColumns,
+        record: appRecord,
+      }));
+    if (/^models?$/i.test(this.kind))
+      return this.#showMerged(format, async (client) => ({
+        items: await readModels(client),
+        columns: modelTableColumns,
+      }));
+    const kind = parseKind(this.kind).name;
+    if (kind === 'Peer')
+      return this.#showMerged(format, async (client) => ({
+        items: (await clusterStatus(client)).peers,
+        columns: columnsOf(kind, Date.now),
+      }));
+    return this.#showMerged(format, async (client) => ({
+      items: inOrder(kind, (await client.listAll(collectionOf(kind), selectors)).items),
+      columns: columnsOf(kind, Date.now, await this.lookupsFor(format, kind, client)),
+    }));
+  }
+
+  async #showMerged<T extends object>(
+    format: OutputFormat,
+    read: (client: OrionClient) => Promise<Listing<T>>,
+  ): Promise<void> {
+    const { readAllClusters } = await import('./get-all-clusters.ts');
+    const { merged, table } = await readAllClusters(this.access(), read);
+    await this.show(format, merged, { table, names: () => [] });
+    for (const { cluster, error } of merged.missing) {
+      this.say(`error: cluster ${cluster} is missing from this list: ${printable(error)}`);
+      this.exitCode = exitFailed;
+    }
   }
 
   async #showApps(format: OutputFormat, name: string | undefined): Promise<void> {

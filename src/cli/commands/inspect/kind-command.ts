@@ -1,5 +1,6 @@
 // The base of `get KIND`, `events` and `setting ls`: lists or watches the objects of one kind.
 
+import type { OrionClient } from '../../../client/index.ts';
 import { groupBy } from '../../../lib/group-by.ts';
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { List } from '../../../protocol/api/api.ts';
@@ -40,23 +41,27 @@ export abstract class KindCommand extends ListCommand {
   }
 
   /** Reads the other objects that the table needs. */
-  protected async lookupsFor(format: OutputFormat, kind: ObjectKind): Promise<Lookups> {
+  protected async lookupsFor(
+    format: OutputFormat,
+    kind: ObjectKind,
+    client: OrionClient = this.client(),
+  ): Promise<Lookups> {
     const [serviceOf, replicasOf, endpoints] = await Promise.all([
-      needs(format, kind, 'serviceOf') ? this.#readServices() : undefined,
-      needs(format, kind, 'replicasOf') ? this.#readReplicas() : undefined,
-      needs(format, kind, 'endpoints') ? readEndpoints(this.client()) : undefined,
+      needs(format, kind, 'serviceOf') ? this.#readServices(client) : undefined,
+      needs(format, kind, 'replicasOf') ? this.#readReplicas(client) : undefined,
+      needs(format, kind, 'endpoints') ? readEndpoints(client) : undefined,
     ]);
     return { serviceOf, replicasOf, endpoints };
   }
 
-  async #readReplicas(): Promise<Lookups['replicasOf']> {
-    const { items } = await this.client().listAll('assignments');
+  async #readReplicas(client: OrionClient): Promise<Lookups['replicasOf']> {
+    const { items } = await client.listAll('assignments');
     const byService = groupBy(items, ({ spec }) => spec.service);
     return (name) => byService.get(name) ?? [];
   }
 
-  async #readServices(): Promise<ServiceOf> {
-    const { items } = await this.client().listAll('services');
+  async #readServices(client: OrionClient): Promise<ServiceOf> {
+    const { items } = await client.listAll('services');
     const byName = new Map(items.map((one) => [one.metadata.name, one]));
     return (name) => byName.get(name);
   }

@@ -30,10 +30,11 @@ export class TuiCommand extends ClientCommand {
     if (!(stdin instanceof ReadStream) || !(stdout instanceof WriteStream)) {
       throw new OrionError('USAGE', 'The screen needs a terminal; in a script, use `orion get`.');
     }
-    const { peers, context, credentials } = findPeers({ peers: this.peers, context: this.cluster, env });
+    const { peers, context, credentials } = findPeers({ peers: this.peers, context: this.contextName, env });
     await programs.tui({
       peers,
-      openClient: (urls) => openClient(urls, credentials),
+      openClient: (urls, cluster) => openClient(urls, { ...credentials, cluster }),
+      member: this.member,
       context,
       readOnly: this.readOnly,
       ascii: this.ascii,

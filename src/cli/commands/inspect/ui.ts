@@ -25,14 +25,15 @@ export class UiCommand extends ClientCommand {
 
   protected override async run(): Promise<void> {
     const { env, stderr } = this.context;
-    const client = this.client();
+    const { client } = this.access(); // The hub serves the dashboard of its members.
     const { path, ttlSeconds } = await client.loginLink().catch((error: unknown) => {
       if (!isOrionError(error, 'NOT_FOUND')) throw error;
       throw new OrionError('CONFLICT', `${client.peers[0]} has no dashboard yet: upgrade that peer`);
     });
     const origin = await dashboardOrigin(client);
     const isLocked = ttlSeconds !== undefined;
-    const url = (isLocked ? origin.replace(/^http:/, 'https:') : origin) + path;
+    const page = this.member === undefined ? path : path.replace('/', `/?cluster=${this.member}`);
+    const url = (isLocked ? origin.replace(/^http:/, 'https:') : origin) + page;
     this.print(`${url}\n`);
     if (isLocked) stderr.write(`This link works once, within ${ttlSeconds / 60} minutes.\n`);
     const browser = this.onlyPrint ? undefined : browserOf(env);

@@ -7,6 +7,7 @@ import { requestFor } from '../../../model/manifest/manifest.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { printable } from '../../../views/text.ts';
 import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
+import { exitOk } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { renderDryRun } from '../../output/dry-run.ts';
 import type { Views } from '../../output/output.ts';
@@ -25,6 +26,10 @@ export class ApplyCommand extends FollowCommand {
     examples: [
       ['Apply a manifest', '$0 apply -f orion.yaml'],
       ['Apply all manifests in a directory, and one from standard input', '$0 apply -f services/ -f -'],
+      [
+        'Apply to two clusters in turn, and stop at the first failure',
+        '$0 apply -f orion.yaml --cluster home,cabin',
+      ],
       ['Preview the changes and the placement of replicas', '$0 apply -f orion.yaml --dry-run'],
       [
         'In a script: fail unless every rollout completes',
@@ -40,14 +45,49 @@ export class ApplyCommand extends FollowCommand {
   prune = Option.Boolean('--prune', false, {
     description: 'Delete services that this metadata.name applied before and no longer lists',
   });
+  protected override readonly takesClusters = true;
 
   protected override async run(): Promise<void> {
-    const { dryRun, prune } = this;
-    const format = this.outputFormat();
+    this.outputFormat();
     this.timeoutMs();
     const client = this.client();
     const files = await ManifestFiles.read(this.files, this.context);
-    const response = await applyFiles(client, files, { dryRun, prune });
+    try {
+      await (this.clusters.length > 1 ? this.#applyInTurn(files) : this.#apply(client, files));
+    } finally {
+      files.release();
+    }
+  }
+
+  /** Waits for the rollouts of each cluster, so that a bad revision reaches only the first. */
+  async #applyInTurn(files: ManifestFiles): Promise<void> {
+    this.wait ??= true;
+    for (const [at, { name, member }] of this.clusters.entries()) {
+      this.say(`cluster ${name}:`);
+      if (at > 0 && this.outputFormat() === 'yaml') this.print('---\n');
+      await this.#apply(this.access().clientOf(member), files, { cluster: name }).catch((error: unknown) => {
+        this.reportError(error);
+        this.exitCode = this.codeOf(error);
+      });
+      if (this.exitCode === exitOk) continue;
+      const names = (from: number, to?: number): string =>
+        this.clusters
+          .slice(from, to)
+          .map((one) => one.name)
+          .join(',') || 'none';
+      return this.say(`stopped at cluster ${name}; done: ${names(0, at)}; not tried: ${names(at + 1)}`);
+    }
+  }
+
+  /** `label` is added to JSON and YAML output. */
+  async #apply(
+    client: OrionClient,
+    files: ManifestFiles,
+    label?: { readonly cluster: string },
+  ): Promise<void> {
+    const { dryRun, prune } = this;
+    const format = this.outputFormat();
+    const response = { ...(await send(client, files, { dryRun, prune })), ...label };
     const warnings = warningsOf(response, files);
     const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
     await this.show(format, response, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
@@ -80,7 +120,7 @@ export class ApplyCommand extends FollowCommand {
  * Uploads the sources of services and applies `files` in one request. Adds file and line to validation
  * errors.
  */
-export async function applyFiles(
+async function send(
   client: OrionClient,
   files: ManifestFiles,
   options: { readonly dryRun: boolean; readonly prune: boolean },
@@ -91,10 +131,12 @@ export async function applyFiles(
     return await onceLevelRises(client, () => client.apply(text, { format, ...options }));
   } catch (error) {
     throw files.located(error);
-  } finally {
-    files.release();
   }
 }
+
+/** As {@link send}, and releases the files. */
+export const applyFiles: typeof send = (client, files, options) =>
+  send(client, files, options).finally(() => files.release());
 
 /**
  * Merges the peer's warnings with the locally detected ones, which have file and line and which older peers

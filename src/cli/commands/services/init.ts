@@ -204,7 +204,7 @@ export class InitCommand extends ClientCommand {
       return (await this.client().security()).mode === 'locked';
     } catch (error) {
       // A cluster that the user names must respond. An old one has no such route.
-      const isNamed = (this.peers ?? this.cluster) !== undefined;
+      const isNamed = (this.peers ?? this.contextName ?? this.cluster) !== undefined;
       if (isOrionError(error, 'NOT_FOUND') || (isOrionError(error, 'UNREACHABLE') && !isNamed)) return false;
       throw error;
     }
