@@ -4,11 +4,14 @@
 // M2. Keys repaint at once, data at most five times a second, and the clock once a second.
 // M3. Every exit goes through `close`, which restores the terminal first. Node's warnings are held back until then, because they would
 //     corrupt the screen.
+// M4. A switch to another cluster replaces the model and the feed, and drops late inputs of the old feed.
 
 import { spawn } from 'node:child_process';
 import type { ReadStream, WriteStream } from 'node:tty';
 import type { OrionClient } from '../src/client/index.ts';
 import { unreachable } from '../src/lib/assert.ts';
+import { namePattern } from '../src/model/names.ts';
+import { pollSummaries } from '../src/views/federation/summary-feed.ts';
 import type { Feed } from '../src/views/live/feed.ts';
 import type { Effect, Input, Now } from '../src/views/model/messages.ts';
 import { memoryPath, readMemory, writeMemory } from './memory-file.ts';
@@ -19,8 +22,10 @@ import { coloursOf, isAsciiOnly } from './theme.ts';
 export interface TuiOptions {
   /** URLs of peers. */
   readonly peers: readonly string[];
-  /** Creates a client for these peers. */
-  readonly openClient: (peers: readonly string[]) => OrionClient;
+  /** Creates a client for these peers, or for a member of their federation. */
+  readonly openClient: (peers: readonly string[], member?: string) => OrionClient;
+  /** The member to show first. */
+  readonly member: string | undefined;
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
   readonly readOnly: boolean;
@@ -55,8 +60,12 @@ const now = (): Now => ({ wallMs: Date.now(), monotonicMs: performance.now() });
 class Tui {
   readonly #options: TuiOptions;
   readonly #memoryPath: string;
-  readonly #model: Model;
   readonly #screen: Screen;
+  #member: string | undefined;
+  /** With those that earlier feeds discovered. */
+  #peers: readonly string[];
+  #model: Model;
+  #stopSummaries: (() => void) | undefined;
   #feed: Feed | undefined;
   #paintTimer: NodeJS.Timeout | undefined;
   #paintSoon = false;
@@ -79,13 +88,22 @@ class Tui {
       colours: coloursOf(env),
       onInput: (input) => this.#take(input),
     });
-    this.#model = new Model(
+    this.#member = options.member;
+    this.#peers = options.peers;
+    this.#model = this.#newModel();
+  }
+
+  #newModel(): Model {
+    const { context, readOnly, ascii, env } = this.#options;
+    const memory = readMemory(this.#memoryPath);
+    return new Model(
       {
         ...this.#screen.size,
-        context: options.context,
-        readOnly: options.readOnly,
-        ascii: options.ascii || isAsciiOnly(env),
-        memory: readMemory(this.#memoryPath),
+        context,
+        member: this.#member,
+        readOnly,
+        ascii: ascii || isAsciiOnly(env),
+        memory,
       },
       now(),
     );
@@ -110,14 +128,10 @@ class Tui {
     this.#paint(); // M1
     const clock = setInterval(() => this.#paint(), clockPaintMs);
     try {
-      const { Feed } = await import('../src/views/live/feed.ts');
-      const { peers, openClient } = this.#options;
-      const feed = new Feed({ peers, openClient, onInput: (input) => this.#take(input) });
-      this.#feed = feed;
-      void feed.run();
+      await this.#connect();
       await this.#over;
-      feed.stop();
     } finally {
+      this.#disconnect();
       clearInterval(clock);
       clearTimeout(this.#paintTimer);
       for (const signal of signals) process.off(signal, quit);
@@ -127,6 +141,44 @@ class Tui {
       this.#close();
       warnings.end();
     }
+  }
+
+  async #connect(): Promise<void> {
+    const [model, member] = [this.#model, this.#member];
+    const { Feed } = await import('../src/views/live/feed.ts');
+    if (this.#isOver || model !== this.#model) return;
+    this.#feed = new Feed({
+      peers: this.#peers,
+      openClient: (peers) => this.#options.openClient(peers, member),
+      onInput: (input) => {
+        if (model === this.#model) this.#take(input); // M4
+      },
+    });
+    void this.#feed.run();
+  }
+
+  #disconnect(): void {
+    this.#showSummaries(false);
+    this.#peers = this.#feed?.peers ?? this.#peers;
+    this.#feed?.stop();
+    this.#feed = undefined;
+  }
+
+  #switchTo(member: string | undefined): void {
+    if (member === this.#member) return;
+    this.#disconnect();
+    this.#member = member;
+    this.#model = this.#newModel();
+    void this.#connect();
+  }
+
+  #showSummaries(isShown: boolean): void {
+    this.#stopSummaries?.();
+    if (!isShown) return;
+    this.#stopSummaries = pollSummaries(
+      (member) => this.#options.openClient(this.#feed?.peers ?? this.#peers, member),
+      (response) => this.#take({ kind: 'summaries', response }),
+    );
   }
 
   #close(): void {
@@ -162,6 +214,8 @@ class Tui {
 
   #perform(effect: Effect): void {
     const feed = this.#feed;
+    // A member chooses its names, and one such as `--cluster=x` must not become an option of `orion`.
+    if ((effect.kind === 'edit' || effect.kind === 'shell') && !namePattern.test(effect.service)) return;
     switch (effect.kind) {
       case 'quit':
         return this.#close();
@@ -174,6 +228,10 @@ class Tui {
           ['exec', `${effect.service}/${effect.replica}`, '-it', '--', ...shell],
           (code) => code === exitNotRun,
         );
+      case 'switch':
+        return this.#switchTo(effect.member);
+      case 'summaries':
+        return this.#showSummaries(effect.isShown);
       case 'write':
         return feed?.write(effect.write);
       case 'revisions':
@@ -200,6 +258,7 @@ class Tui {
     this.#screen.suspend();
     const [command = '', ...rest] = args;
     const where = context === undefined ? ['--peers', peers.join(',')] : ['--context', context];
+    if (this.#member !== undefined) where.push('--cluster', this.#member);
     const code = await new Promise<number | null>((resolve) => {
       const child = spawn(process.execPath, [mainFile, command, ...where, ...rest], { stdio: 'inherit' });
       child.once('exit', resolve);

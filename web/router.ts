@@ -1,5 +1,6 @@
 // The URL is the state of navigation. Views use plain links; a click on one changes the URL without loading the page again.
 
+import { inCluster, keepLinksInCluster, member } from './federation/member.ts';
 import { Signal, useSignal } from './signal.ts';
 
 const current = new Signal(new URL(location.href));
@@ -7,7 +8,7 @@ const current = new Signal(new URL(location.href));
 export const useUrl = (): URL => useSignal(current);
 
 export function navigate(to: string, { replace = false } = {}): void {
-  history[replace ? 'replaceState' : 'pushState'](null, '', to);
+  history[replace ? 'replaceState' : 'pushState'](null, '', inCluster(to));
   current.set(new URL(location.href));
   if (!replace) scrollTo(0, 0);
 }
@@ -24,6 +25,7 @@ export function useParam(name: string): readonly [string, (value: string) => voi
 }
 
 export function startRouter(): void {
+  if (member !== undefined) keepLinksInCluster();
   addEventListener('popstate', () => current.set(new URL(location.href)));
   addEventListener('click', (event) => {
     const link = (event.target as Element).closest('a');

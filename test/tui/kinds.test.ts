@@ -24,7 +24,7 @@ test.each(shownKinds)('the list of %s opens by its name', (kind) => {
   const driver = new Driver({ width: 110 });
   driver.type(`:${page.id}`);
   expect(driver.text()).toContain(`${page.title} [0]`);
-  expect(driver.text()).toContain(empty);
+  expect(driver.text()).toContain(kind === 'Cluster' ? 'loading' : empty); // the overview is polled
 });
 
 test.each(kindNames)('no action of %s takes a key that is in use', (kind) => {

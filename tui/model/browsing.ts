@@ -1,6 +1,7 @@
 // Handles keys and the mouse in browse mode: moving, opening, sorting, marking and actions.
 
 import { isKind } from '../../src/model/kinds.ts';
+import { memberOfRow } from '../../src/views/federation/overview.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
 import { offerFor } from '../../src/views/model/actions.ts';
 import { setFilter } from '../../src/views/model/list-state.ts';
@@ -183,10 +184,14 @@ function sortBeside(state: State, { columns }: TableLayout, by: 1 | -1): void {
   state.sortBy(columns[next]?.title ?? '', sort?.descending ?? false);
 }
 
-/** Enter toggles the children of a row, or opens the default view of its kind. */
+/** Enter switches to a cluster, toggles the children of a row, or opens the default view of its kind. */
 function open(state: State, shown: Shown | undefined): void {
   if (shown === undefined) return;
   const { row } = shown;
+  if (state.place.view === 'clusters') {
+    state.go('pulse', undefined);
+    return state.effect({ kind: 'switch', member: memberOfRow(row.key) });
+  }
   if (row.hasChildren) return toggle(state.place.list.toggled, row);
   const { ref } = row;
   if (ref === undefined) return;

@@ -23,6 +23,7 @@ export interface FrameFacts {
   readonly glyphs: Glyphs;
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
+  readonly member: string | undefined;
   readonly readOnly: boolean;
   /** The id or URL of the connected peer. */
   readonly peer: string | undefined;
@@ -54,14 +55,18 @@ export function paintFrame(canvas: Canvas, facts: FrameFacts): void {
   paintFoot(canvas, facts, { y: height - 1, width });
 }
 
-function identity({ world, context, readOnly, glyphs }: FrameFacts): Line {
+function identity({ world, context, member, readOnly, glyphs }: FrameFacts): Line {
   const name = world.cluster?.name;
   const parts = [
-    name === undefined ? 'cluster not known yet' : `cluster ${name}`,
     ...(context === undefined ? [] : [`context ${context}`]),
     ...(readOnly ? ['read-only'] : []),
   ];
-  return [span(' orion ', 'title'), span(` ${parts.join(` ${glyphs.separator} `)}`)];
+  const own = name === undefined ? ' cluster not known yet' : ` cluster ${name}`;
+  return [
+    span(' orion ', 'title'),
+    member === undefined ? span(own) : span(` member ${member}`, 'key'),
+    ...parts.map((part) => span(` ${glyphs.separator} ${part}`)),
+  ];
 }
 
 function freshness({ peer, live, glyphs }: FrameFacts): Line {

@@ -6,6 +6,7 @@
 // M4. Late data, such as lines of a closed log, changes nothing.
 
 import { unreachable } from '../../src/lib/assert.ts';
+import { federatedName } from '../../src/views/federation/name.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
 import { keyText, offersFor } from '../../src/views/model/actions.ts';
 import { Canvas } from '../../src/views/model/canvas.ts';
@@ -35,6 +36,7 @@ export class Model {
   #query: UsageQuery = { now: false, history: undefined };
   /** The layout predates the last key. */
   #isOld = false;
+  #showsClusters = false;
 
   constructor(options: ModelOptions, now: Now) {
     this.#state = new State(options, now);
@@ -48,6 +50,7 @@ export class Model {
     this.#isOld ||= isUserInput;
     this.#take(input);
     this.#updateUsageQuery();
+    this.#updateSummaries();
     return this.#state.takeEffects();
   }
 
@@ -64,6 +67,14 @@ export class Model {
     if (isSameQuery(query, this.#query)) return;
     this.#query = query;
     this.#state.effect({ kind: 'usage', query });
+  }
+
+  #updateSummaries(): void {
+    const isShown = this.#state.place.view === 'clusters';
+    if (isShown === this.#showsClusters) return;
+    this.#showsClusters = isShown;
+    this.#state.world.summaries = undefined;
+    this.#state.effect({ kind: 'summaries', isShown });
   }
 
   #take(input: Input): void {
@@ -110,6 +121,9 @@ export class Model {
         return this.#maybeSettle(world.plans.rebalance.onPlan(input.response));
       case 'live':
         return world.refreshLiveStatus(input.items, now.wallMs);
+      case 'summaries':
+        world.summaries = input.response;
+        return undefined;
       case 'usage.now':
         world.usage.now = input.response;
         return undefined;
@@ -185,8 +199,12 @@ export class Model {
     const { body, context } = this.#body(area);
     state.layout = paintBody(canvas, area, body, context);
     paintFrame(canvas, { ...this.#frameFacts(body), banner });
-    if (state.mode.kind === 'ask')
-      paintQuestion(canvas, state.mode.question, state.world.plans, state.glyphs);
+    if (state.mode.kind === 'ask') {
+      const { question } = state.mode;
+      const cluster = federatedName(state.world, options.member);
+      const title = cluster === undefined ? question.title : `${cluster}: ${question.title}`;
+      paintQuestion(canvas, { ...question, title }, state.world.plans, state.glyphs);
+    }
     return canvas;
   }
 
@@ -220,6 +238,7 @@ export class Model {
       world,
       glyphs,
       context: options.context,
+      member: options.member,
       readOnly: options.readOnly,
       peer: url === undefined ? undefined : this.#peerName(url),
       live: freshness.isLive(now.monotonicMs),
@@ -264,11 +283,13 @@ export class Model {
     const offers = offersFor(targetsOf(state), state.world)
       .filter(({ role }) => role === undefined || !state.options.readOnly)
       .toSorted((a, b) => Number(b.isUrgent) - Number(a.isUrgent));
-    return [...general, ...offers.map(({ key, hint }) => [keyText(key), hint] as const)];
+    const enter = state.place.view === 'clusters' ? [['Enter', 'switch'] as const] : [];
+    return [...general, ...enter, ...offers.map(({ key, hint }) => [keyText(key), hint] as const)];
   }
 
   /** Peers by id where they are known. */
   #peerName(url: string): string {
+    if (this.#state.options.member !== undefined) return `hub ${url.replace(/^https?:\/\//, '')}`;
     const peer = this.#state.world.cluster?.peers.find((one) => one.api === url);
     return peer?.id ?? url.replace(/^https?:\/\//, '');
   }

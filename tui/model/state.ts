@@ -24,6 +24,8 @@ export interface ModelOptions {
   readonly height: number;
   /** Name of the context; undefined when peers were named by hand. */
   readonly context: string | undefined;
+  /** The member of the federation that is shown. */
+  readonly member?: string | undefined;
   /** Refuses all writes. */
   readonly readOnly: boolean;
   /** Draw with ASCII alone. */

@@ -9,6 +9,7 @@ import { planView } from '../../src/views/pages/plan.ts';
 import { pulseView } from '../../src/views/pages/pulse.ts';
 import { revisionsView } from '../../src/views/pages/revisions.ts';
 import { topView } from '../../src/views/pages/top.ts';
+import { clustersView } from './views/clusters.ts';
 import { helpView } from './views/help.ts';
 import { logsView } from './views/logs.ts';
 import { scheduleView } from './views/schedule.ts';
@@ -19,7 +20,7 @@ import { yamlView } from './views/yaml.ts';
 
 const unordered: readonly View[] = [
   pulseView,
-  ...shownKinds.map(listView),
+  ...shownKinds.map((kind) => (kind === 'Cluster' ? clustersView : listView(kind))),
   listView('Peer'),
   timelineView,
   xrayView,

@@ -18,7 +18,7 @@ export function useResponse<T>(ask: () => Promise<T>, key?: unknown): Fetched<T>
       (value) => isWanted && setResponse({ value }),
       (error: unknown) => {
         if (!isWanted) return;
-        const isOutage = isOrionError(error, 'UNREACHABLE', 'NO_LEADER', 'NO_QUORUM'); // the banner reports these
+        const isOutage = isOrionError(error, 'UNREACHABLE', 'CLUSTER_UNREACHABLE', 'NO_LEADER', 'NO_QUORUM'); // the banner reports these
         setResponse((last) =>
           isOutage && valueOf(last) !== undefined ? last : { error: failureText(error, 'page') },
         );

@@ -4,6 +4,7 @@
 // S2. A hidden tab has no watch and no timer, unless it drives a rebalance. It lists the objects again when it is shown.
 
 import { type ObjectKind, objectKinds } from '../../src/model/kinds.ts';
+import { federatedName } from '../../src/views/federation/name.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
 import { Feed } from '../../src/views/live/feed.ts';
 import { Freshness } from '../../src/views/model/freshness.ts';
@@ -14,7 +15,8 @@ import { type Outcome, say } from '../../src/views/model/outcome.ts';
 import type { Ref } from '../../src/views/model/refs.ts';
 import type { ViewContext } from '../../src/views/model/view.ts';
 import { World } from '../../src/views/model/world.ts';
-import { client, may, openClient } from '../session/session.ts';
+import { member } from '../federation/member.ts';
+import { clientOf, hub, may } from '../session/session.ts';
 import { Signal } from '../signal.ts';
 
 const pauseMs = { min: 100, perChange: 20, max: 1_000 };
@@ -43,6 +45,11 @@ class Store {
   /** The time by the leader's clock, which stamps all objects. */
   get wallMs(): number {
     return Date.now() + this.#skewMs;
+  }
+
+  /** Undefined outside a federation. */
+  get clusterName(): string | undefined {
+    return federatedName(this.world, member);
   }
 
   /** Returns the function that stops the watch and forgets the cluster. */
@@ -83,8 +90,8 @@ class Store {
 
   #resume(): void {
     this.feed = new Feed({
-      peers: client.peers,
-      openClient,
+      peers: hub.peers,
+      openClient: (peers) => clientOf(member, peers),
       kinds: objectKinds.filter(mayRead),
       onInput: (input) => {
         this.outcome.set(this.#take(input));

@@ -4,6 +4,8 @@
 
 import { OrionClient } from '../../src/client/client.ts';
 import { Connection } from '../../src/client/connection.ts';
+import { memberPrefix } from '../../src/client/member.ts';
+import type { Cluster } from '../../src/features/federation/schema.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import { fetchHttp } from '../../src/lib/http.ts';
 import { limits } from '../../src/lib/limits.ts';
@@ -11,6 +13,7 @@ import { includes, type Role } from '../../src/model/security/roles.ts';
 import { ticketProtocol } from '../../src/model/security/sessions.ts';
 import { problemError } from '../../src/protocol/api/problem.ts';
 import type { SessionResponse } from '../../src/protocol/api/tokens.ts';
+import { member } from '../federation/member.ts';
 import { Signal, useSignal } from '../signal.ts';
 import { cookieKey } from './cookie-key.ts';
 import { originOf, stayOnRoute, Transport } from './transport.ts';
@@ -30,25 +33,32 @@ const answerMs = 10_000;
 
 export const state = new Signal<SessionState>({ kind: 'starting' });
 let timer: ReturnType<typeof setTimeout> | undefined;
+/** The highest role that the shown cluster grants. */
+let allowed: Role = 'admin';
 
 const ticket = (): string | undefined => ('ticket' in state.value ? state.value.ticket : undefined);
 
 const transport: Transport = new Transport({
-  peers: () => client.peers,
+  peers: () => hub.peers,
   ticket,
   onRefused: () => {
     if (state.value.kind === 'in') leave('Your session has ended. Log in again to continue here.');
   },
 });
 
-/** A client that asks `peers` in this order. */
-export const openClient = (peers: readonly string[]): OrionClient => new OrionClient({ peers }, transport);
+/** For the cluster that serves the page and holds the session. */
+export const hub = new OrionClient({ peers: [location.origin] }, transport);
 
-export const client = openClient([location.origin]);
+/** A client for a member, or else for the hub, that asks `peers` in this order. */
+export const clientOf = (cluster: string | undefined, peers: readonly string[] = hub.peers): OrionClient =>
+  new OrionClient({ peers, cluster }, transport);
+
+/** For the cluster that the page shows. */
+export const client = member === undefined ? hub : clientOf(member);
 
 /** Reads a route that the client library does not have. */
 export const read = (route: string): Promise<string> =>
-  new Connection({ peers: client.peers }, transport).text({ method: 'GET', path: route });
+  new Connection({ peers: client.peers, cluster: member }, transport).text({ method: 'GET', path: route });
 
 /** A WebSocket to a peer that is up. */
 export async function openSocket(to: string): Promise<WebSocket> {
@@ -57,7 +67,7 @@ export async function openSocket(to: string): Promise<WebSocket> {
   const current = ticket();
   // The peer repeats the first subprotocol in its answer.
   const protocols = current === undefined ? [] : ['orion', ticketProtocol + current];
-  return new WebSocket(originOf(peer).replace('http', 'ws') + to, protocols);
+  return new WebSocket(originOf(peer).replace('http', 'ws') + memberPrefix(member) + to, protocols);
 }
 
 export function useSession(): { readonly name: string; readonly role: Role; readonly isLocked: boolean } {
@@ -100,7 +110,7 @@ export async function logOut(): Promise<void> {
 
 /** The answer of the first peer that succeeds, or knows that the session has ended. Only the page's own peer can set the cookie. */
 async function tellCluster(method: 'POST' | 'DELETE'): Promise<string | undefined> {
-  for (const target of new Set([location.origin, ...client.peers.map(originOf)])) {
+  for (const target of new Set([location.origin, ...hub.peers.map(originOf)])) {
     const signal = AbortSignal.timeout(answerMs);
     const headers = target === location.origin ? cookieKey() : {};
     const response = await transport
@@ -118,8 +128,23 @@ async function start(login: Readonly<Record<string, string>>): Promise<void> {
     throw new Error(`${location.host} does not answer. Open the dashboard on another peer.`, { cause });
   });
   if (status !== 200) throw problemError(status, body);
+  if (member !== undefined) allowed = await allowedBy(member, body);
   enter(body);
-  client.cluster().catch(() => undefined); // Learns of the other peers, as every later request does.
+  // Learns of the other peers, as every later request does.
+  for (const one of new Set([hub, client])) one.cluster().catch(() => undefined);
+}
+
+/** Asks the hub, because the member may be away. */
+async function allowedBy(name: string, session: string): Promise<Role> {
+  const { body } = await fetchHttp.text(
+    { target: location.origin },
+    {
+      path: `/api/clusters/${name}?consistency=stale`,
+      headers: { authorization: `Ticket ${(JSON.parse(session) as SessionResponse).ticket}` },
+      signal: AbortSignal.timeout(answerMs),
+    },
+  );
+  return (JSON.parse(body) as Partial<Cluster>).status?.allow ?? 'readonly';
 }
 
 async function renew(): Promise<void> {
@@ -133,7 +158,7 @@ async function renew(): Promise<void> {
 function enter(response: string): void {
   const session = JSON.parse(response) as SessionResponse;
   if (session.routed) stayOnRoute();
-  state.set({ kind: 'in', ...session });
+  state.set({ kind: 'in', ...session, role: includes(allowed, session.role) ? session.role : allowed });
   if (ticket() !== undefined) schedule(renew, renewEveryMs);
 }
 

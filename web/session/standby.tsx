@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
-import { client } from './session.ts';
+import { hub } from './session.ts';
 import { originOf, ping } from './transport.ts';
 
 export function StandbyPeers(): VNode | null {
@@ -32,9 +32,9 @@ export function StandbyPeers(): VNode | null {
 }
 
 async function unreachablePeers(): Promise<readonly string[]> {
-  await client.cluster();
-  if (client.sharedUrl !== undefined && originOf(client.sharedUrl) === location.origin) return []; // The address fails over.
-  const origins = [...new Set(client.clusterPeers.map(originOf))];
+  await hub.cluster();
+  if (hub.sharedUrl !== undefined && originOf(hub.sharedUrl) === location.origin) return []; // The address fails over.
+  const origins = [...new Set(hub.clusterPeers.map(originOf))];
   const responses = await Promise.allSettled(origins.map((origin) => ping(origin)));
   return origins.filter((_origin, at) => responses[at]?.status === 'rejected');
 }

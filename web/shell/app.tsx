@@ -23,6 +23,9 @@ import { Sidebar } from './sidebar.tsx';
 import { Banners, Liveness } from './status.tsx';
 
 const ObjectPage = lazy(async () => (await import('../views/object-page.tsx')).ObjectPage);
+const Switcher = lazy(async () => (await import('../federation/clusters.tsx')).Switcher, {
+  isPreloaded: false,
+});
 
 export function App(): VNode {
   useSignal(store.frame);
@@ -52,6 +55,7 @@ export function App(): VNode {
         >
           <Icon name="menu" />
         </button>
+        {store.clusterName !== undefined && <Switcher />}
         <button class="search" aria-label="Search or run a command Ctrl K" onClick={openPalette}>
           <Icon name="search" />
           <span>Search or run a command</span> <kbd>Ctrl K</kbd>
@@ -71,7 +75,7 @@ export function App(): VNode {
         </Boundary>
       </main>
       <Toast />
-      <Modal />
+      <Modal cluster={store.clusterName} />
     </div>
   );
 }
@@ -93,7 +97,8 @@ function Page({ section: id, subject, tab }: ReturnType<typeof parsePath>): VNod
         <Empty text={`This page needs the role ${role}.`} />
       </>
     );
-  if (!store.world.listed)
+  // The overview of all clusters also works while this one is away.
+  if (!store.world.listed && (id !== 'clusters' || subject !== undefined))
     return (
       <p class="empty dim" aria-busy="true">
         Loading…

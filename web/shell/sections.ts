@@ -31,9 +31,14 @@ export interface Section {
   /** The role that may open it. Default: any. */
   readonly role?: Role;
   readonly command?: Command;
+  /** Whether it has a tab now. Default: always. */
+  readonly hasTab?: () => boolean;
 }
 
 const ClusterMap = lazy(async () => (await import('../map/map.tsx')).ClusterMap);
+const Clusters = lazy(async () => (await import('../federation/clusters.tsx')).Clusters, {
+  isPreloaded: false,
+});
 const Audit = lazy(async () => (await import('../views/audit.tsx')).Audit);
 const Models = lazy(async () => (await import('../views/models.tsx')).Models);
 const Queues = lazy(async () => (await import('../views/queues.tsx')).Queues);
@@ -48,6 +53,8 @@ const additions: Readonly<Partial<Record<KindName, Partial<Section>>>> = {
   Run: { View: Runs },
   Node: { View: Nodes, command: { label: 'Rebalance', key: 'B', run: () => settle(rebalance(store.world)) } },
   Peer: { title: 'Cluster', View: Cluster },
+  Cluster: { title: 'All clusters', View: Clusters, hasTab: () => store.clusterName !== undefined },
+  Hub: { hasTab: () => store.world.objects.Hub.size > 0 },
   ModelUsage: { title: 'Models', View: Models },
   Backup: { title: 'Cluster backups' },
   Address: { command: setupCommands.address },
@@ -87,7 +94,7 @@ export const sections: readonly Section[] = [
 export const mayOpen = ({ role = 'readonly' }: Section): boolean => may(role);
 
 export const sectionsIn = (area: Area): readonly Section[] =>
-  sections.filter((one) => one.area === area && mayOpen(one));
+  sections.filter((one) => one.area === area && mayOpen(one) && one.hasTab?.() !== false);
 
 export const commandsOf = ({ command, role = 'developer' }: Section): readonly Command[] =>
   command !== undefined && may(command.role ?? role) ? [command] : [];

@@ -26,7 +26,7 @@ export function Sidebar({
       <p class="brand row">
         <img src={logo} alt="" width={24} height={24} />
         <strong>orion</strong>
-        <span class="dim">{printable(store.world.cluster?.name ?? '')}</span>
+        <span class="dim">{printable(store.clusterName ?? store.world.cluster?.name ?? '')}</span>
       </p>
       <nav aria-label="Sections">
         {areas.map(({ area, icon }) => (

@@ -3,6 +3,7 @@
 import type { VNode } from 'preact';
 import { printable } from '../../src/views/text.ts';
 import { settle } from '../actions/settle.tsx';
+import { member } from '../federation/member.ts';
 import { store } from '../live/store.ts';
 import { capitalized } from '../ui/text.tsx';
 
@@ -10,7 +11,9 @@ import { capitalized } from '../ui/text.tsx';
 const hostOf = (url: string): string => url.split('/')[2] ?? url;
 
 const peerName = (url: string): string =>
-  store.world.cluster?.peers.find(({ api }) => hostOf(api) === hostOf(url))?.id ?? hostOf(url);
+  member !== undefined
+    ? `hub ${hostOf(url)}`
+    : (store.world.cluster?.peers.find(({ api }) => hostOf(api) === hostOf(url))?.id ?? hostOf(url));
 
 export function Liveness(): VNode {
   const { freshness, world } = store;

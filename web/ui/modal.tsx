@@ -16,7 +16,8 @@ export const openDialog = (title: string, content: Dialog['content']): void =>
   current.set({ title, content });
 export const closeDialog = (): void => current.set(undefined);
 
-export function Modal(): VNode {
+/** `cluster` names the cluster that the dialog acts on. */
+export function Modal({ cluster }: { readonly cluster: string | undefined }): VNode {
   const dialog = useSignal(current);
   const element = useRef<HTMLDialogElement>(null);
   useLayoutEffect(() => {
@@ -30,7 +31,10 @@ export function Modal(): VNode {
     <dialog ref={element} aria-labelledby="dialog-title" onCancel={closeDialog}>
       {dialog !== undefined && (
         <div class="stack" key={dialog.title}>
-          <h2 id="dialog-title">{dialog.title}</h2>
+          <h2 id="dialog-title">
+            {dialog.title}
+            {cluster !== undefined && <span class="accent"> · cluster {cluster}</span>}
+          </h2>
           {dialog.content()}
         </div>
       )}

@@ -5,6 +5,7 @@ import { useEffect } from 'preact/hooks';
 import { deleteKey } from '../../src/views/model/questions.ts';
 import { printable } from '../../src/views/text.ts';
 import type { Command } from '../actions/commands.ts';
+import { member } from '../federation/member.ts';
 
 export function Heading(props: {
   readonly title: string;
@@ -15,7 +16,7 @@ export function Heading(props: {
 }): VNode {
   const title = printable(props.title);
   const { windowTitle = title } = props;
-  useEffect(() => void (document.title = `${windowTitle} · orion`), [windowTitle]);
+  useEffect(() => void (document.title = `${windowTitle} · ${member ?? 'orion'}`), [windowTitle]);
   return (
     <header class="row spread">
       <div class="row">

@@ -71,6 +71,11 @@ export class Feed {
     );
   }
 
+  /** URLs of all known peers. */
+  get peers(): readonly string[] {
+    return this.#client.peers;
+  }
+
   /** Resolves once {@link stop} was called. */
   async run(): Promise<void> {
     const polling = setInterval(() => this.#pollStatus(), 1_000);
@@ -153,8 +158,7 @@ export class Feed {
     else this.#lostSinceMs ??= nowMs;
     if (this.#lostSinceMs === undefined || nowMs - this.#lostSinceMs < patienceMs) return;
     this.#lostSinceMs = nowMs;
-    const { member, peers: hubPeers } = this.#client;
-    const known = member === undefined ? cluster.peers.map((peer) => peer.api) : hubPeers; // never dial a member
+    const known = this.#client.member === undefined ? cluster.peers.map((peer) => peer.api) : this.peers; // never dial a member
     const others = new Set([...this.#peers, ...known]);
     const urls = [...others].map((url) => url.replace(/\/+$/, '')).filter((url) => url !== this.#peer);
     if (urls.length === 0) return;

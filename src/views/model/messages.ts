@@ -7,6 +7,7 @@ import type { NodeHistory, ServiceUsage, Usage } from '../../protocol/agent/usag
 import type { ClusterView, LossResponse, RevisionView } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
+import type { Summaries } from '../federation/summary-feed.ts';
 import type { PeerEvent } from './freshness.ts';
 import type { Memory } from './memory.ts';
 import type { Fetched } from './response.ts';
@@ -46,6 +47,7 @@ export type Input =
   | { readonly kind: 'moves'; readonly response: Fetched<readonly PlannedMove[]> }
   /** All volumes or all repositories, with their live status. */
   | { readonly kind: 'live'; readonly items: readonly (Volume | Repository)[] }
+  | { readonly kind: 'summaries'; readonly response: Summaries }
   | { readonly kind: 'usage.now'; readonly response: Fetched<Usage> }
   | { readonly kind: 'usage.service'; readonly name: string; readonly response: Fetched<ServiceUsage> }
   | { readonly kind: 'usage.node'; readonly name: string; readonly response: Fetched<NodeHistory> }
@@ -72,6 +74,10 @@ export type Effect =
   | { readonly kind: 'moves' }
   /** Polls usage until the next query. */
   | { readonly kind: 'usage'; readonly query: UsageQuery }
+  /** Starts or stops polling the summaries of all clusters. */
+  | { readonly kind: 'summaries'; readonly isShown: boolean }
+  /** Shows a member, or else the hub. */
+  | { readonly kind: 'switch'; readonly member: string | undefined }
   /** Hands the terminal to the user's editor. */
   | { readonly kind: 'edit'; readonly service: string }
   /** Hands the terminal to a shell in a replica. */

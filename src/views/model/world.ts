@@ -8,6 +8,7 @@ import { type ObjectKind, objectKinds } from '../../model/kinds.ts';
 import type { Assignment, ObjectOf, OrionObject, Repository, Run, Volume } from '../../model/objects.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
+import type { Summaries } from '../federation/summary-feed.ts';
 import { Plans } from './plans.ts';
 import { Ring } from './ring.ts';
 import { UsageStats } from './usage.ts';
@@ -45,6 +46,8 @@ export class World {
   readonly total: Load = { cpu: new Ring(loadsMax), memory: new Ring(loadsMax) };
   readonly plans = new Plans();
   readonly usage = new UsageStats();
+  /** Of all clusters, while the terminal UI shows them. */
+  summaries: Summaries;
   stats: Stats | undefined;
   /** The leader's view, or the connected peer's while it has no contact with a leader. */
   cluster: ClusterView | undefined;
