@@ -12,6 +12,7 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   USAGE: exitUsage,
   // No peer responded.
   UNREACHABLE: 3,
+  CLUSTER_UNREACHABLE: 3,
   // A peer responded, but the cluster is unavailable.
   NO_LEADER: 4,
   NO_QUORUM: 4,
@@ -51,7 +52,6 @@ const exitCodes: Readonly<Record<ErrorCode, number>> = {
   EXPIRED: exitFailed,
   SLOW_WATCHER: exitFailed,
   SCRAPE_FAILED: exitFailed,
-  CLUSTER_UNREACHABLE: exitFailed,
   OUTCOME_UNKNOWN: exitFailed,
   DIRECTORY_LOCKED: exitFailed,
   FORMAT_TOO_NEW: exitFailed,
