@@ -13,10 +13,11 @@ const pages = [
     .filter((name) => name.endsWith('.md'))
     .map((name) => `docs/${name}`),
 ];
-const sources = ['src', 'raft', 'agent', 'tui', 'web', 'test', 'bench', 'examples'].flatMap((directory) =>
-  readdirSync(join(root, directory), { recursive: true, withFileTypes: true })
-    .filter((entry) => entry.isFile())
-    .map((entry) => relative(root, join(entry.parentPath, entry.name))),
+const sources = ['src', 'raft', 'agent', 'tui', 'vscode', 'web', 'test', 'bench', 'examples'].flatMap(
+  (directory) =>
+    readdirSync(join(root, directory), { recursive: true, withFileTypes: true })
+      .filter((entry) => entry.isFile())
+      .map((entry) => relative(root, join(entry.parentPath, entry.name))),
 );
 
 const textOf = (file: string): string => readFileSync(join(root, file), 'utf8');

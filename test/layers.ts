@@ -11,7 +11,7 @@ const layers = [
   ['src/client/'],
   ['src/views/'],
   ['src/importing/'],
-  ['src/server/', 'src/proxy/', 'src/cli/', 'src/tooling/', 'agent/', 'tui/', 'web/'],
+  ['src/server/', 'src/proxy/', 'src/cli/', 'src/tooling/', 'agent/', 'tui/', 'vscode/', 'web/'],
   ['src/features/'],
   ['src/programs.ts'],
   ['src/main.ts'],
@@ -20,6 +20,7 @@ const layers = [
 
 /** Imports against the layers. */
 const exceptions = [
+  { from: /^vscode\//, to: /^src\/cli\/(connection\/|dev\/dev-state)/ }, // it finds clusters as the CLI does
   { from: /^src\/cli\/install\//, to: /^agent\// }, // `doctor` and `upgrade` inspect the installed agent
   { from: /^src\/server\/features\.ts/, to: /^src\/features\/[^/]+\/feature\.ts/ }, // the registry
 ];

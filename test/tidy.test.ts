@@ -8,7 +8,7 @@ import { expect, test } from 'vitest';
 import { importProblem, ruledAs } from './layers.ts';
 
 const root = resolve(import.meta.dirname, '..');
-const sourceFolders = ['src', 'raft', 'agent', 'tui', 'web', 'bench', 'test'];
+const sourceFolders = ['src', 'raft', 'agent', 'tui', 'vscode', 'web', 'bench', 'test'];
 
 function filesUnder(directory: string): string[] {
   const entries = readdirSync(join(root, directory), { recursive: true, withFileTypes: true });

@@ -21,6 +21,7 @@ const long = [
   'test/sim/{exhaustive,mutations,sim}.test.ts',
   'test/sim/whole/{alerts,mutations,schedules,survival,whole}.test.ts',
   'test/storage/state-{crash,damage}.test.ts',
+  'test/vscode/editor.test.ts',
 ];
 
 const ignored = ['dist/**', 'node_modules/**'];

@@ -576,6 +576,10 @@ export const commands: readonly CommandEntry[] = [
     words: ['shell'],
   },
   {
+    path: 'vscode install',
+    load: async () => (await import('./commands/vscode-install.ts')).VscodeInstallCommand,
+  },
+  {
     path: '__git-remote',
     load: async () => (await import('./deploy/remote-helper.ts')).RemoteHelperCommand,
     isHidden: true,

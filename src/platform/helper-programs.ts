@@ -59,4 +59,7 @@ const dist = new URL(extname(import.meta.url) === '.ts' ? '../../dist/' : '../..
 /** The absolute path of a file or directory of the build. */
 export const builtPath = (path: string): string => fileURLToPath(new URL(path, dist));
 
+/** The packed VS Code extension. */
+export const extensionFile = builtPath('bundle/orion.vsix');
+
 export const helperPath = (name: HelperProgram): string => builtPath(helperPrograms[name]);

@@ -6,3 +6,4 @@ await import('./executables.ts');
 await import('./bundle-web.ts');
 await import('./stamp.ts');
 await import('./bundle-programs.ts');
+await import('./bundle-vscode.ts');

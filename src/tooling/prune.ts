@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { builtPath, releasedPaths } from '../platform/helper-programs.ts';
 
-for (const directory of ['agent', 'bench', 'raft', 'src', 'test', 'tui']) {
+for (const directory of ['agent', 'bench', 'raft', 'src', 'test', 'tui', 'vscode']) {
   if (!existsSync(builtPath(directory))) continue;
   for (const name of readdirSync(builtPath(directory), { recursive: true, encoding: 'utf8' })) {
     const path = `${directory}/${name}`;

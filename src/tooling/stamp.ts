@@ -7,14 +7,21 @@ import { stampFile } from '../platform/build.ts';
 
 const root = join(import.meta.dirname, '../..');
 const hash = createHash('sha256');
-for (const directory of ['agent', 'raft', 'src', 'tui']) {
+for (const directory of ['agent', 'raft', 'src', 'tui', 'vscode']) {
   const names = readdirSync(join(root, directory), { recursive: true, encoding: 'utf8' });
   for (const name of names.filter((one) => /\.c?js$/.test(one)).toSorted()) {
     hash.update(`${directory}/${name}\n`).update(readFileSync(join(root, directory, name)));
   }
 }
-// Machines tell releases apart by the digest, so it also covers the dependencies and the dashboard, whose page names its files by hash.
-for (const file of [join(root, '../package-lock.json'), join(root, 'web/index.html')]) {
+// Machines tell releases apart by the digest, so it also covers the dependencies, the extension's other files, and the dashboard, whose
+// page names its files by hash.
+for (const path of [
+  '../package-lock.json',
+  '../vscode/package.json',
+  '../vscode/icon.svg',
+  'web/index.html',
+]) {
+  const file = join(root, path);
   if (existsSync(file)) hash.update(readFileSync(file));
 }
 writeFileSync(stampFile, hash.digest('hex').slice(0, 8));

@@ -36,6 +36,24 @@ export function complete(schema: JsonSchema, text: string, caret: number): Compl
   if (field === undefined) return undefined;
   const all =
     line.key === undefined ? keysOf(field, siblingsOf(line, above, linesOf(after))) : valuesOf(field);
+  return matching(all, prefix);
+}
+
+/** As {@link complete}, for TOML. The nearest table header above the caret gives the path. */
+export function completeToml(schema: JsonSchema, text: string, caret: number): Completion | undefined {
+  const before = text.slice(0, caret).split('\n');
+  const [, key, quote, prefix] = /^\s*(?:([\w.-]+) *= *(["'])?)?([\w/]*)$/.exec(before.pop() ?? '') ?? [];
+  if (prefix === undefined) return undefined;
+  const start = before.findLastIndex((line) => /^\s*\[/.test(line));
+  const field = fieldAt(schema, `${before[start]?.split(']')[0] ?? ''}.${key ?? ''}`.match(/[\w-]+/g) ?? []);
+  if (field === undefined) return undefined;
+  if (key !== undefined)
+    return matching(valuesOf(field, quote === undefined ? JSON.stringify : String), prefix);
+  const taken = new Set(before.slice(start + 1).map((line) => line.split('=')[0]?.trim()));
+  return matching(keysOf(field, taken, ' = '), prefix);
+}
+
+function matching(all: readonly Suggestion[], prefix: string): Completion | undefined {
   // A complete value needs no list, which would take the next Enter.
   if (all.some(({ insert }) => insert === prefix)) return undefined;
   const suggestions = all.filter(({ label }) => label.toLowerCase().startsWith(prefix.toLowerCase()));
@@ -94,15 +112,20 @@ function fieldAt(schema: JsonSchema, path: readonly string[]): Explained | undef
   }
 }
 
-const keysOf = ({ fields }: Explained, taken: ReadonlySet<unknown>): readonly Suggestion[] =>
+const keysOf = (
+  { fields }: Explained,
+  taken: ReadonlySet<unknown>,
+  separator = ': ',
+): readonly Suggestion[] =>
   fields
     .filter(({ name }) => !taken.has(name))
-    .map(({ name, type, description }) => ({ label: name, type, description, insert: `${name}: ` }));
+    .map(({ name, type, description }) => ({ label: name, type, description, insert: name + separator }));
 
-const valuesOf = ({ schema, description }: Explained): readonly Suggestion[] =>
-  choicesOf(schema)
-    .map(String)
-    .map((label) => ({ label, type: '', description, insert: label }));
+const valuesOf = (
+  { schema, description }: Explained,
+  write: (value: unknown) => string = String,
+): readonly Suggestion[] =>
+  choicesOf(schema).map((value) => ({ label: String(value), type: '', description, insert: write(value) }));
 
 function choicesOf(schema: JsonSchema): readonly unknown[] {
   if (schema.type === 'boolean') return [true, false];

@@ -239,6 +239,12 @@ export const suites: readonly Suite[] = [
     ['agent/', 'src/cli/', 'src/features/', 'src/proxy/', 'src/server/', 'examples/models/', 'test/models/'],
     ['test/models/'],
   ),
+  tests(
+    'vscode',
+    ['vscode/', 'src/cli/', 'src/client/', 'src/platform/net/', 'src/tooling/', 'src/views/', 'test/vscode/'],
+    filesIn('vscode', 'editor'),
+    2,
+  ),
   tests('proxy', ['src/proxy/', 'agent/network/'], filesIn('e2e', 'proxy-takeover')),
   tests(
     'cli',

@@ -55,6 +55,12 @@ describe.runIf(findProgram('dpkg-deb'))('a release', () => {
     expect(await versionOf(at('orion/bin/npm'), 'PATH=/nowhere', `HOME=${out}`)).toMatch(/^\d+\./);
   });
 
+  test('hands its extension to an editor', async () => {
+    fs.writeFileSync(at('code'), `#!/bin/sh\ncp "$2" ${at('installed.vsix')}\n`, { mode: 0o755 });
+    await run(at('orion/bin/orion'), 'vscode', 'install', '--editor', at('code'));
+    expect(fs.readFileSync(at('installed.vsix')).includes('extension/extension.cjs')).toBe(true);
+  });
+
   test('as a .deb has the same files, and a link that runs them', async () => {
     await run('dpkg-deb', '-x', deb, at('deb'));
     await run('diff', '-r', at('orion'), at('deb/usr/lib/orion'));

@@ -3,7 +3,7 @@
 // Why not `fetch`: in Node it aborts a body that is silent for five minutes, such as a quiet service's log, and that timeout
 // cannot be changed. Nor can it verify a server by the cluster's rules.
 
-import { Agent, type IncomingMessage, request as requestHttp, type RequestOptions } from 'node:http';
+import { Agent, ClientRequest, type IncomingMessage, type RequestOptions } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { addressOfUrl } from '../../lib/address.ts';
 import { type ApiEndpoint, authorization, type Security } from '../../lib/endpoint.ts';
@@ -48,7 +48,8 @@ function open(
     agent,
   };
   return new Promise((resolve, reject) => {
-    const request = (isOwnTls ? requestHttps : requestHttp)(options, resolve);
+    // Not `http.request`: VS Code patches it to replace the agent, which would send the token without TLS.
+    const request = isOwnTls ? requestHttps(options, resolve) : new ClientRequest(options, resolve);
     request.on('error', reject);
     request.end(body);
   });

@@ -138,7 +138,7 @@ function isRollingOut(service: Service): boolean {
 
 const revisionText = ({ status }: Service): string => `revision ${status.revision}`;
 
-function promptReplicas(names: Names, world: World): Outcome {
+export function promptReplicas(names: Names, world: World): Outcome {
   const everywhere = names.find((name) => world.services.get(name)?.spec.everyNode === true);
   if (everywhere !== undefined) return say(`${everywhere} runs once on every node and cannot be scaled`);
   return {

@@ -1,0 +1,96 @@
+// The rows of the trees, from the view descriptors.
+
+import type { OrionObject } from '../src/model/objects.ts';
+import { kindView } from '../src/views/kinds/list.ts';
+import type { Tone } from '../src/views/model/cells.ts';
+import { plural } from '../src/views/model/wording.ts';
+import type { World } from '../src/views/model/world.ts';
+import type { LiveCluster } from './live-cluster.ts';
+import { memberOf, type Target } from './targets.ts';
+
+/** What a command acts on. It includes the cluster, so a later change of the selection cannot redirect the command. */
+export interface Subject {
+  readonly target: Target;
+  /** Menus in package.json match it as `viewItem`. `Task` is the assignment of a run. */
+  readonly kind: OrionObject['kind'] | 'Task';
+  /** For an assignment, the name of its service. */
+  readonly name: string;
+  readonly replica?: number;
+}
+
+export interface Row extends Subject {
+  readonly id: string;
+  readonly label: string;
+  readonly description: string;
+  readonly tone: Tone;
+  readonly tooltip: string;
+  readonly children: readonly Row[];
+}
+
+export function rowsOf(kind: OrionObject['kind'], target: Target, world: World): readonly Row[] {
+  const objects: readonly OrionObject[] = [...world.objects[kind].values()];
+  return objects.map((object) => rowOf(object, target, world)).sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** A cluster, with the members of its federation as children. */
+export function clusterRow(
+  target: Target,
+  { world, problem }: LiveCluster,
+  selected: Target | undefined,
+): Row {
+  const marked = (row: Row): Row =>
+    row.target.id === selected?.id ? { ...row, description: joined('selected', row.description) } : row;
+  const summary = problem ?? joined(plural(world.nodes.size, 'node'), plural(world.services.size, 'service'));
+  return marked({
+    target,
+    kind: 'Cluster',
+    name: target.name,
+    id: target.id,
+    label: target.name,
+    description: summary,
+    tone: problem === undefined ? 'good' : 'warn',
+    tooltip: summary,
+    children: rowsOf('Cluster', target, world).map((row) =>
+      marked({ ...row, target: memberOf(target, row.name) }),
+    ),
+  });
+}
+
+function rowOf(object: OrionObject, target: Target, world: World): Row {
+  const view = kindView(object.kind);
+  const nowMs = Date.now();
+  const state = view.state?.(object, world);
+  const problem = view.problem?.(object, world, nowMs);
+  const facts = view.facts(object, { nowMs }).filter(({ value }) => value !== '');
+  return {
+    ...subjectOf(object, target),
+    id: `${target.id} ${object.kind} ${object.metadata.name}`,
+    label: view.alias?.(object).value ?? object.metadata.name,
+    description: joined(state?.text, detailOf(object), problem?.why),
+    tone: problem?.tone ?? state?.tone ?? 'plain',
+    tooltip: facts.map(({ title, value }) => `${title}: ${value}`).join('\n'),
+    children: childrenOf(object, world).map((child) => rowOf(child, target, world)),
+  };
+}
+
+function subjectOf(object: OrionObject, target: Target): Subject {
+  if (object.kind !== 'Assignment') return { target, kind: object.kind, name: object.metadata.name };
+  const { service, index, workload } = object.spec;
+  return { target, kind: workload.run === undefined ? 'Assignment' : 'Task', name: service, replica: index };
+}
+
+function detailOf(object: OrionObject): string | undefined {
+  if (object.kind === 'Service') return `${object.status.ready}/${object.status.desired}`;
+  if (object.kind === 'Assignment') return object.spec.node;
+  if (object.kind === 'Job' && object.spec.after !== undefined)
+    return `after ${object.spec.after.join(', ')}`;
+  return undefined;
+}
+
+function childrenOf({ kind, metadata: { name } }: OrionObject, world: World): readonly OrionObject[] {
+  if (kind === 'Service') return world.assignmentsOfService(name);
+  if (kind === 'Node') return world.assignmentsOfNode(name);
+  return kind === 'Job' ? world.runsOfJob(name) : [];
+}
+
+const joined = (...parts: readonly (string | undefined)[]): string => parts.filter(Boolean).join(' · ');
