@@ -12,6 +12,7 @@ import type { BackupHeader, BackupPart } from '../protocol/backup.ts';
 import type { Api } from './api/api.ts';
 import type { ApiContext, RepositoryPolls } from './api/context.ts';
 import type { Route } from './api/spec/route.ts';
+import type { GuardedUpgrade } from './api/upgrades.ts';
 import type { Controller } from './control/leader-loop.ts';
 import type { Dispatcher } from './dispatcher/dispatcher.ts';
 import type { Peer } from './peer/peer.ts';
@@ -23,6 +24,8 @@ export interface Feature {
     /** The OpenAPI entry and the role of each route. Reads and watches of a kind need none. */
     readonly spec: readonly Route[];
     readonly serve: (app: FastifyInstance, context: ApiContext, clock: Clock) => void;
+    /** Its WebSocket endpoints, by path. */
+    readonly upgrades?: (context: ApiContext) => Readonly<Record<string, GuardedUpgrade>>;
   };
   /** Called before the API listens and before the peer joins its cluster. Features must not depend on each other's order. */
   readonly start?: (host: FeatureHost) => RunningFeature | Promise<RunningFeature>;
@@ -57,6 +60,8 @@ export interface PeerHost {
   readonly openSecret: (name: string) => string | undefined;
   /** Serves an API request in this process. Available once the peer runs. */
   readonly serve: Api['plugins']['serve'];
+  /** Serves a connection of this cluster's hub. Available once the peer runs. */
+  readonly serveLinked: Api['serveLinked'];
   /** Registers a step of the shutdown. Steps run in reverse order, also after a failed start. */
   readonly onStop: (close: () => Promise<void>) => void;
   /** Resolves host names without blocking the threads that write the log. */

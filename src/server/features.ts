@@ -11,6 +11,7 @@ export { certificateFeature } from '../features/certificates/feature.ts';
 export { channelFeature } from '../features/channels/feature.ts';
 export { diskSpaceFeature } from '../features/disk-space/feature.ts';
 export { dnsRecordFeature } from '../features/dns-records/feature.ts';
+export { federationFeature } from '../features/federation/feature.ts';
 export { gitFeature } from '../features/git/feature.ts';
 export { imageFeature } from '../features/images/feature.ts';
 export { metricsFeature } from '../features/metrics/feature.ts';

@@ -8,6 +8,7 @@ import { withoutConsequences } from './causes.ts';
 import { findInCluster } from './find-cluster.ts';
 import { findFailedRuns } from './find-jobs.ts';
 import { findMachines } from './find-machines.ts';
+import { findMembers } from './find-members.ts';
 import { findRepositories } from './find-repositories.ts';
 import { evaluateRule } from './find-rules.ts';
 import { findServices } from './find-services.ts';
@@ -37,6 +38,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findVolumes,
   findStateBackup,
   findRepositories,
+  findMembers,
   (facts) => builtInRules.flatMap((rule) => evaluateRule(facts, rule).findings),
 ];
 

@@ -57,6 +57,8 @@ export const builtInDelayMs = {
   service: 30_000,
   volume: 30_000,
   channel: 60_000,
+  /** From the moment at which a member cluster becomes `away`. A router takes a minute or two to restart. */
+  member: 120_000,
   repository: 900_000,
   /** More than twice `stableMs`, so that a single restart never fires. */
   slowCrashLoop: 75_000,

@@ -14,7 +14,7 @@ import {
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { federationLimits } from './limits.ts';
-import type { FederationCommand, Hub } from './schema.ts';
+import { alreadyJoined, type FederationCommand, type Hub, invalidInvitation } from './schema.ts';
 
 export const federationState = {
   appliers: {
@@ -27,12 +27,6 @@ export const federationState = {
     'hub.delete': deleteHub,
   },
 } satisfies FeatureState<FederationCommand>;
-
-export const invalidInvitation =
-  'The invitation was used, replaced or has expired. Run `orion federation invite` on the hub again.';
-
-export const alreadyJoined = ({ metadata }: Hub): string =>
-  `This cluster is already a member of the hub "${metadata.name}". Run \`orion federation leave\` first.`;
 
 function inviteCluster(
   overlay: Overlay,

@@ -11,9 +11,9 @@ export const federationLimits = {
   tokenCharsMax: 4 * KiB,
   /** Time for one address of the hub to respond. */
   dialMs: 4_000,
-  /** The pause after all addresses have failed doubles from the first value to the second. */
+  /** The pause between dials doubles each time all addresses have failed. */
   redialMs: 250,
-  redialMsMax: 8_000,
+  redialMsMax: 5_000,
   /** Both ends ping at this interval, which also keeps NAT mappings alive. */
   pingMs: 2_000,
   /** A link is closed after this many intervals without any data. */
@@ -24,10 +24,11 @@ export const federationLimits = {
   streamsMax: 256,
   /** Unread data of one stream. */
   streamWindowBytes: 256 * KiB,
-  /** Data in flight on one link. Unread data of a stream does not count. */
-  linkWindowBytes: 1 * MiB,
-  /** Unsent data of all streams, above which a link refuses new ones. */
-  linkMemoryMiBMax: 256,
+  frameBytesMax: 16 * KiB,
+  /** Each frame uses this much of the window besides its data, which bounds the number of small ones. */
+  frameCostBytes: 128,
+  /** A link is closed if more than this waits for its socket. */
+  unsentBytesMax: 8 * MiB,
   /** A message of the other cluster that a peer parses. */
   messageBytesMax: 64 * KiB,
   errorCharsMax: 300,
@@ -35,6 +36,10 @@ export const federationLimits = {
   leaderCheckMs: 500,
 } as const;
 
+assert(
+  federationLimits.streamsMax * federationLimits.frameBytesMax < federationLimits.unsentBytesMax,
+  'every stream may have a frame waiting',
+);
 assert(
   federationLimits.pingMs * (federationLimits.silentPingsMax + 1) + federationLimits.dialMs <
     federationLimits.awayMs,

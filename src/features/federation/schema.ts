@@ -101,6 +101,12 @@ export type Hub = z.infer<typeof hubSchema>;
 export type Contact = z.infer<typeof contactSchema>;
 export type ClusterInvitation = z.infer<typeof clusterInvitationSchema>;
 
+export const invalidInvitation =
+  'The invitation was used, replaced or has expired. Run `orion federation invite` on the hub again.';
+
+export const alreadyJoined = ({ metadata }: Hub): string =>
+  `This cluster is already a member of the hub "${metadata.name}". Run \`orion federation leave\` first.`;
+
 type Report = Fenced & { readonly name: string; readonly uid: string };
 
 export type FederationCommand =

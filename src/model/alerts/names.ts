@@ -27,6 +27,7 @@ export const builtInNames = [
   'volume-copy-old',
   'backup-old',
   'repository-failing',
+  'cluster-away',
   'channel-failing',
   'evaluation-failing',
   ...Object.values(peerAlertNames),

@@ -30,6 +30,7 @@ import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
 import { LargeWrites } from './large-writes.ts';
 import { type ServingLimits, servingLimits } from './limits.ts';
+import { admitLinked, isLinked, linkedEntrance, type ServeLinked } from './linked.ts';
 import { PluginRequests } from './plugin-requests.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
@@ -99,6 +100,7 @@ type EndingOf = (socket: ClientSocket) => OrionError | undefined;
 export interface Api {
   readonly app: FastifyInstance;
   readonly plugins: Pick<PluginRequests, 'serve'>;
+  readonly serveLinked: ServeLinked;
   /** Answers what was asked, refuses what comes, and ends streams, as a peer does that is about to stop. */
   readonly drain: () => Promise<void>;
 }
@@ -116,7 +118,7 @@ export function buildApi(options: ApiOptions): Api {
   const endingOf: EndingOf = (socket) =>
     drain.refusal ??
     clients.refusalOf(socket) ??
-    (plugins.isPlugin(socket) ? undefined : options.refusalOf?.(socket));
+    (plugins.isPlugin(socket) || isLinked(socket) ? undefined : options.refusalOf?.(socket));
   acceptBodies(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
   const { access = everyone, controlPlane, dashboardDirectory } = options;
@@ -148,21 +150,7 @@ export function buildApi(options: ApiOptions): Api {
   for (const { routes } of Object.values<Feature>(features)) routes?.serve(app, context, clock);
   routeUpgrades(app.server, {
     routes: {
-      ...options.upgrades,
-      ...(options.tunnels !== undefined && {
-        '/api/services/:name/tunnel': {
-          access: 'developer' as const,
-          upgrade: tunnelUpgrade(app, context, options.tunnels),
-        },
-        '/api/files/:name/upload': {
-          access: 'developer' as const,
-          upgrade: uploadUpgrade(app, context, options.tunnels),
-        },
-        '/api/volumes/:name/export': {
-          access: 'developer' as const,
-          upgrade: exportUpgrade(app, context, options.tunnels),
-        },
-      }),
+      ...upgradesOf(app, context, options),
       '/api/watch': { access: 'readonly', upgrade: watchUpgrade(app, context, hub) },
     },
     admit: (request) => {
@@ -179,11 +167,40 @@ export function buildApi(options: ApiOptions): Api {
   return {
     app,
     plugins,
+    serveLinked: linkedEntrance(app.server),
     drain: () => {
       const error = new OrionError('NO_LEADER', 'this peer is stopping: ask another one');
       clients.stop(error);
       return drain.begin(error);
     },
+  };
+}
+
+function upgradesOf(
+  app: FastifyInstance,
+  context: ApiContext,
+  options: ApiOptions,
+): Record<string, GuardedUpgrade> {
+  const ofFeatures = Object.values<Feature>(features).flatMap(({ routes }) =>
+    Object.entries(routes?.upgrades?.(context) ?? {}),
+  );
+  return {
+    ...Object.fromEntries(ofFeatures),
+    ...options.upgrades,
+    ...(options.tunnels !== undefined && {
+      '/api/services/:name/tunnel': {
+        access: 'developer' as const,
+        upgrade: tunnelUpgrade(app, context, options.tunnels),
+      },
+      '/api/files/:name/upload': {
+        access: 'developer' as const,
+        upgrade: uploadUpgrade(app, context, options.tunnels),
+      },
+      '/api/volumes/:name/export': {
+        access: 'developer' as const,
+        upgrade: exportUpgrade(app, context, options.tunnels),
+      },
+    }),
   };
 }
 
@@ -282,9 +299,11 @@ function guardAccess(app: FastifyInstance, callers: Callers, plugins: PluginRequ
       plugins.admit(request);
       return done();
     }
-    if (!callers.isLocked) return done();
+    if (!callers.isLocked && !isLinked(request.raw.socket)) return done();
     const method = request.method === 'HEAD' ? 'GET' : request.method;
-    const access = accessTo(method, request.routeOptions.url ?? '');
+    const { url: route = '' } = request.routeOptions;
+    const access = accessTo(method, route);
+    if (admitLinked(request.raw, method, route, access)) return done();
     callers.admit(request.raw, access).then(() => done(), done);
   });
   app.addHook('onClose', async () => callers.close());
@@ -306,7 +325,7 @@ function trackMethods(app: FastifyInstance): (url: string) => readonly string[] 
   const routes = new Map<string, { readonly pattern: RegExp; readonly methods: Set<string> }>();
   app.addHook('onRoute', ({ url, method }) => {
     const route = routes.get(url) ?? {
-      pattern: new RegExp(`^${url.replaceAll(/:[a-z]+/g, '[^/]+')}$`),
+      pattern: new RegExp(`^${url.replaceAll(/:[a-z]+/g, '[^/]+').replace('*', '.*')}$`),
       methods: new Set<string>(),
     };
     routes.set(url, route);

@@ -28,7 +28,7 @@ import { TokenConnections, type TokenSubject } from './token-connections.ts';
 
 export type Caller =
   | {
-      readonly kind: 'person' | 'plugin';
+      readonly kind: 'person' | 'plugin' | 'hub';
       readonly name: string;
       readonly role: Role;
       readonly token?: TokenSubject;
@@ -267,8 +267,9 @@ function forbidden(caller: Caller, access: Access): OrionError {
       `The certificate of the ${caller.role} ${caller.name} does not permit this.`,
     );
   }
-  const subject = caller.kind === 'plugin' ? caller.name : `The token "${caller.name}"`;
+  const subject = caller.kind === 'person' ? `The token "${caller.name}"` : caller.name;
   const role = access === 'developerOrAgent' ? 'developer' : access;
   const needed = role === 'agent' || role === 'peer' ? `a certificate of ${role}s` : `the role ${role}`;
-  return new OrionError('FORBIDDEN', `${subject} has the role ${caller.role}. This needs ${needed}.`);
+  const where = caller.kind === 'hub' ? ', both at the hub and in `orion federation join --allow`' : '';
+  return new OrionError('FORBIDDEN', `${subject} has the role ${caller.role}. This needs ${needed}${where}.`);
 }

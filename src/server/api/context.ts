@@ -2,7 +2,9 @@
 
 import type { FastifyReply } from 'fastify';
 import type { Duplex } from 'node:stream';
+import type { WebSocket } from 'ws';
 import type { ChatBody, ChatMessage, FactsBody, PromptRequest } from '../../features/assistant/schema.ts';
+import type { Cluster } from '../../features/federation/schema.ts';
 import type { PlanBody } from '../../features/git/schema.ts';
 import type { Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
@@ -10,6 +12,7 @@ import type { Log } from '../../lib/log.ts';
 import type { CommandResult } from '../../model/command.ts';
 import type { Assignment, Channel, OrionObject, Repository } from '../../model/objects.ts';
 import type { Role } from '../../model/security/roles.ts';
+import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { LogSource } from '../../protocol/agent/logs.ts';
 import type { UsageSource } from '../../protocol/agent/usage.ts';
@@ -70,6 +73,7 @@ export interface ApiContext {
   readonly testChannel?: (channel: Channel) => Promise<string | undefined>;
   /** Loads it. Only on the leader. */
   readonly assistant?: () => Promise<Assistant>;
+  readonly federation?: Federation;
   readonly bodies: Bodies;
   readonly metrics: MetricSink;
   /** Only on the leader. Default: such requests are forwarded. */
@@ -89,6 +93,16 @@ export interface Assistant {
   prompt(request: PromptRequest, role: Role): Promise<ChatMessage[]>;
   /** Throws at once if the model is unknown or out of reach. Abort `signal` after the iteration. */
   chat(body: ChatBody, signal: AbortSignal): AsyncIterable<string>;
+}
+
+export interface Federation {
+  /** Throws NO_LEADER unless this peer leads. */
+  memberLinks(): Promise<{
+    attach(member: Cluster, link: WebSocket): void;
+    connect(member: Cluster, caller: { readonly name: string; readonly role: Role }): Duplex;
+  }>;
+  /** The current cluster secret, if this peer has it. */
+  secret(): OpenSecret | undefined;
 }
 
 export interface Monitoring {

@@ -10,6 +10,7 @@ import type { Log } from '../../lib/log.ts';
 import type { Access } from '../../model/security/roles.ts';
 import type { Callers } from './callers.ts';
 import { asOrionError } from './errors.ts';
+import { admitLinked } from './linked.ts';
 import { endWith } from './serving.ts';
 
 type Arguments = Parameters<WebSocketServer['handleUpgrade']>;
@@ -45,17 +46,18 @@ function assertWebSocket({ method, headers }: Arguments[0]): void {
   }
 }
 
-/** The route of a path, which may have `:name` in place of one part. */
+/** The route of a path, and its pattern, in which `:name` stands for one part and a final `*` for the rest. */
 function routeOf(
   routes: Readonly<Record<string, GuardedUpgrade>>,
   url: string | undefined,
-): GuardedUpgrade | undefined {
+): readonly [string, GuardedUpgrade] | undefined {
   const parts = (url ?? '').split('?', 1)[0]?.split('/') ?? [];
   const isRoute = (pattern: string): boolean => {
     const wanted = pattern.split('/');
-    return wanted.length === parts.length && wanted.every((part, i) => part === ':name' || part === parts[i]);
+    const fits = wanted.at(-1) === '*' ? wanted.length <= parts.length : wanted.length === parts.length;
+    return fits && wanted.every((part, i) => part === ':name' || part === '*' || part === parts[i]);
   };
-  return Object.entries(routes).find(([pattern]) => isRoute(pattern))?.[1];
+  return Object.entries(routes).find(([pattern]) => isRoute(pattern));
 }
 
 export function routeUpgrades(
@@ -78,10 +80,11 @@ export function routeUpgrades(
   const serve: Upgrade = async (request, socket, head) => {
     admit(request);
     assertWebSocket(request); // G2
-    const route = routeOf(routes, request.url);
+    const [pattern = '', route] = routeOf(routes, request.url) ?? [];
     if (route === undefined)
       throw new OrionError('NOT_FOUND', 'There is no WebSocket endpoint at this path.');
-    if (callers.isLocked) await callers.admit(request, route.access);
+    if (!admitLinked(request, 'GET', pattern, route.access) && callers.isLocked)
+      await callers.admit(request, route.access);
     if (!socket.destroyed) await route.upgrade(request, socket, head);
   };
   server.on('upgrade', (request, socket, head) => {

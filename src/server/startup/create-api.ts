@@ -20,7 +20,13 @@ import type { PeerStorage, Site } from './site.ts';
 interface ApiParts extends Required<
   Pick<
     ApiContext,
-    'archives' | 'assistant' | 'monitoring' | 'repositories' | 'repositoryPlanner' | 'testChannel'
+    | 'archives'
+    | 'assistant'
+    | 'federation'
+    | 'monitoring'
+    | 'repositories'
+    | 'repositoryPlanner'
+    | 'testChannel'
   >
 > {
   readonly storage: PeerStorage;
@@ -63,6 +69,7 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
     repositories: parts.repositories,
     repositoryPlanner: parts.repositoryPlanner,
     assistant: parts.assistant,
+    federation: parts.federation,
     testChannel: parts.testChannel,
     planner: {
       dryRun: (changes) => planDryRun(peer.view, changes, schedulingFacts()),

@@ -1,5 +1,5 @@
 // Redacts objects by role. `readonly` sees no values of settings (in any object), no inputs of runs and no secrets.
-// Only admins see tokens.
+// Only admins see tokens. A hub does not see the members of its member.
 //
 // V1. Selectors match the redacted object, so a caller cannot discover a hidden value by filtering on it.
 
@@ -15,13 +15,16 @@ const hiddenText = '(hidden)';
 
 /** One for each role. Undefined: everything is seen as it is. */
 export function sightOf(request: IncomingMessage): Sight | undefined {
-  const { role } = callerOf(request);
+  const { kind, role } = callerOf(request);
+  if (kind === 'hub') return role === 'developer' ? hubDeveloperSight : hubReadonlySight;
   return role === 'readonly' ? readonlySight : role === 'developer' ? developerSight : undefined;
 }
 
 const developerSight: Sight = (object) => (object.kind === 'Token' ? undefined : object);
 const readonlySight: Sight = (object) =>
   object.kind === 'Token' || object.kind === 'Secret' ? undefined : withoutValues(object);
+const hubDeveloperSight: Sight = (object) => (object.kind === 'Cluster' ? undefined : developerSight(object));
+const hubReadonlySight: Sight = (object) => (object.kind === 'Cluster' ? undefined : readonlySight(object));
 
 function withoutValues(object: OrionObject): OrionObject {
   switch (object.kind) {

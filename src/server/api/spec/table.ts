@@ -27,7 +27,7 @@ export const routes: readonly Route[] = [
   ...routesOfSecurity,
 ];
 
-const serverPath = ({ path }: Route): string => path.replaceAll(/\{(\w+)\}/g, ':$1');
+const serverPath = ({ path }: Route): string => path.replace('{path}', '*').replaceAll(/\{(\w+)\}/g, ':$1');
 
 const byPath = new Map(routes.map((route) => [`${route.method.toUpperCase()} ${serverPath(route)}`, route]));
 

@@ -1,0 +1,160 @@
+// How a cluster becomes a member: the hub invites it, it joins, and in doing so enrols its link key at the hub.
+
+import type { FastifyRequest } from 'fastify';
+import { randomBytes } from 'node:crypto';
+import type { z } from 'zod';
+import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
+import { parseFields } from '../../model/documents/parse-fields.ts';
+import { nameFrom } from '../../model/names.ts';
+import { linkKeySecret } from '../../model/security/own-secrets.ts';
+import { nodeHttp } from '../../platform/net/node-http.ts';
+import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
+import { derivedKey } from '../../platform/pki/sealing.ts';
+import { accepted, type ApiContext } from '../../server/api/context.ts';
+import { bodyTextOf, queryOf } from '../../server/api/request.ts';
+import { allowResponse } from '../../server/api/serving.ts';
+import { keylessOrigin } from '../../server/api/submit.ts';
+import type { Applied } from '../../server/peer/control-plane.ts';
+import { contactFor } from './contact.ts';
+import { encodeInvitation, hashOf, type Invitation, parseInvitation } from './invitation.ts';
+import { federationLimits } from './limits.ts';
+import { readMessage, readReason } from './messages.ts';
+import {
+  alreadyJoined,
+  clusterEnrolSchema,
+  type ClusterInvitation,
+  clusterInviteSchema,
+  type Contact,
+  contactSchema,
+  federationModel,
+  hubJoinSchema,
+  invalidInvitation,
+} from './schema.ts';
+
+/** On the hub. */
+export async function invite(
+  context: ApiContext,
+  request: FastifyRequest,
+  nowMs: number,
+): Promise<ClusterInvitation> {
+  const { controlPlane } = context;
+  const origin = keylessOrigin(request);
+  const { name, ...spec } = await bodyOf(context, request, clusterInviteSchema);
+  const { generation, ca } = await securityOf(context);
+  const hub = nameFrom(controlPlane.cluster().name);
+  if (name === hub)
+    throw new OrionError(
+      'CONFLICT',
+      `"${name}" is the name of this cluster. Choose another one for the member.`,
+    );
+  const secret = randomBytes(16).toString('base64url');
+  const expires = new Date(nowMs + federationLimits.invitationMs).toISOString();
+  const invitation = { id: hashOf(secret), expires, generation };
+  accepted((await controlPlane.propose({ kind: 'cluster.invite', name, spec, invitation }, origin)).result);
+  const { addresses } = contactFor(controlPlane, spec);
+  return { token: encodeInvitation({ hub, member: name, secret, ca, addresses }), expires };
+}
+
+/** On the member. */
+export async function join(context: ApiContext, request: FastifyRequest): Promise<Applied> {
+  const { controlPlane, registrar } = context;
+  const origin = keylessOrigin(request);
+  const { token, allow } = await bodyOf(context, request, hubJoinSchema);
+  const invitation = parseInvitation(token);
+  const { hub: name, member, secret, addresses } = invitation;
+  const { keys, ca } = await securityOf(context);
+  if (invitation.ca === ca)
+    throw new OrionError(
+      'CONFLICT',
+      'This cluster issued the invitation. Run the command on the other cluster.',
+    );
+  const [hub] = controlPlane.view.table('hub').values();
+  if (hub !== undefined) throw new OrionError('CONFLICT', alreadyJoined(hub));
+  // Derived rather than random, so that a retry on any peer enrols the same key.
+  const key = derivedKey(keys.sealing, `link ${hashOf(`${invitation.ca} ${secret}`)}`).toString('base64url');
+  allowResponse(request, (addresses.length + 1) * federationLimits.dialMs);
+  const contact = await enrolAtHub(invitation, { secret, keyHash: hashOf(key), allow });
+  const sealed = registrar.sealSecret(linkKeySecret, Buffer.from(key));
+  return controlPlane.propose(
+    { kind: 'hub.join', name, spec: { member, allow }, contact, key: sealed },
+    origin,
+  );
+}
+
+/** On the hub, for a caller without a token. */
+export async function enrol(context: ApiContext, request: FastifyRequest, name: string): Promise<Contact> {
+  const { controlPlane } = context;
+  const origin = { ...keylessOrigin(request), actor: `cluster/${name}` };
+  const { secret, keyHash, allow } = await bodyOf(context, request, clusterEnrolSchema);
+  const invitationId = hashOf(secret);
+  await controlPlane.readBarrier();
+  const cluster = controlPlane.view.table('cluster').get(name);
+  // A wrong secret must not cost a log entry.
+  if (cluster?.status.invitation?.id !== invitationId) throw new OrionError('FORBIDDEN', invalidInvitation);
+  const command = { kind: 'cluster.enrol', name, invitationId, keyHash, allow } as const;
+  accepted((await controlPlane.propose(command, origin)).result);
+  return contactFor(controlPlane, cluster.spec);
+}
+
+/** Tries each address. Throws CONFLICT if the hub refuses, or CLUSTER_UNREACHABLE. */
+async function enrolAtHub(
+  { hub, member, ca, addresses }: Invitation,
+  enrolment: z.infer<typeof clusterEnrolSchema>,
+): Promise<Contact> {
+  const failures: string[] = [];
+  for (const address of addresses) {
+    const signal = AbortSignal.timeout(federationLimits.dialMs);
+    try {
+      const { status, body } = await nodeHttp.stream(
+        { target: `https://${address}`, security: { authorities: [ca] } },
+        {
+          method: 'POST',
+          path: `/api/clusters/${member}/enrol`,
+          headers: { 'content-type': 'application/json' },
+          body: JSON.stringify(enrolment),
+          signal,
+        },
+      );
+      if (status === 403) throw new OrionError('CONFLICT', await readReason(status, body));
+      if (status !== 200) throw new Error(await readReason(status, body));
+      const contact = await readMessage(body, contactSchema);
+      if (contact === undefined) throw new Error('invalid response');
+      return contact;
+    } catch (error) {
+      if (isOrionError(error, 'CONFLICT')) throw error;
+      failures.push(`${address}: ${signal.aborted ? 'no response' : messageOf(error)}`);
+    }
+  }
+  throw new OrionError(
+    'CLUSTER_UNREACHABLE',
+    `Cannot reach the hub "${hub}" (${failures.join('; ')}). If it has another address from here, invite again with --address HOST:PORT.`,
+  );
+}
+
+async function bodyOf<Schema extends z.ZodObject>(
+  { bodies }: ApiContext,
+  request: FastifyRequest,
+  schema: Schema,
+): Promise<z.infer<Schema>> {
+  queryOf(request, []);
+  const names = { required: [], optional: Object.keys(schema.shape) };
+  return parseFields(schema, await bodies.fields(bodyTextOf(request), names));
+}
+
+/** The current secret and CA fingerprint. Throws unless this cluster can take part in a federation. */
+async function securityOf({
+  controlPlane,
+  federation,
+}: ApiContext): Promise<OpenSecret & { readonly ca: string }> {
+  await controlPlane.readBarrier();
+  const { level, security } = controlPlane.view;
+  if (security.cluster?.mode !== 'locked')
+    throw new OrionError('CONFLICT', 'Federation needs a secure cluster. Run `orion cluster lock` first.');
+  if (level < federationModel.commands['hub.join'])
+    throw new OrionError('LEVEL_TOO_LOW', 'Federation needs feature level 3: upgrade all peers.');
+  const secret = federation?.secret();
+  const ca = security.cluster.authorities.at(-1)?.fingerprint;
+  if (secret === undefined || ca === undefined)
+    throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');
+  return { ...secret, ca };
+}

@@ -1,0 +1,34 @@
+// Reads the JSON messages of another cluster, which are untrusted input.
+
+import { z } from 'zod';
+import { federationLimits } from './limits.ts';
+
+/** Undefined if the message is invalid, too large or interrupted. */
+export async function readMessage<T>(
+  body: AsyncIterable<Uint8Array>,
+  schema: z.ZodType<T>,
+): Promise<T | undefined> {
+  const chunks: Uint8Array[] = [];
+  let bytes = 0;
+  try {
+    for await (const chunk of body) {
+      bytes += chunk.length;
+      if (bytes > federationLimits.messageBytesMax) return undefined;
+      chunks.push(chunk);
+    }
+    return schema.parse(JSON.parse(Buffer.concat(chunks).toString()));
+  } catch {
+    return undefined;
+  }
+}
+
+/** The reason in an error response, as a short printable text. */
+export async function readReason(
+  status: number | undefined,
+  body: AsyncIterable<Uint8Array>,
+): Promise<string> {
+  const problem = await readMessage(body, z.object({ detail: z.string() }));
+  return (
+    problem?.detail.slice(0, federationLimits.errorCharsMax).replaceAll(/[^ -~]/g, '?') ?? `status ${status}`
+  );
+}

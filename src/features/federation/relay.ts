@@ -1,0 +1,162 @@
+// Relays one request or WebSocket over a connection that leads to a member.
+//
+// F1. Only listed headers pass in either direction, so the member sees no credential of the hub, and sets no cookie.
+// F2. A response shares the origin of the hub's dashboard, so a browser must never render or run it.
+// F3. A write whose response is lost or invalid may have been applied: it gets 504, never 503.
+
+import type { FastifyReply, FastifyRequest } from 'fastify';
+import { createHash } from 'node:crypto';
+import { type ClientRequest, type IncomingMessage, request as requestHttp } from 'node:http';
+import type { Duplex, Writable } from 'node:stream';
+import { OrionError } from '../../lib/errors.ts';
+import { problemSchema } from '../../protocol/api/problem-schema.ts';
+import type { Clients } from '../../server/api/clients.ts';
+import { pickHeaders } from '../../server/api/pass-on.ts';
+import { ReplyStream } from '../../server/api/reply-stream.ts';
+import { readMessage } from './messages.ts';
+
+export interface Upstream {
+  /** The relay closes it. */
+  readonly connection: Duplex;
+  readonly path: string;
+  readonly headers: Readonly<Record<string, string>>;
+}
+
+const requestHeaders = [
+  'accept',
+  'idempotency-key',
+  'if-match',
+  'if-none-match',
+  'last-event-id',
+  'orion-client-ms',
+  'user-agent',
+];
+const bodyHeaders = ['content-encoding', 'content-length', 'content-type', 'transfer-encoding'];
+const upgradeHeaders = ['upgrade', 'sec-websocket-key', 'sec-websocket-version'];
+const responseHeaders = ['etag', 'retry-after', 'x-orion-index', 'x-orion-leader', 'x-orion-last-contact-ms'];
+
+/** Without commas: a browser takes the last type of a list. */
+const inertType =
+  /^(application\/(json|problem\+json|x-ndjson|x-tar)|text\/(plain|event-stream))(;[\w =.;-]*)?$/;
+
+export async function relayRequest(
+  upstream: Upstream,
+  clients: Clients,
+  request: FastifyRequest,
+  reply: FastifyReply,
+): Promise<void> {
+  const { raw } = request;
+  const isWrite = raw.method !== 'GET' && raw.method !== 'HEAD';
+  if (!closeWith(reply.raw, upstream.connection)) return;
+  const stream = new ReplyStream(request, reply, clients);
+  const outgoing = send(upstream, raw, {
+    connection: 'keep-alive',
+    ...(isWrite && pickHeaders(raw.headers, bodyHeaders)),
+  });
+  if (isWrite) raw.pipe(outgoing).once('close', () => raw.resume());
+  else outgoing.end();
+  const response = await responseTo(outgoing);
+  const status = response?.statusCode ?? 0;
+  if (response === undefined || !isRelayed(status)) {
+    if (isWrite) throw new OrionError('OUTCOME_UNKNOWN', 'The link to the member failed during the request.'); // F3
+    throw response === undefined ? lost() : invalidResponse();
+  }
+  const { 'content-type': type = '' } = response.headers;
+  const headers = {
+    ...pickHeaders(response.headers, responseHeaders),
+    'content-type': inertType.test(type) ? type : 'application/octet-stream', // F2
+    'content-security-policy': "sandbox; default-src 'none'",
+    'x-content-type-options': 'nosniff',
+  };
+  stream.start(status, headers, () => {});
+  try {
+    for await (const chunk of response) await stream.write(chunk as Buffer);
+    stream.end();
+  } catch {
+    stream.end(lost());
+  }
+}
+
+export async function relayUpgrade(
+  upstream: Upstream,
+  clients: Clients,
+  request: IncomingMessage,
+  head: Buffer,
+): Promise<void> {
+  const { socket } = request;
+  const { connection } = upstream;
+  if (!closeWith(socket, connection)) return;
+  socket.on('error', () => socket.destroy());
+  clients.openStream({ socket, response: socket, onStop: () => socket.destroy() });
+  const outgoing = send(upstream, request, {
+    connection: 'upgrade',
+    ...pickHeaders(request.headers, upgradeHeaders),
+  });
+  const response = await responseTo(outgoing.end());
+  if (response === undefined || (response.statusCode === 101 && connection.destroyed)) throw lost();
+  if (response.statusCode !== 101) {
+    const problem = await readMessage(response, problemSchema);
+    if (problem === undefined || problem.code === 'UNAUTHENTICATED') throw invalidResponse();
+    throw new OrionError(problem.code, problem.detail);
+  }
+  socket.write(handshakeFor(request));
+  socket.unshift(head);
+  socket.pipe(connection).pipe(socket);
+  connection.once('close', () => socket.destroySoon());
+}
+
+const lost = (): OrionError => new OrionError('NO_LEADER', 'Lost the link to the member; retry.');
+const invalidResponse = (): OrionError =>
+  new OrionError('CLUSTER_UNREACHABLE', 'The member sent an invalid response.');
+
+/** The API has no redirects, and a 401 would end the caller's session at the hub. */
+const isRelayed = (status: number): boolean =>
+  (status >= 200 && status < 300) || status === 304 || (status >= 400 && status < 600 && status !== 401);
+
+/** F1. */
+function send(
+  { connection, path, headers }: Upstream,
+  request: IncomingMessage,
+  more: Upstream['headers'],
+): ClientRequest {
+  return requestHttp({
+    createConnection: () => connection,
+    method: request.method,
+    path,
+    headers: { ...pickHeaders(request.headers, requestHeaders), ...more, ...headers },
+  });
+}
+
+/** Undefined if the connection fails first. */
+function responseTo(outgoing: ClientRequest): Promise<IncomingMessage | undefined> {
+  return new Promise((resolve) => {
+    outgoing.on('error', () => resolve(undefined)).once('close', () => resolve(undefined));
+    outgoing.once('response', resolve).once('upgrade', (response, connection, head) => {
+      connection.unshift(head);
+      resolve(response);
+    });
+  });
+}
+
+/** Closes `connection` when `client` closes. Returns false if it already has. */
+function closeWith(client: Writable, connection: Duplex): boolean {
+  if (client.destroyed) connection.destroy();
+  else client.once('close', () => connection.destroy());
+  return !client.destroyed;
+}
+
+/** RFC 6455 §4.2.2. The hub selects the subprotocol itself, because the dashboard's list contains its ticket (F1). */
+function handshakeFor({ headers }: IncomingMessage): string {
+  const accept = createHash('sha1').update(
+    `${headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`,
+  );
+  const protocols = headers['sec-websocket-protocol']?.split(',', 1) ?? [];
+  return [
+    'HTTP/1.1 101 Switching Protocols',
+    'upgrade: websocket',
+    'connection: upgrade',
+    `sec-websocket-accept: ${accept.digest('base64')}`,
+    ...protocols.map((protocol) => `sec-websocket-protocol: ${protocol}`),
+    '\r\n',
+  ].join('\r\n');
+}

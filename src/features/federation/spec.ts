@@ -1,0 +1,62 @@
+// The OpenAPI entries of federation.
+
+import { deletion } from '../../server/api/spec/object-writes.ts';
+import {
+  jsonResponse,
+  objectResponse,
+  type Route,
+  unavailable,
+  writing,
+} from '../../server/api/spec/route.ts';
+
+const memberRoute = (method: Route['method']): Route => ({
+  method,
+  path: '/clusters/{name}/api/{path}',
+  access: 'readonly',
+  tag: 'links',
+  summary: 'Call the API of a member',
+  description:
+    '`path` may contain slashes. The member checks the role, and its route decides the parameters, the body and the status.',
+  anyQuery: true,
+  acceptsGzip: true,
+  responses: { 200: { description: 'the response of the member', content: { type: '*/*', schema: {} } } },
+  errors: ['NOT_FOUND', 'CLUSTER_UNREACHABLE', ...(method === 'get' ? unavailable : writing)],
+});
+
+export const federationSpec: readonly Route[] = [
+  {
+    method: 'post',
+    path: '/api/clusters',
+    access: 'admin',
+    tag: 'clusters',
+    summary: 'Invite a cluster to this hub',
+    description: 'Replaces an open invitation of the same name.',
+    body: { schema: 'ClusterInviteBody', required: true },
+    responses: { 201: jsonResponse('ClusterInvitation', 'the token for the member') },
+    errors: ['INVALID', 'CONFLICT', ...writing],
+  },
+  deletion('Cluster', { summary: 'Remove a member, and close its link' }, { access: 'admin' }),
+  {
+    method: 'post',
+    path: '/api/clusters/{name}/enrol',
+    access: 'public',
+    tag: 'clusters',
+    summary: 'Redeem an invitation',
+    description: 'A member calls this when it joins.',
+    body: { schema: 'ClusterEnrolBody', required: true },
+    responses: { 200: jsonResponse('HubContact', 'how to reach and verify this hub') },
+    errors: ['INVALID', ...writing],
+  },
+  {
+    method: 'post',
+    path: '/api/hubs',
+    access: 'admin',
+    tag: 'hubs',
+    summary: 'Join a hub',
+    body: { schema: 'HubJoinBody', required: true },
+    responses: { 201: objectResponse('Hub', 'the hub accepted this cluster, which now dials it') },
+    errors: ['INVALID', 'CONFLICT', 'CLUSTER_UNREACHABLE', ...writing],
+  },
+  deletion('Hub', { summary: 'Leave the hub, and close the link' }, { access: 'admin' }),
+  ...(['get', 'put', 'post', 'delete'] as const).map(memberRoute),
+];
