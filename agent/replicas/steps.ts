@@ -24,6 +24,7 @@ import { deadlineStep } from './deadline-step.ts';
 import { holdStep } from './hold-step.ts';
 import { leaseStep } from './lease-step.ts';
 import type { Lease } from './lease.ts';
+import { outputRemovalStep } from './output.ts';
 import { portStep } from './port-step.ts';
 import type { PortBook } from './ports.ts';
 import { recordRemovalStep, recordStep } from './record-step.ts';
@@ -75,6 +76,7 @@ export function replicaSteps(dependencies: StepDependencies): readonly ReplicaSt
     dependencies.pausing.step,
     // Synchronous from here on: a replica that has its run file counts as started.
     deadlineStep,
+    outputRemovalStep(records),
     recordRemovalStep(records),
     runtimeStep(runtimes),
     healthStep(healthFiles),

@@ -38,6 +38,7 @@ import { drainLimitMs } from './draining.ts';
 import { LaunchGate } from './launch-gate.ts';
 import { Launcher } from './launcher.ts';
 import type { Lease } from './lease.ts';
+import { hasOutput, type OutputReport, readOutput } from './output.ts';
 import type { PortBook } from './ports.ts';
 import type { Records } from './records.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
@@ -79,6 +80,8 @@ interface Unit {
   isCleared: boolean;
   /** Known once it has started. */
   data: ReplicaData | undefined;
+  /** Of an attempt that has succeeded. */
+  output?: OutputReport;
   readonly restarts: Restarts;
   /** V9: ends its wait. */
   endHold: (() => void) | undefined;
@@ -421,6 +424,9 @@ export class Supervisor {
         if (!this.#hasJustEnded(unit)) this.#input(unit, { kind: 'timedOut' });
       }, leftMs);
     }
+    // Before the success is saved, so that a power cut cannot leave it without its output.
+    if (phase.kind === 'ended' && phase.end.reason === 'COMPLETED' && hasOutput(assigned.workload))
+      unit.output ??= readOutput(this.#options.records.runFileOf(assigned.assignmentId));
     if (phase.kind !== 'ended' || before.phase.kind === 'ended') return;
     clearTimeout(unit.timeout);
     if (input.kind !== 'restored' && phase.end.startedAt === undefined) return;
@@ -739,6 +745,7 @@ export class Supervisor {
     unit.status = withWait(withIsolation(status, replica, unit.desired), this.#waits.reportOf(assignmentId));
     unit.status = withCause(unit.status, unit.restarts.failure, () => this.#lastLines(unit));
     if (unit.data !== undefined) unit.status = { ...unit.status, data: unit.data };
+    if (unit.output !== undefined) unit.status = { ...unit.status, ...unit.output };
     const image = this.#runtimeOf(unit).imageOf?.(replica.assigned);
     if (image !== undefined) unit.status = { ...unit.status, image };
     unit.status = withWarnings(unit.status, this.#runtimeOf(unit).warningsOf?.(replica.assigned));

@@ -12,6 +12,7 @@
 // U5. `signal` reaches every process of a start, and `isGone` waits for all of them.
 // U6. If a workload or its node lacks something, the runtime returns a message for the user instead of throwing.
 // U7. The program gets its arguments, its input (attempt.ts) and the variables of docs/reference/agents/replicas.md, "Processes".
+//     An attempt can write to $ORION_OUTPUT (replicas/output.ts).
 // U8. A start stays within `resources.limits`, and its end reports an OOM kill.
 // U9. The program gets its secrets as described in secrets/opening.ts.
 

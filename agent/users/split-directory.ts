@@ -16,6 +16,7 @@ import { fileURLToPath } from 'node:url';
 import { OrionError } from '../../src/lib/errors.ts';
 import { makeDirectory } from '../files.ts';
 import { filesDirectoryOf } from '../named-files/paths.ts';
+import { shareOutputDirectory } from '../replicas/output.ts';
 import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';
 import { dataName, isDiskMissing, volumesDirectoryOf } from '../volumes/paths.ts';
@@ -75,7 +76,8 @@ export function splitDirectory(dataDirectory: string, user: SystemUser): void {
   for (const entry of shared) {
     const id = /^(.+)\.(run|run\.in|run\.user|log)$/.exec(basename(entry))?.[1];
     const isInUse = id !== undefined && running.has(id) && fs.lstatSync(entry).isFile();
-    if (!isInUse) takeTree(entry, 0o600);
+    if (running.has(basename(entry, '.run.out'))) shareOutputDirectory(entry, user);
+    else if (!isInUse) takeTree(entry, 0o600);
   }
 }
 

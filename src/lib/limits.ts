@@ -303,6 +303,8 @@ export const jobLimits = {
   activeRunsMax: 200,
   /** Input, variables and arguments of one run, as JSON. */
   runBytesMax: 256 * 1_024,
+  /** What all tasks of one run write to $ORION_OUTPUT. */
+  outputBytesMax: 64 * KiB,
   /** Entries of `status.missed`; the oldest go first. */
   missedMax: 100,
   /** Entries of `status.settled`; the two closest ones are joined. */

@@ -50,6 +50,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `files`: it fetches, serves and reports named files.
  * `upgrades`: it switches its machine to another release.
  * `flows`: its proxy sends the PROXY protocol, and gives clients of other machines their own source address.
+ * `outputs`: it gives attempts $ORION_OUTPUT, and reports what they wrote to it.
  * `models`: it runs services with `model` or `resources.gpuMemory`.
  */
 const capabilities = [
@@ -88,6 +89,7 @@ const capabilities = [
   'upgrades',
   'address',
   'files',
+  'outputs',
   'models',
 ] as const;
 

@@ -113,7 +113,11 @@ export interface Manifest {
 }
 
 /** An agent's report about the replica of one assignment. */
-export type AssignmentReport = ReplicaReport & { readonly assignmentId: string };
+export type AssignmentReport = ReplicaReport & {
+  readonly assignmentId: string;
+  /** Of a successful attempt, in base64. */
+  readonly output?: string | undefined;
+};
 
 /** An event that occurred `count` times since it was last recorded. */
 export type SeenEvent = Event['spec'] & Event['status'];

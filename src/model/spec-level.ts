@@ -123,6 +123,7 @@ const specLevel = (spec: ServiceSpec): number =>
 /** Of an apply that also stores secrets and settings. */
 const valuesLevel = 3;
 const modelKeyLevel = 3;
+const runInputLevel = 3;
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {
@@ -130,6 +131,7 @@ export function levelOf(body: CommandBody): number {
   const ofKind = hasValues ? valuesLevel : commandLevels[body.kind];
   if (body.kind === 'service.restart' && body.pull === true) return pullLevel;
   if (body.kind === 'token.create' && body.role === 'model') return modelKeyLevel;
+  if (body.kind === 'job.run' && body.input !== undefined) return runInputLevel;
   if (body.kind !== 'manifest.apply') return ofKind;
   const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));
   const ofLists = body.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined)

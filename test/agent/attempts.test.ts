@@ -1,6 +1,6 @@
 // Attempts of jobs on a real agent: input, deadlines, and at most one start.
 
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { Records } from '../../agent/replicas/records.ts';
@@ -122,4 +122,35 @@ test('an attempt that failed because the set could not be saved does not start o
   await leader.status('next', { reason: 'COMPLETED' });
   const reports = leader.statuses.filter(({ assignmentId }) => assignmentId === 'failed');
   expect(reports.filter(({ reason }) => reason !== 'SET_NOT_SAVED')).toEqual([]);
+});
+
+function withOutput(id: string, shell: string): Assigned {
+  const one = attempt(id, shell);
+  return { ...one, workload: { ...one.workload, level: 3 } };
+}
+
+test('each agent reports the output of a success, until its assignment is removed', async () => {
+  const leader = await gateway();
+  leader.desire(withOutput('one', 'printf done > "$ORION_OUTPUT"'));
+  const first = await agentFor(leader);
+  const { sequence, output } = await leader.status('one', { reason: 'COMPLETED' });
+  await first.stop();
+  await agentFor(leader, { dataDir: first.dataDir });
+  const again = await leader.status('one', (status) => status.sequence > sequence);
+  expect([output, again.output]).toEqual([btoa('done'), btoa('done')]);
+  leader.desire();
+  await until('its files are removed', () => readdirSync(join(first.dataDir, 'replicas')).length === 0);
+});
+
+test('an output that was replaced by a link or a pipe fails the attempt', async () => {
+  const leader = await gateway();
+  const file = join(temporaryDirectory(), 'private');
+  writeFileSync(file, 'private');
+  const ways = Object.entries({ symbolic: `ln -s ${file}`, hard: `ln ${file}`, pipe: 'mkfifo' });
+  leader.desire(...ways.map(([id, make]) => withOutput(id, `rm "$ORION_OUTPUT"; ${make} "$ORION_OUTPUT"`)));
+  await agentFor(leader);
+  for (const [id] of ways)
+    expect(await leader.status(id, { state: 'failed', reason: 'OUTPUT_FAILED' })).not.toHaveProperty(
+      'output',
+    );
 });

@@ -127,6 +127,20 @@ function exposedIn(path: string): readonly string[] {
 }
 
 describe.skipIf(!canRun)('--run-as', () => {
+  test('an attempt can write its output but not replace it, also after a restart of the agent', async () => {
+    const leader = await leaderWithHooks();
+    const first = await agentFor(leader, { runAs: 'nobody' });
+    const path = directoryOfNobody();
+    const line =
+      'id -un > "$ORION_OUTPUT"; until [ -e gate ]; do sleep 0.05; done; rm -f "$ORION_OUTPUT"; echo again >> "$ORION_OUTPUT"';
+    leader.desire(assigned('a', shell(line, { path, restart: 'never', level: 3, run: { name: 'a-1' } })));
+    await leader.status('a', { state: 'running' });
+    await first.stop();
+    await splitAgent(leader, { dataDir: first.dataDir });
+    fs.writeFileSync(join(path, 'gate'), '');
+    expect((await leader.status('a', { reason: 'COMPLETED' })).output).toBe(btoa('nobody\nagain\n'));
+  });
+
   test('builds, hooks, services and checks run as the user, with their variables, files and secrets', async () => {
     const [leader, peer] = await Promise.all([leaderWithHooks(), ArchivePeer.open()]);
     const dataDir = await splitAgent(leader, { peers: [leader.url, peer.url] });

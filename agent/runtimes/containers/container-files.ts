@@ -1,13 +1,16 @@
-// A container's settings and secret files. They are stored in the agent's directories, and mounted at the paths that the service
-// asks for.
+// A container's settings, secret files and output. They are stored in the agent's directories, and mounted at the paths that the
+// program expects.
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hash128 } from '../../../src/lib/hash.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import { createOutput, hasOutput } from '../../replicas/output.ts';
 import { takeDirectory } from '../../users/ownership.ts';
 import type { SystemUser } from '../../users/users.ts';
 import { placeInContainer, type Mounted } from './container-body.ts';
+
+export const outputInContainer = '/orion/output';
 
 export interface ContainerFiles {
   readonly mounted: readonly Mounted[];
@@ -21,7 +24,12 @@ export interface ContainerFiles {
  */
 export function writeContainerFiles(
   { workload }: Assigned,
-  places: { readonly directory: string; readonly secretDirectory: string; readonly workingDirectory: string },
+  places: {
+    readonly directory: string;
+    readonly secretDirectory: string;
+    readonly workingDirectory: string;
+    readonly runFile: string;
+  },
 ): ContainerFiles {
   const { directory: folder, secretDirectory, workingDirectory } = places;
   const { files = [], usedSecrets } = workload;
@@ -38,6 +46,11 @@ export function writeContainerFiles(
     const file = mount(folder, path);
     fs.writeFileSync(file, data);
     fs.chmodSync(file, 0o444); // The program may run as any user. On the node, the directory keeps others out.
+  }
+  if (hasOutput(workload)) {
+    const source = createOutput(places.runFile);
+    fs.chmodSync(source, 0o666);
+    mounted.push({ source, target: outputInContainer, isOwn: true });
   }
   const secretFiles = usedSecrets?.files ?? [];
   const secrets = secretFiles.map(({ secret, path }) => ({ secret, file: mount(secretDirectory, path) }));

@@ -10,12 +10,13 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { MountGuard } from '../../mounts/guard.ts';
 import { inputOf } from '../../replicas/attempt.ts';
+import { hasOutput } from '../../replicas/output.ts';
 import { assignmentVariable, bootId, identify, markOf, readMark } from '../process/process-table.ts';
 import { variablesOf } from '../process/process.ts';
 import type { BesideOptions, Handle, RuntimeOptions } from '../runtime.ts';
 import { AppNetworks } from './app-networks.ts';
 import { bodyOf, labelNames, type Ulimit, type VolumeNames } from './container-body.ts';
-import { shareWithEngine, writeContainerFiles } from './container-files.ts';
+import { outputInContainer, shareWithEngine, writeContainerFiles } from './container-files.ts';
 import { type Listed, listContainers } from './container-list.ts';
 import { hasOwnNetwork, innerPorts, needsGateway } from './container-network.ts';
 import {
@@ -310,6 +311,7 @@ export class Containers {
       { assigned: this.#withUsableUrls(assigned), ports: inner, agentId, nodeId, machine },
       {},
     );
+    if (hasOutput(workload)) variables['ORION_OUTPUT'] = outputInContainer;
     return this.#create({ assigned, ports, base, variables, place: assigned.assignmentId });
   }
 
@@ -418,6 +420,7 @@ export class Containers {
     const files = writeContainerFiles(assigned, {
       directory: this.#directoryOf(place),
       secretDirectory: secrets.filesOf(place),
+      runFile: this.#options.runFileOf(place),
       workingDirectory: workload.path === '/' ? (facts.Config?.WorkingDir ?? '/') : workload.path,
     });
     const ulimits = await this.#ulimitsOf(place);

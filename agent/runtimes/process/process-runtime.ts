@@ -9,6 +9,7 @@ import { mebibytes } from '../../../src/model/quantity.ts';
 import type { ResourceLimits } from '../../../src/model/services/resource-limits.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { createDirectory, createDirectoryAs } from '../../mounts/directories.ts';
+import { createOutput, hasOutput, outputDirectoryOf } from '../../replicas/output.ts';
 import type { OpeningMode } from '../../secrets/opening.ts';
 import { attachProgram } from '../../tunnels/program.ts';
 import { attachTerminal } from '../../tunnels/terminal.ts';
@@ -106,13 +107,14 @@ export class ProcessRuntime implements Runtime {
     const measured = this.#options.eventLoops.begin(options.assigned);
     const limits = this.#limitsOf(workload);
     const isFreezable = workload.volumes !== undefined;
+    const output = hasOutput(workload) ? { ORION_OUTPUT: createOutput(runFile, this.#user) } : undefined;
     const started = await launch({
       ...options,
-      argv: this.#argvOf(workload, options.ports, [
+      argv: this.#argvOf(output ? withMount(workload, outputDirectoryOf(runFile)) : workload, options.ports, [
         ...(measured?.options ?? []),
         ...(recorded?.options ?? []),
       ]),
-      variables: { ...measured?.variables, ...recorded?.variables },
+      variables: { ...measured?.variables, ...recorded?.variables, ...output },
       agentId,
       nodeId,
       machine,
@@ -345,6 +347,12 @@ export class ProcessRuntime implements Runtime {
     };
   }
 }
+
+/** For WebAssembly, which sees only its mounts. */
+const withMount = (workload: Workload, path: string): Workload => ({
+  ...workload,
+  mounts: [...(workload.mounts ?? []), { source: path, target: path }],
+});
 
 /** A message if the kernel OOM-killed processes of a start. */
 function killedIn(group: string | undefined, limit: number | undefined): string | undefined {

@@ -3,9 +3,10 @@
 // W1. The program can access only its mounts and, read-only, its service's directory as `.`.
 // W2. Read-only directories lack write rights. Programs request rights that they do not use, so these are removed from their
 //     requests.
+// W3. The directory of $ORION_OUTPUT does not entitle a program to create symbolic links, which could lead out of it.
 
 import { readFile } from 'node:fs/promises';
-import { basename } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { WASI } from 'node:wasi';
 import type { Mount } from '../../../src/model/services/container-schema.ts';
 
@@ -32,6 +33,8 @@ const { WebAssembly } = globalThis as unknown as { readonly WebAssembly: Engine 
 
 /** Standard streams come first. */
 const firstMount = 3;
+/** The error for a missing right. */
+const notCapable = 76;
 
 const [, , mountsJson = '[]', file = '', ...args] = process.argv;
 const given = JSON.parse(mountsJson) as readonly Mount[];
@@ -49,8 +52,11 @@ const calls = wasi.wasiImport as Readonly<Record<string, Call>>;
 const { path_open: open = missing, fd_close: close = missing, fd_fdstat_set_rights: limit = missing } = calls;
 
 const readOnly = new Set(mounts.flatMap((mount, at) => (mount.readOnly === true ? [firstMount + at] : [])));
+const outputDirectory = dirname(process.env['ORION_OUTPUT'] ?? '');
+const mayLink = mounts.some((mount) => mount.readOnly !== true && mount.source !== outputDirectory);
 const limited = {
   ...calls,
+  ...(!mayLink && { path_symlink: (): number => notCapable }), // W3
   path_open: (
     ...values: [number, number, number, number, number, bigint, bigint, number, number]
   ): number => {

@@ -14,6 +14,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { hash128, randomId } from '../../lib/hash.ts';
 import { jobLimits } from '../../lib/limits.ts';
 import type { CommandBody } from '../../model/command.ts';
+import { payloadOf } from '../../model/jobs/payload.ts';
 import { findHook } from '../../model/jobs/triggers.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, queryOf } from '../../server/api/request.ts';
@@ -56,7 +57,7 @@ export function hookRoutes(app: FastifyInstance, context: ApiContext, clock: Clo
       const [delivery, event] = [proven.id, proven.event].map((text) =>
         text?.slice(0, jobLimits.hookLabelCharsMax),
       );
-      const command = { kind: 'job.hook', hook, secret, delivery, event, input: inputOf(body) } as const;
+      const command = { kind: 'job.hook', hook, secret, delivery, event, input: payloadOf(body) } as const;
       const { identity = randomId() } = proven;
       const { kind, run } = await startRun(context, request, command, { identity, leftMs });
       if (kind === 'replay' && !isFromGitLab(headers)) throw replayed(run); // W5
@@ -106,13 +107,6 @@ function secretText({ controlPlane: { view }, openSecret }: ApiContext, name: st
   if (text === undefined)
     throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet.');
   return text;
-}
-
-function inputOf(body: Buffer): HookCommand['input'] {
-  const text = body.toString();
-  return Buffer.from(text).equals(body)
-    ? { data: text }
-    : { data: body.toString('base64'), encoding: 'base64' };
 }
 
 const unproven = (): OrionError =>

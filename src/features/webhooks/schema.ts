@@ -1,6 +1,7 @@
 // The command of an incoming webhook.
 
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import type { Payload } from '../../model/jobs/job-schema.ts';
 
 /** Starts a run. `secret` names the secret with which the sender authenticated. */
 export type WebhookCommand = {
@@ -9,7 +10,7 @@ export type WebhookCommand = {
   readonly secret: string;
   readonly delivery: string | undefined;
   readonly event: string | undefined;
-  readonly input: { readonly data: string; readonly encoding?: 'base64' };
+  readonly input: Payload;
 };
 
 export const webhookModel = {

@@ -4,7 +4,7 @@ import type { Run } from '../objects.ts';
 import type { MissedTick, Period } from './job-schema.ts';
 
 export type JobUserCommand =
-  | ({ readonly kind: 'job.run'; readonly name: string } & Pick<Run['spec'], 'env' | 'args'>)
+  | ({ readonly kind: 'job.run'; readonly name: string } & Pick<Run['spec'], 'env' | 'args' | 'input'>)
   /** Deletes its runs, too, and asks their attempts to stop. */
   | { readonly kind: 'job.delete'; readonly name: string }
   | { readonly kind: 'run.cancel'; readonly name: string };

@@ -54,7 +54,7 @@ export const jobShape = {
     .array(nameSchema)
     .max(32)
     .optional()
-    .describe('Starts a run whenever all of these jobs have succeeded.'),
+    .describe('Starts a run whenever all of these jobs have succeeded, with their outputs as its input.'),
   keep: z
     .int()
     .min(1)
@@ -115,7 +115,7 @@ export const jobStatusSchema = z.strictObject({
     .describe('Jobs in `after` that have succeeded since they last started this one.'),
 });
 
-const runInputSchema = z.strictObject({
+export const payloadSchema = z.strictObject({
   data: z.string().describe('The text, or the encoded bytes.'),
   encoding: z.literal('base64').optional().describe('Absent: `data` is the text itself.'),
 });
@@ -136,7 +136,15 @@ export const runSpecSchema = z.strictObject({
   retries: z.int().min(0).describe('Further attempts that each task may have.'),
   env: z.record(z.string(), z.string()).optional().describe("Variables that override the job's."),
   args: z.array(z.string()).optional().describe("Arguments after the job's."),
-  input: runInputSchema.optional().describe('Its standard input. Absent: empty.'),
+  input: payloadSchema.optional().describe('Its standard input. Absent: empty.'),
+  upstream: z.array(z.string()).optional().describe('The runs of the jobs in `after` whose outputs it gets.'),
+  origin: z
+    .strictObject({
+      jobUid: z.string().describe('Uid of its job.'),
+      number: z.int().min(1).describe('Its number.'),
+    })
+    .optional()
+    .describe('The first run of the chain that led to it along `after`.'),
   cancelledBy: z.string().optional().describe('The token that cancelled it, or the run that replaced it.'),
 });
 
@@ -163,6 +171,7 @@ const attemptSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('Its node could not start it. It uses no retry, and the next attempt has the same number.'),
+  outputBytes: z.int().min(1).optional().describe('Size of its part of `status.output`.'),
   ...resultShape,
 });
 
@@ -170,7 +179,10 @@ export const runStatusSchema = z.strictObject({
   ...resultShape,
   attempts: z.int().min(0).describe('Attempts so far, of the task with the most.'),
   durationSeconds: z.number().min(0).optional().describe('From the first start to the last end.'),
-  lastLines: z.array(z.string()).optional().describe('The end of its output.'),
+  lastLines: z.array(z.string()).optional().describe('The end of its log.'),
+  output: payloadSchema
+    .optional()
+    .describe('What its successful tasks wrote to $ORION_OUTPUT, in their order. Absent: nothing.'),
   history: z.array(attemptSchema).describe('All attempts, oldest first.'),
 });
 
@@ -182,6 +194,7 @@ export const workloadRunSchema = z.strictObject({
   startBy: timestamp.optional().describe('The agent does not start it later.'),
 });
 
+export type Payload = z.infer<typeof payloadSchema>;
 export type RunState = z.infer<typeof runStateSchema>;
 export type Attempt = z.infer<typeof attemptSchema>;
 export type MissedTick = z.infer<typeof missedTickSchema>;

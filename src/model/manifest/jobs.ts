@@ -19,6 +19,7 @@ export const jobVariables = [
   'ORION_ATTEMPT',
   'ORION_TASKS',
   'ORION_TICK',
+  'ORION_OUTPUT',
 ];
 
 export function jobForms({ text, whole }: FormTools): Readonly<Record<string, FormTools['text']>> {

@@ -153,6 +153,8 @@ const replicaReasons = {
   UNHEALTHY: { cause: 'program' },
   /** An attempt of a job exceeded `timeoutSeconds`. */
   TIMED_OUT: { cause: 'program' },
+  /** An attempt of a job exited with status 0, but its output is too large or cannot be read. */
+  OUTPUT_FAILED: { cause: 'program' },
   /** An attempt of a job was not started, because `startWithinSeconds` had passed. */
   TOO_LATE: { cause: 'request' },
   /** Its start is slow. The message gives the reason. */

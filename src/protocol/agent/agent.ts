@@ -7,6 +7,7 @@
 
 import { z } from 'zod';
 import { usageReportSchema } from '../../features/model-usage/schema.ts';
+import { jobLimits } from '../../lib/limits.ts';
 import { labelsSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import {
@@ -41,6 +42,9 @@ import {
   usageRangeSchema,
 } from './usage.ts';
 import { volumeOrdersShape, volumeStateShape } from './volume-orders.ts';
+
+/** In base64. An agent sends one byte more than the limit to show that an output exceeds it. */
+export const outputCharsMax = 4 * Math.ceil((jobLimits.outputBytesMax + 1) / 3);
 
 /** Rises when a message changes its meaning; both ends name theirs and the gateway refuses one it does not speak. */
 export const agentProtocolVersion = 1;
@@ -91,6 +95,7 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     ...replicaReportShape,
     reason: z.string().max(64).optional(),
     message: z.string().max(4_096).optional(),
+    output: z.base64().max(outputCharsMax).optional(),
   }),
   z.strictObject({
     type: z.literal('logs.chunk'),

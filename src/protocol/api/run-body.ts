@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
+import { payloadSchema } from '../../model/jobs/job-schema.ts';
 import { jobVariables } from '../../model/manifest/jobs.ts';
 import { agentVariables } from '../../model/manifest/rules.ts';
 import { envNameSchema } from '../../model/manifest/schema.ts';
@@ -23,4 +24,11 @@ export const runBodySchema = z.strictObject({
     .optional()
     .describe("Variables that override the job's. They cannot name settings or secrets."),
   args: z.array(valueSchema).optional().describe("Arguments after the job's."),
+  input: payloadSchema
+    .refine(({ data, encoding }) => encoding === undefined || z.base64().safeParse(data).success, {
+      path: ['data'],
+      message: 'not valid base64: encode it, or remove `encoding`',
+    })
+    .optional()
+    .describe('Its standard input. Needs feature level 3.'),
 });

@@ -2,6 +2,7 @@
 
 import { assert } from '../../lib/assert.ts';
 import { KiB, limits } from '../../lib/limits.ts';
+import { outputCharsMax } from '../../protocol/agent/agent.ts';
 
 export const dispatcherLimits = {
   /**
@@ -27,10 +28,12 @@ export const dispatcherLimits = {
   agentPongMs: 1_000,
   /** From the opening of an agent's connection to its hello, in milliseconds. */
   agentHelloMs: 5_000,
-  /** One report of an agent: its message has at most 4,096 characters. */
+  /** One report of an agent, without its output: its message has at most 4,096 characters. */
   agentStatusBytesMax: 32 * KiB,
   /** Reports of one agent per command; later ones are coalesced into the next. */
   agentReportsMax: 32,
+  /** Of those, reports with an output. */
+  agentOutputsMax: 8,
   /** Timeout of a request for an agent's history, in milliseconds. */
   usageAnswerMs: 1_500,
   /** Pending calls of one type to one agent. */
@@ -45,6 +48,8 @@ export const dispatcherLimits = {
 } as const;
 
 assert(
-  dispatcherLimits.agentReportsMax * dispatcherLimits.agentStatusBytesMax < limits.commandBytesMax,
+  dispatcherLimits.agentReportsMax * dispatcherLimits.agentStatusBytesMax +
+    dispatcherLimits.agentOutputsMax * outputCharsMax <
+    limits.commandBytesMax,
   'a command holds as many reports as it may',
 );

@@ -65,6 +65,8 @@ export class ReportQueue {
     const batch: AssignmentReport[] = [];
     for (const [id, report] of this.#waiting) {
       if (batch.length === dispatcherLimits.agentReportsMax) break;
+      if (batch.filter(({ output }) => output !== undefined).length === dispatcherLimits.agentOutputsMax)
+        break;
       this.#waiting.delete(id);
       if (this.#isNews(report)) batch.push(report);
     }

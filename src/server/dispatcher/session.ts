@@ -353,7 +353,10 @@ export class Session {
     const message = isBinary ? undefined : parseUp(data);
     if (message === undefined) return this.#drop('invalid message'); // S4
     if (message === 'unknown') return; // of a later version
-    if (message.type === 'status' && data.length > dispatcherLimits.agentStatusBytesMax) {
+    if (
+      message.type === 'status' &&
+      data.length - (message.output?.length ?? 0) > dispatcherLimits.agentStatusBytesMax
+    ) {
       return this.#drop('a report is too large for a command');
     }
     this.#lastMessageMs = this.#host.clock.monotonicMs();

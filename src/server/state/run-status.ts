@@ -9,7 +9,7 @@ type Result = Pick<Status, 'state' | 'exitCode' | 'reason' | 'message'>;
 
 /** `time`: the entry's time. */
 export function withRunStatus(run: Run, time: string): Run {
-  const { history, lastLines } = run.status;
+  const { history, lastLines, output } = run.status;
   const result = resultOf(run);
   const [startedAt] = history.flatMap((one) => one.startedAt ?? []).sort();
   const status: Status = {
@@ -18,6 +18,7 @@ export function withRunStatus(run: Run, time: string): Run {
     history,
     ...(startedAt !== undefined && { startedAt }),
     ...(lastLines !== undefined && { lastLines }),
+    ...(output !== undefined && { output }),
   };
   if (isActiveState(result.state) || result.state === 'unknown') return { ...run, status };
   const finishedAt = history

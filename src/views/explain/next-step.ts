@@ -11,6 +11,8 @@ const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
   UNHEALTHY:
     'Check that `health.live` matches the program, and look in the logs for why it stops responding.',
   TIMED_OUT: 'Raise `timeoutSeconds`, or look in the logs for where it hangs.',
+  OUTPUT_FAILED:
+    'Keep $ORION_OUTPUT a small, regular file. Store large data elsewhere, and write its path or URL.',
   PORT_IN_USE: 'Stop the program that has the port, or choose another one in `ports`.',
   FILE_FAILED: 'Correct the path in `files`, or make it writable on the node.',
   SPAWN_FAILED: 'Correct the manifest, or add what is missing to the node.',

@@ -15,7 +15,7 @@ export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
     const target = { name: request.params.name, ...preconditionsOf(request, { match: true, create: false }) };
     const fields = await context.bodies.fields(optionalBodyOf(request), {
       required: [],
-      optional: ['env', 'args'],
+      optional: ['env', 'args', 'input'],
     });
     const asked = parseFields(runBodySchema, fields);
     return sendWritten(reply, await submit(context, request, { kind: 'job.run', ...target, ...asked }));

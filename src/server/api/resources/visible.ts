@@ -1,4 +1,4 @@
-// Redacts objects by role. `readonly` sees no values of settings (in any object), no inputs of runs and no secrets.
+// Redacts objects by role. `readonly` sees no values of settings (in any object), no inputs or outputs of runs and no secrets.
 // Only admins see tokens. A hub does not see the members of its member.
 //
 // V1. Selectors match the redacted object, so a caller cannot discover a hidden value by filtering on it.
@@ -33,7 +33,7 @@ function withoutValues(object: OrionObject): OrionObject {
     case 'Assignment':
       return withoutSettings(object);
     case 'Run':
-      return withoutInput(object);
+      return withoutData(object);
     default:
       return object;
   }
@@ -42,10 +42,11 @@ function withoutValues(object: OrionObject): OrionObject {
 const hiddenValues = (env: object): Record<string, string> =>
   Object.fromEntries(Object.keys(env).map((name) => [name, hiddenText]));
 
-function withoutInput(run: Run): Run {
+function withoutData(run: Run): Run {
   const { env, input } = run.spec;
   return {
     ...run,
+    ...(run.status.output !== undefined && { status: { ...run.status, output: { data: hiddenText } } }),
     spec: {
       ...run.spec,
       ...(env !== undefined && { env: hiddenValues(env) }),

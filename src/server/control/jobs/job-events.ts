@@ -30,9 +30,9 @@ export function eventsOfJob(before: Job | undefined, after: Job | undefined): re
 }
 
 export function eventsOfRun(before: Run | undefined, after: Run | undefined): readonly EventSpec[] {
-  if (before === undefined || after === undefined) return [];
+  if (after === undefined) return [];
   const { state, reason, message = '' } = after.status;
-  if (state === before.status.state && reason === before.status.reason) return [];
+  if (state === before?.status.state && reason === before.status.reason) return [];
   const job = { name: after.spec.job, uid: after.spec.jobUid };
   if (state === 'succeeded') return [event(job, 'Normal', 'RunSucceeded', 'a run succeeded')];
   if (state === 'cancelled') return [event(job, 'Normal', 'RunCancelled', 'a run was cancelled')];

@@ -99,13 +99,23 @@ export class JobReconciler {
         requeueAtMs = pass.wallMs; // B4
         continue;
       }
-      const plan = placeTasks(service, run, due, pass);
+      const plan = placeTasks(service, run, due, pass, this.#nodesWithoutOutputs(job));
       commands.push(...plan.commands);
       unplaced ||= plan.unplaced;
     }
     // The tick goes last, so that a run that expires now does not count as an overlap.
     if (tick !== undefined) commands.push(tick);
     return { commands, unplaced, requeueAtMs: requeueAtMs === Infinity ? undefined : requeueAtMs };
+  }
+
+  /** Older agents set no $ORION_OUTPUT. A job with followers goes to them only if it fits nowhere else, as it may write none. */
+  #nodesWithoutOutputs({ metadata: { name } }: Job): readonly string[] {
+    const view = this.#view;
+    const hasFollowers = [...view.table('job').values()].some(({ spec }) => spec.after?.includes(name));
+    if (view.level < 3 || !hasFollowers) return [];
+    return [...view.nodes.values()]
+      .filter(({ status }) => status.capabilities?.includes('outputs') !== true)
+      .map(({ metadata }) => metadata.name);
   }
 
   #planTicks(job: Job, wallMs: number): ReturnType<typeof planTicks> {
@@ -138,12 +148,18 @@ interface Task {
   readonly revision: number;
 }
 
-function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: SchedulingPass): ServicePlan {
+function placeTasks(
+  service: Service,
+  run: Run,
+  tasks: readonly Task[],
+  pass: SchedulingPass,
+  lastResort: readonly string[],
+): ServicePlan {
   const { name, uid } = run.metadata;
   const commands: ControlCommand[] = [];
   let first: Extract<Placement, { kind: 'unplaced' }> | undefined;
   for (const task of tasks) {
-    const placement = place(service, run, task.index, pass);
+    const placement = place(service, run, task.index, pass, lastResort);
     if (placement.kind === 'unplaced') {
       first ??= placement;
       if (service.status.bindings === undefined) break; // Only bound tasks differ in where they fit.
@@ -164,7 +180,13 @@ function placeTasks(service: Service, run: Run, tasks: readonly Task[], pass: Sc
 }
 
 /** B2. */
-function place(job: Service, { metadata, spec, status }: Run, task: number, pass: SchedulingPass): Placement {
+function place(
+  job: Service,
+  { metadata, spec, status }: Run,
+  task: number,
+  pass: SchedulingPass,
+  lastResort: readonly string[],
+): Placement {
   if (bindingOf(job, task) !== undefined) return pass.place(job, task);
   const turn = spec.number - 1 + task; // `roundRobin` continues from run to run.
   // Hide the bindings, or the scheduler would use the binding of the task with that number.
@@ -172,7 +194,9 @@ function place(job: Service, { metadata, spec, status }: Run, task: number, pass
     job.status.bindings === undefined ? job : { ...job, status: { ...job.status, bindings: [] } };
   const avoided = status.history
     .filter((one) => one.task === task && isReasonOfNode(one.reason))
-    .map(({ node }) => ({ node, untilMs: pass.wallMs + limits.nodeAvoidMs, failure: '' }));
+    .map(({ node }) => node)
+    .concat(lastResort)
+    .map((node) => ({ node, untilMs: pass.wallMs + limits.nodeAvoidMs, failure: '' }));
   if (avoided.length === 0) return pass.place(service, turn);
   const conditions = [{ ...nodesUsable(service, avoided), lastTransitionTime: metadata.updatedAt }];
   const elsewhere = pass.place({ ...service, status: { ...service.status, conditions } }, turn);

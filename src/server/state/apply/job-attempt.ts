@@ -40,6 +40,7 @@ import { builtVariants } from './built-images.ts';
 import { recordEvent } from './event.ts';
 import { isUncounted } from './failed-start.ts';
 import { putRun, stopping } from './job-run.ts';
+import { collectOutput } from './pipeline.ts';
 import { mountRulesFor } from './privileges.ts';
 import { findPushed, storedImageFor } from './stored-images.ts';
 import { workloadNow } from './uses.ts';
@@ -162,18 +163,22 @@ export function reportAttempt(overlay: Overlay, reported: Assignment, report: As
 }
 
 function recordEnd(overlay: Overlay, found: Found, report: AssignmentReport, uncounted: boolean): void {
-  const { run, attempt } = found;
-  const { reason = 'CRASHED', exitCode, startedAt, finishedAt } = report;
-  const [sentence = '', ...output] = (report.message ?? '').replace(lastLinesHeading, '\n').split('\n');
-  const state = endState(run, reason);
-  // The output of a failed task is more useful than that of the others, or than a late report of an earlier
+  const { attempt } = found;
+  const { reason = 'CRASHED', exitCode, startedAt, finishedAt, output = '' } = report;
+  const [sentence = '', ...lastLines] = (report.message ?? '').replace(lastLinesHeading, '\n').split('\n');
+  const state = endState(found.run, reason);
+  const last = lastAttempts(found.run);
+  const hasOutput = overlay.level >= 3 && output !== '' && state === 'succeeded' && last.includes(attempt);
+  const { run, result } = hasOutput
+    ? collectOutput(found.run, attempt.task, Buffer.from(output, 'base64'))
+    : { run: found.run, result: {} };
+  // The log of a failed task is more useful than that of the others, or than a late report of an earlier
   // attempt.
-  const last = lastAttempts(run);
-  const keepsOutput =
+  const keepsLines =
     last.includes(attempt) && (state === 'failed' || !last.some((one) => one?.state === 'failed'));
   record(
     overlay,
-    keepsOutput ? { attempt, run: { ...run, status: { ...run.status, lastLines: output } } } : found,
+    { attempt, run: keepsLines ? { ...run, status: { ...run.status, lastLines } } : run },
     {
       state,
       reason,
@@ -182,6 +187,7 @@ function recordEnd(overlay: Overlay, found: Found, report: AssignmentReport, unc
       ...(exitCode !== undefined && { exitCode }),
       ...(startedAt !== undefined && { startedAt }),
       ...(finishedAt !== undefined && state !== 'unknown' && { finishedAt }),
+      ...result,
     },
   );
 }

@@ -2,10 +2,11 @@
 // U1. Every change of a run goes through `putRun`, so the status of its job and the consequences of its end
 //     are in the same entry.
 // U2. A job keeps `keep` finished runs: the newest ones, and its last failure if it keeps at least two. A
-//     further one stays while it blocks others, so that a user can cancel it.
+//     further one stays while it blocks others, so that a user can cancel it, or while a follower needs
+//     its output.
 
-import { present } from '../../../lib/assert.ts';
-import { jobLimits } from '../../../lib/limits.ts';
+import { assert, present } from '../../../lib/assert.ts';
+import { jobLimits, KiB } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import {
   isActive,
@@ -19,11 +20,12 @@ import type { Assignment, Job, Run } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { withRunStatus } from '../run-status.ts';
 import { recordEvent } from './event.ts';
+import { awaitedRun, inheritedFields, upstreamOf } from './pipeline.ts';
 import { settleMessage } from './run-message.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 /** `tasks` and `retries` default to the job's `parallel` and `retries`. */
-type RunRequest = Pick<Run['spec'], 'startedBy' | 'tick' | 'env' | 'args' | 'input'> &
+type RunRequest = Pick<Run['spec'], 'startedBy' | 'tick' | 'env' | 'args' | 'input' | 'origin' | 'upstream'> &
   Partial<Pick<Run['spec'], 'tasks' | 'retries'>>;
 
 /** Returns the run, or a refusal with nothing written. The controllers start it when `overlap` permits. */
@@ -59,7 +61,7 @@ export function createRun(overlay: Overlay, jobName: string, request: RunRequest
 }
 
 export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): CommandResult {
-  const { name, env, args } = command;
+  const { name, env, args, input } = command;
   const job = overlay.get('job', name);
   const unmet = job && unmetPrecondition(command, job);
   if (unmet !== undefined) return unmet;
@@ -67,6 +69,7 @@ export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): Command
     startedBy: { kind: 'user', name: overlay.actor },
     ...(env !== undefined && { env }),
     ...(args !== undefined && { args }),
+    ...(input !== undefined && { input }),
   });
 }
 
@@ -149,17 +152,21 @@ function onRunEnded(overlay: Overlay, run: Run): void {
 }
 
 /** Starts the jobs whose `after` list is now satisfied. */
-function startFollowers(overlay: Overlay, { metadata, spec }: Run): void {
+function startFollowers(overlay: Overlay, run: Run): void {
   for (const job of overlay.jobs()) {
     const { after = [] } = job.spec;
-    if (!after.includes(spec.job)) continue;
-    const { succeeded: before = [], ...status } = job.status;
-    const succeeded = after.filter((name) => name === spec.job || before.includes(name));
+    if (!after.includes(run.spec.job)) continue;
+    const { succeeded: _succeeded, ...status } = job.status;
+    const upstream = upstreamOf(overlay, job, run);
+    const succeeded = [...upstream.keys()];
     const isDue = succeeded.length === after.length;
     overlay.put('job', { ...job, status: isDue ? status : { ...status, succeeded } });
     if (!isDue) continue;
     const { name, uid } = job.metadata;
-    const result = createRun(overlay, name, { startedBy: { kind: 'after', name: metadata.name } });
+    const result = createFollowerRun(overlay, name, {
+      startedBy: { kind: 'after', name: run.metadata.name },
+      ...(overlay.level >= 3 && inheritedFields(job, run, upstream)),
+    });
     if (result.kind !== 'refused') continue;
     const regarding = { kind: 'Job', name, uid };
     recordEvent(overlay, {
@@ -172,6 +179,19 @@ function startFollowers(overlay: Overlay, { metadata, spec }: Run): void {
   }
 }
 
+/** No caller would see the refusal of an input, so the run is created without it and fails. */
+function createFollowerRun(overlay: Overlay, job: string, request: RunRequest): CommandResult {
+  const result = createRun(overlay, job, request);
+  if (result.kind !== 'refused' || result.code !== 'TOO_LARGE') return result;
+  const { input: _input, ...rest } = request;
+  const created = createRun(overlay, job, rest);
+  assert(created.kind === 'object' && created.object.kind === 'Run', 'only the input was too large');
+  const message = `the outputs of the jobs in \`after\` exceed ${jobLimits.runBytesMax / KiB} KiB as JSON: pass paths or URLs instead`;
+  const failure = { state: 'failed', reason: 'INPUT_TOO_LARGE', message, finishedAt: overlay.time } as const;
+  putRun(overlay, { ...created.object, status: { ...created.object.status, ...failure } });
+  return created;
+}
+
 /** U2. A run that ends in this entry stays, so that watchers see its result. */
 export function pruneRuns(overlay: Overlay, { metadata, spec }: Job): void {
   const { keep = jobDefaults.keep } = spec;
@@ -180,7 +200,7 @@ export function pruneRuns(overlay: Overlay, { metadata, spec }: Job): void {
   const removable = finished.filter((run) => run !== failure && !overlay.writes('run', run.metadata.name));
   for (const run of removable.slice(0, Math.max(0, finished.length - keep))) {
     const isBlocking = overlapOf(spec) !== 'allow' && assignmentsOf(overlay, run).some(mayBeRunning);
-    if (!isBlocking) removeRun(overlay, run);
+    if (!isBlocking && run !== awaitedRun(overlay, metadata.name)) removeRun(overlay, run);
   }
 }
 
