@@ -299,9 +299,14 @@ export class OrionClient {
   }
 
   /** Starts a run of a job. `env` overrides variables of the job, and `args` follow its arguments. */
-  async runJob(name: string, { env, args, ...options }: RunOptions = {}): Promise<Run> {
+  async runJob(name: string, { env, args, input, ...options }: RunOptions = {}): Promise<Run> {
     const path = `${objectPath('jobs', name)}/run`;
-    return this.#json({ method: 'POST', path, ...jsonBody({ env, args }, options), ...keyOf(options) });
+    return this.#json({
+      method: 'POST',
+      path,
+      ...jsonBody({ env, args, input }, options),
+      ...keyOf(options),
+    });
   }
 
   /** Its state is `cancelled` once its processes have ended. Throws CONFLICT if it has succeeded or failed. */

@@ -78,4 +78,6 @@ export interface AddPeerOptions {
 export interface RunOptions extends WriteOptions {
   readonly env?: Readonly<Record<string, string>> | undefined;
   readonly args?: readonly string[] | undefined;
+  /** Its standard input: text, or bytes in base64. */
+  readonly input?: { readonly data: string; readonly encoding?: 'base64' | undefined } | undefined;
 }

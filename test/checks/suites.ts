@@ -76,7 +76,7 @@ export const suites: readonly Suite[] = [
       ...filesIn(
         'e2e',
         `access apps certificates cli-reading disaster git-follow health hooks idle jobs joining locked main-job members metrics names releases
-         nodes plugins released-installed restored-machine rollouts scale-to-zero secrets settings snapshots start-compose triggers tui tunnels upgrades`,
+         nodes pipelines plugins released-installed restored-machine rollouts scale-to-zero secrets settings snapshots start-compose triggers tui tunnels upgrades`,
       ),
       ...filesIn('hosts', 'traffic'),
       ...filesIn('web', 'bundle open'),

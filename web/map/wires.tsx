@@ -4,7 +4,7 @@ import type { VNode } from 'preact';
 import { useLayoutEffect, useRef, useState } from 'preact/hooks';
 
 export interface Wire {
-  readonly kind: 'traffic' | 'uses' | 'copy' | 'raft' | 'broken';
+  readonly kind: 'traffic' | 'uses' | 'copy' | 'raft' | 'broken' | 'after';
   /** The `data-anchor` of its ends. A wire with an absent end is not drawn. */
   readonly from: string;
   readonly to: string;
@@ -32,6 +32,7 @@ const above: Shape = (a, b) => {
 const shapes: Readonly<Record<Wire['kind'], Shape>> = {
   traffic: across,
   copy: across,
+  after: (a, b) => `${across(a, b)}m-5 -4l5 4l-5 4`,
   uses: below,
   raft: above,
   broken: above,

@@ -40,6 +40,7 @@ interface Tab {
 }
 
 const Manifest = lazy(async () => (await import('./manifest.tsx')).Manifest);
+const Pipeline = lazy(async () => (await import('../pipeline/pipeline.tsx')).Pipeline);
 const Yaml = ({ subject }: About): VNode => (
   <div class="card">
     <Code lines={yamlLines(itemOf(store.world, subject))} />
@@ -48,6 +49,16 @@ const Yaml = ({ subject }: About): VNode => (
 /** Logs and the terminal render by themselves, and not for each frame of the store. */
 const LogsOf = ({ subject }: About): VNode =>
   useMemo(() => <Logs source={subject.kind === 'Service' ? subject.name : refText(subject)} />, []);
+
+function PipelineOf({ subject }: About): VNode | null {
+  const object = objectOf(store.world, subject);
+  if (object?.kind !== 'Job' && object?.kind !== 'Run') return null;
+  const job = object.kind === 'Run' ? object.spec.job : subject.name;
+  const isChained = [...store.world.objects.Job].some(
+    ([name, { spec }]) => spec.after && [name, ...spec.after].includes(job),
+  );
+  return isChained ? <Pipeline of={object} /> : null;
+}
 
 function Exec({ subject }: About): VNode {
   const running = store.world
@@ -84,13 +95,13 @@ const tabsByKind: Readonly<Partial<Record<Ref['kind'], readonly Tab[]>>> = {
   Assignment: [summary(Diagnosis, Graphs), single(events), group('Diagnose', why), group('Manifest', stored)],
   Node: [summary(Graphs, Replicas), single(events), single(usage), single(plan), group('Manifest', stored)],
   Job: [
-    summary(Diagnosis, Runs),
+    summary(Diagnosis, PipelineOf, Runs),
     single(logs),
     single(events),
     group('Diagnose', why),
     group('Manifest', manifest, stored),
   ],
-  Run: [summary(Diagnosis), single(logs), group('Diagnose', why), group('Manifest', stored)],
+  Run: [summary(Diagnosis, PipelineOf), single(logs), group('Diagnose', why), group('Manifest', stored)],
   Event: [summary(), group('Manifest', stored)],
 };
 

@@ -1,9 +1,10 @@
 // Formats jobs and runs for the CLI, the terminal UI and the dashboard.
 
-import type { Attempt, MissedTick } from '../../model/jobs/job-schema.ts';
+import type { Attempt, MissedTick, Payload } from '../../model/jobs/job-schema.ts';
 import { isActive, jobDefaults, missedWords, overlapOf } from '../../model/jobs/jobs.ts';
 import type { Job, Run } from '../../model/objects.ts';
 import { plural } from '../model/wording.ts';
+import { clipped, printable } from '../text.ts';
 import { timeText } from '../time.ts';
 
 export interface Statement {
@@ -90,15 +91,30 @@ export function runStatements(run: Run, nowMs: number): readonly Statement[] {
     { title: 'Exit code', text: String(status.exitCode ?? '') },
     { title: 'Job', text: spec.job },
     { title: 'Started by', text: starterText(run) },
+    { title: 'Input from', text: spec.upstream?.join(', ') ?? '' },
     { title: 'Cancelled by', text: spec.cancelledBy ?? '' },
     { title: 'Tick', text: timeText(spec.tick) },
     { title: 'Started', text: timeText(status.startedAt) },
     { title: 'Duration', text: secondsText(runSeconds(run, nowMs)) },
     { title: 'Arguments', text: spec.args?.join(' ') ?? '' },
     { title: 'Variables', text: Object.keys(spec.env ?? {}).join(', ') },
+    { title: 'Input', text: payloadText(spec.input) },
+    { title: 'Output file', text: payloadText(status.output) },
     { title: 'Attempts', text: status.history.map((one) => attemptText(one, spec.tasks)).join('\n') },
     { title: 'Last output', text: status.lastLines?.join('\n') ?? '' },
   ];
+}
+
+const payloadShown = { lines: 5, cells: 200 };
+
+/** Its start; the stored object has all of it. */
+function payloadText({ data, encoding }: Payload = { data: '' }): string {
+  if (encoding !== undefined) return '(binary)';
+  const lines = data.trimEnd().split(/\r?\n/);
+  const shown = lines
+    .slice(0, payloadShown.lines)
+    .map((line) => clipped(printable(line), payloadShown.cells));
+  return [...shown, ...(lines.length > shown.length ? ['…'] : [])].join('\n');
 }
 
 function attemptText({ task, number, node, state, message, uncounted }: Attempt, tasks: number): string {

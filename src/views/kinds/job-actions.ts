@@ -60,7 +60,10 @@ export const runActions: readonly KindAction<Run>[] = [
     description: 'start another run of its job',
     role: 'developer',
     label: 'Run again',
-    run: (names, world) => runJobs(world, [...new Set(runsNamed(world, names).map(({ spec }) => spec.job))]),
+    run(names, world) {
+      const runs = runsNamed(world, names);
+      return runJobs(world, [...new Set(runs.map(({ spec }) => spec.job))], runs);
+    },
   },
   {
     key: 'c',
@@ -88,16 +91,24 @@ const whileActive = {
   replace: 'a run starts, and cancels the active one',
 } as const;
 
-export function runJobs(world: World, names: readonly string[]): Outcome {
+/** A job gets the input of its run in `repeated`, unless a webhook or queue delivered that. */
+export function runJobs(world: World, names: readonly string[], repeated: readonly Run[] = []): Outcome {
+  const sourceOf = (name: string): Run | undefined =>
+    repeated.find(
+      ({ spec: { job, input, startedBy } }) =>
+        job === name && input !== undefined && ['user', 'after'].includes(startedBy.kind),
+    );
   const lines = names.map((name) => {
     const job = world.objects.Job.get(name);
     const isIdle = job === undefined || job.status.active === 0;
-    return line(`job/${name}: ${isIdle ? 'a run starts now' : whileActive[overlapOf(job.spec)]}`);
+    const source = sourceOf(name);
+    const input = source === undefined ? '' : `, with the input of run/${source.metadata.name}`;
+    return line(`job/${name}: ${isIdle ? 'a run starts now' : whileActive[overlapOf(job.spec)]}${input}`);
   });
   const writes = names.map((name) =>
     write(
       `run job/${name}`,
-      (client) => client.runJob(name),
+      (client) => client.runJob(name, { input: sourceOf(name)?.spec.input }),
       ({ metadata }) => `run/${metadata.name} created`,
     ),
   );

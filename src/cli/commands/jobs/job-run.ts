@@ -4,9 +4,11 @@
 // R2. The exit code is 0 only if the run succeeded. It comes from the run's status, so a lost log stream does not change it.
 
 import { Option } from 'clipanion';
+import { createReadStream } from 'node:fs';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
-import { limits } from '../../../lib/limits.ts';
+import { jobLimits, KiB, limits } from '../../../lib/limits.ts';
 import { isActive } from '../../../model/jobs/jobs.ts';
+import { payloadOf } from '../../../model/jobs/payload.ts';
 import type { Run } from '../../../model/objects.ts';
 import { runReason, secondsText } from '../../../views/explain/job-text.ts';
 import { printable } from '../../../views/text.ts';
@@ -16,6 +18,7 @@ import { interruptible } from '../../interruptible.ts';
 import { objectName, parseName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { Outages } from '../../output/outages.ts';
+import { unreadable } from '../../project/input-text.ts';
 
 export class RunCommand extends OutputCommand {
   static override paths = [['run']];
@@ -28,6 +31,7 @@ export class RunCommand extends OutputCommand {
       ['In the background', '$0 run backup'],
       ['Deploy only if it succeeds', '$0 run migrate -f && $0 apply -f orion.yaml'],
       ['With a variable and further arguments', '$0 run backup -f -e TARGET=nas -- --full'],
+      ['With a file as its standard input', '$0 run import --input orders.csv'],
     ] as [string, string][],
   };
 
@@ -35,12 +39,16 @@ export class RunCommand extends OutputCommand {
   args = Option.Rest({ name: 'ARGUMENT' });
   follow = Option.Boolean('-f,--follow', false, { description: 'Print its output, and wait for its result' });
   env = Option.Array('-e,--env', { description: 'Variable for this run, as KEY=value; may be repeated' });
+  input = Option.String('--input', {
+    description: 'File to pass as its standard input; - for standard input',
+  });
 
   protected override async run(): Promise<void> {
     const format = this.outputFormat();
     const created = await this.client().runJob(parseName('Job', this.job), {
       ...(this.env !== undefined && { env: parseVariables(this.env) }),
       ...(this.args.length > 0 && { args: this.args }),
+      ...(this.input !== undefined && { input: payloadOf(await this.#read(this.input)) }),
     });
     const run = objectName('run', created.metadata.name);
     const views = { table: () => `${run} created\n`, names: () => [run] };
@@ -61,6 +69,24 @@ export class RunCommand extends OutputCommand {
     if (!showsOutput) await this.show(format, ended, views);
     this.say(`${run} ${printable(resultText(ended))}`);
     this.exitCode = ended.status.state === 'succeeded' ? exitOk : ended.status.exitCode || exitFailed; // R2
+  }
+
+  /** Stops at the limit, because a stream may have no end. */
+  async #read(file: string): Promise<Buffer> {
+    let bytes = Buffer.alloc(0);
+    try {
+      for await (const chunk of file === '-' ? this.context.stdin : createReadStream(file)) {
+        bytes = Buffer.concat([bytes, Buffer.from(chunk)]);
+        if (bytes.length > jobLimits.runBytesMax) break;
+      }
+    } catch (error) {
+      throw unreadable(file, messageOf(error), error);
+    }
+    if (bytes.length <= jobLimits.runBytesMax) return bytes;
+    throw new OrionError(
+      'USAGE',
+      `--input is larger than ${jobLimits.runBytesMax / KiB} KiB; pass a path or URL of the data instead`,
+    );
   }
 
   /** Undefined if `signal` aborts first. Throws NOT_FOUND if the run is deleted before its result is seen. */
