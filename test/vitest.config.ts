@@ -18,6 +18,7 @@ const long = [
   `test/e2e/!(${shortEndToEnd.map((file) => file.slice('test/e2e/'.length, -'.test.ts'.length)).join('|')}).test.ts`,
   'test/{apps,bitflip,builds,compose,contract,copier,crash,fuzz,gitea,hosts,models,monitoring,pausing,release,volumes,web}/**/*.test.ts',
   'test/raft/*-chaos.test.ts',
+  'test/wasm/*.test.ts',
   'test/sim/{exhaustive,mutations,sim}.test.ts',
   'test/sim/whole/{alerts,mutations,schedules,survival,whole}.test.ts',
   'test/storage/state-{crash,damage}.test.ts',

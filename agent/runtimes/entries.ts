@@ -8,7 +8,7 @@ import { isTypeScript, typeScriptOptions } from './typescript/options.ts';
 
 export interface Entries {
   /** The runtime's own memory overhead in bytes, which `resources.limits` does not count. */
-  readonly ownMemory?: number;
+  ownMemory?(workload: Workload): number;
   /** Whether this node has the runtime. */
   isInstalled(): boolean;
   /** Why `workload` cannot run here, with a hint. Undefined if it can. */

@@ -43,6 +43,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `builds`: it builds images from Dockerfiles, and its replicas wait for them.
  * `trends`: it keeps 24 hours of usage, and totals of services.
  * `address`: it probes and holds the shared address.
+ * `components`: it serves `wasi:http` components, and takes `wasm`.
  * `outsideChecks`: it checks HTTP and TCP targets for alert rules.
  * `git`: it polls and fetches followed repositories.
  * `assistant`: it masks secrets in logs on request, and opens tunnels to the model gateway.
@@ -88,6 +89,7 @@ const capabilities = [
   'otel',
   'upgrades',
   'address',
+  'components',
   'files',
   'outputs',
   'models',

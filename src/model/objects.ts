@@ -50,6 +50,7 @@ import {
   volumeClaimsSchema,
   volumeMountSchema,
 } from './services/volume-schema.ts';
+import { wasmSchema } from './services/wasm-schema.ts';
 import { rolloutKeepSchema } from './volumes/keep-schema.ts';
 
 export const runtimeSchema = z.enum(runtimeNames);
@@ -149,6 +150,7 @@ const workloadShape = {
     .optional()
     .describe('Volumes that it mounts. A manifest lists them in `mounts`.'),
   static: staticSchema.optional().describe('How the files of a static site are served.'),
+  wasm: wasmSchema.optional().describe('Options of a WebAssembly component that serves HTTP.'),
   devices: devicesSchema,
   namedFiles: namedFilesSchema,
   renamed: z

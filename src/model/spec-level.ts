@@ -9,7 +9,7 @@ import type { JobSpec, ServiceSpec } from './objects.ts';
 import type { Placement } from './scheduling/placement-schema.ts';
 import { appOptionsOf, shellVariablePattern } from './services/container-options.ts';
 import type { Mount } from './services/container-schema.ts';
-import { isFirstRuntime } from './services/runtime-names.ts';
+import { isComponent, isFirstRuntime } from './services/runtime-names.ts';
 
 /** Fields that the first release does not know. */
 const fieldLevels = {
@@ -39,6 +39,7 @@ const fieldLevels = {
   metrics: 3,
   namedFiles: 3,
   model: 3,
+  wasm: 3,
 } as const satisfies Partial<Record<keyof ServiceSpec, number>>;
 
 /** Of runtimes that the first release does not know. */
@@ -118,6 +119,7 @@ const specLevel = (spec: ServiceSpec): number =>
     containerLevel(spec),
     appOptionsLevel(spec),
     isFirstRuntime(spec.runtime) ? firstLevel : runtimesLevel,
+    isComponent(spec) ? fieldLevels.wasm : firstLevel,
   );
 
 /** Of an apply that also stores secrets and settings. */

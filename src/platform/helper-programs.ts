@@ -31,6 +31,10 @@ export const helperPrograms = {
   typescriptLoader: 'agent/runtimes/typescript/loader.js',
   userFiles: 'agent/users/user-files-main.js',
   wasm: 'agent/runtimes/wasm/main.js',
+  wasmServer: 'agent/runtimes/wasm/http/main.js',
+  wasmShimExtension: 'agent/runtimes/wasm/http/shim-extension.js',
+  wasmTranspiler: 'agent/runtimes/wasm/http/transpiler-main.js',
+  wasmWorker: 'agent/runtimes/wasm/http/worker-main.js',
 } as const;
 
 export type HelperProgram = keyof typeof helperPrograms;

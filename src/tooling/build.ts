@@ -3,6 +3,7 @@
 await import('./prune.ts');
 await import('./released-paths.ts');
 await import('./executables.ts');
+await import('./copy-transpiler.ts');
 await import('./bundle-web.ts');
 await import('./stamp.ts');
 await import('./bundle-programs.ts');

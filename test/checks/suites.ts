@@ -245,6 +245,7 @@ export const suites: readonly Suite[] = [
     filesIn('vscode', 'editor'),
     2,
   ),
+  tests('wasm', ['agent/runtimes/', 'examples/wasm/', 'src/tooling/', 'test/wasm/'], ['test/wasm/'], 2),
   tests('proxy', ['src/proxy/', 'agent/network/'], filesIn('e2e', 'proxy-takeover')),
   tests(
     'cli',

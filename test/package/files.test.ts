@@ -21,6 +21,8 @@ test('the package holds the program and its documentation, but no tests and no b
       'dist/agent/main.js',
       'dist/bundle/programs.js',
       'dist/bundle/licenses.txt',
+      'dist/jco/js-component-bindgen-component.core.wasm',
+      'dist/jco/LICENSE',
       'dist/src/main.js',
       'dist/src/client/index.d.ts',
       'dist/src/client/index.js',

@@ -311,8 +311,9 @@ export class ProcessRuntime implements Runtime {
     for (const file of [inputFileOf(runFile), userFileOf(runFile), runFile]) fs.rmSync(file, { force: true });
   }
 
-  #limitsOf({ resources: { limits } }: Workload): ResourceLimits | undefined {
-    const { ownMemory = 0 } = this.#entries;
+  #limitsOf(workload: Workload): ResourceLimits | undefined {
+    const { limits } = workload.resources;
+    const ownMemory = this.#entries.ownMemory?.(workload) ?? 0;
     return limits?.memory === undefined ? limits : { ...limits, memory: limits.memory + ownMemory };
   }
 

@@ -32,6 +32,7 @@ export function previewService(
       env: { ...program.env, ...(app !== undefined && lostPortVariables(spec)) },
       restart: spec.restart,
       static: spec.static,
+      wasm: spec.wasm,
       namedFiles: spec.namedFiles,
       onIsolation: spec.onIsolation,
       ports,

@@ -153,6 +153,7 @@ export const manifestServiceSchema = z.strictObject({
     .optional()
     .describe('Volumes, and for containers and WebAssembly programs also directories of the node.'),
   static: stored.static,
+  wasm: stored.wasm,
   entry: describedAs(stored.entry, textSchema.min(1).optional()),
   command: commandSchema
     .optional()

@@ -13,6 +13,7 @@ const takers: Readonly<Record<string, readonly RuntimeName[]>> = {
   dockerfile: ['container'],
   container: ['container'],
   static: ['static'],
+  wasm: ['wasm'],
 };
 
 export function workloadIssues(service: Raw): readonly RuleIssue[] {
@@ -58,7 +59,10 @@ function programIssues(service: Raw): readonly RuleIssue[] {
         issues.push({ path: [], message: 'a static site runs no program: remove entry, command and args' });
       }
       if (Array.isArray(ports) && ports.length === 0) {
-        issues.push({ path: ['ports'], message: 'a static site is served on a port: write [http]' });
+        issues.push({
+          path: ['ports'],
+          message: 'a static site is served on a port: write [{ name: http }]',
+        });
       }
       return issues;
     }
@@ -75,10 +79,7 @@ function programIssues(service: Raw): readonly RuleIssue[] {
       const issues: RuleIssue[] = [];
       if (!isGiven(entry)) issues.push({ path: [], message: 'a WebAssembly program needs an entry' });
       if (isGiven(command)) issues.push({ path: ['command'], message: 'write entry and args instead' });
-      if (Array.isArray(ports) && ports.length > 0) {
-        issues.push({ path: ['ports'], message: 'a WebAssembly program cannot listen on ports' });
-      }
-      return issues;
+      return [...issues, ...componentIssues(service)];
     }
     default:
       if (isGiven(entry) === isGiven(command)) {
@@ -88,6 +89,22 @@ function programIssues(service: Raw): readonly RuleIssue[] {
         ? [{ path: ['runtime'], message: 'runtime command needs a command' }]
         : [];
   }
+}
+
+function componentIssues({ ports, args, wasm }: Raw): readonly RuleIssue[] {
+  const [port, ...others]: readonly unknown[] = Array.isArray(ports) ? ports : [];
+  if (port === undefined) {
+    const message = 'only services that serve HTTP have it: add ports: [{ name: http }], or remove it';
+    return wasm === undefined ? [] : [{ path: ['wasm'], message }];
+  }
+  const issues: RuleIssue[] = [];
+  if (others.length > 0 || (isRaw(port) && (port['protocol'] === 'udp' || port['proxyProtocol'] === true)))
+    issues.push({
+      path: ['ports'],
+      message: 'a component serves plain HTTP on one TCP port: write [{ name: http }]',
+    });
+  if (isGiven(args)) issues.push({ path: ['args'], message: 'a component takes no arguments: use env' });
+  return issues;
 }
 
 /** Whether the files come from an archive or image, so that `path` is not a path on the node. */

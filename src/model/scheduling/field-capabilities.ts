@@ -7,7 +7,7 @@ import type { Capability } from '../capabilities.ts';
 import { proxyProtocolPorts } from '../network/published-ports.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
 import { appOptionsOf } from '../services/container-options.ts';
-import { isFirstRuntime } from '../services/runtime-names.ts';
+import { isComponent, isFirstRuntime } from '../services/runtime-names.ts';
 
 /** The capability for each field that agents of the first release do not know. */
 const fieldCapabilities = {
@@ -55,6 +55,7 @@ type Field =
   | 'resources.gpuMemory'
   | 'model'
   | 'runtime'
+  | 'wasi:http'
   | 'ports.proxyProtocol'
   | 'container options';
 
@@ -70,6 +71,7 @@ export const capabilities: Readonly<Record<Field, Capability>> = {
   'resources.gpuMemory': 'models',
   model: 'models',
   runtime: 'runtimes',
+  'wasi:http': 'components',
   'ports.proxyProtocol': 'flows',
   'container options': 'apps',
 };
@@ -79,6 +81,7 @@ export const essentialIn = (workload: ServiceSpec | Workload): readonly Field[] 
   ...('model' in workload || 'servesModel' in workload ? (['model'] as const) : []),
   ...(workload.resources.gpuMemory === undefined ? [] : (['resources.gpuMemory'] as const)),
   ...(isFirstRuntime(workload.runtime) ? [] : (['runtime'] as const)),
+  ...(isComponent(workload) ? (['wasi:http'] as const) : []),
   ...(proxyProtocolPorts(workload) === undefined ? [] : (['ports.proxyProtocol'] as const)),
   ...(appOptionsOf(workload).length === 0 ? [] : (['container options'] as const)),
 ];

@@ -9,3 +9,9 @@ export type RuntimeName = (typeof runtimeNames)[number];
 
 export const isFirstRuntime = (name: RuntimeName): name is (typeof firstRuntimes)[number] =>
   firstRuntimes.some((one) => one === name);
+
+/** Whether its entry is a `wasi:http` component, rather than a WebAssembly program. */
+export const isComponent = (workload: {
+  readonly runtime: RuntimeName;
+  readonly ports: readonly unknown[];
+}): boolean => workload.runtime === 'wasm' && workload.ports.length > 0;

@@ -1,0 +1,104 @@
+// The built-in host: a pool of threads (worker-main.ts) that each run one request at a time. Terminating its thread is the
+// only way to stop an instance. Threads start on demand, and all but one end when they are idle.
+
+import { once } from 'node:events';
+import { setFlagsFromString } from 'node:v8';
+import { Worker } from 'node:worker_threads';
+import { messageOf } from '../../../../src/lib/errors.ts';
+import { helperPath } from '../../../../src/platform/helper-programs.ts';
+import { type Host, type HostOptions, type Lease, log } from './host.ts';
+import type { Transpiled } from './transpiler-main.ts';
+
+const workersMax = 4;
+const idleMs = 30_000;
+const pageBytes = 65_536;
+
+export type WorkerOptions = HostOptions & Transpiled;
+
+interface Thread {
+  readonly worker: Worker;
+  readonly port: number;
+  idleTimer?: NodeJS.Timeout;
+}
+
+export class Pool implements Host {
+  readonly name = 'the built-in host';
+  readonly #options: WorkerOptions;
+  /** The most recently used is last. */
+  #idle: Thread[] = [];
+  /** The server bounds their number. */
+  readonly #waiting: (() => void)[] = [];
+  #freeSlots = workersMax;
+
+  private constructor(options: WorkerOptions) {
+    this.#options = options;
+  }
+
+  static async start(options: HostOptions): Promise<Pool> {
+    // Toolchains use extended constant expressions, which later versions enable by default.
+    if (process.versions.node.startsWith('20.')) setFlagsFromString('--experimental-wasm-extended-const');
+    const transpiler = new Worker(helperPath('wasmTranspiler'), { workerData: options.file });
+    const [transpiled] = (await once(transpiler, 'message')) as [Transpiled];
+    await transpiler.terminate();
+    // Only now, because the transpiler is WebAssembly too.
+    setFlagsFromString(`--wasm-max-mem-pages=${Math.floor(options.memoryBytesMax / pageBytes)}`);
+    const pool = new Pool({ ...options, ...transpiled });
+    pool.#park(await pool.#spawn());
+    return pool;
+  }
+
+  async acquire(): Promise<Lease> {
+    if (this.#freeSlots > 0) this.#freeSlots -= 1;
+    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+    try {
+      return this.#lease(this.#idle.pop() ?? (await this.#spawn()));
+    } catch (error) {
+      this.#freeSlot();
+      throw error;
+    }
+  }
+
+  #lease(thread: Thread): Lease {
+    const { worker, port, idleTimer } = thread;
+    clearTimeout(idleTimer);
+    const listening = new AbortController();
+    const finished = once(worker, 'message', { signal: listening.signal });
+    finished.catch(() => undefined); // An unused lease is never awaited.
+    const release: Lease['release'] = (outcome) => {
+      listening.abort();
+      if (outcome === 'done') this.#park(thread);
+      else void worker.terminate();
+      this.#freeSlot();
+    };
+    return { port, finished, release };
+  }
+
+  #freeSlot(): void {
+    const next = this.#waiting.shift();
+    if (next === undefined) this.#freeSlots += 1;
+    else next();
+  }
+
+  async #spawn(): Promise<Thread> {
+    const worker = new Worker(helperPath('wasmWorker'), { workerData: this.#options });
+    const [port] = (await once(worker, 'message')) as [number];
+    worker.on('error', (error) => log(`worker failed: ${messageOf(error)}`));
+    worker.on('exit', () => this.#forget(worker));
+    return { worker, port };
+  }
+
+  #park(thread: Thread): void {
+    const hasExited = thread.worker.threadId === -1;
+    if (hasExited) return;
+    this.#idle.push(thread);
+    thread.idleTimer = setTimeout(() => {
+      if (this.#idle.length === 1) return;
+      this.#forget(thread.worker);
+      void thread.worker.terminate();
+    }, idleMs);
+  }
+
+  #forget(worker: Worker): void {
+    this.#idle = this.#idle.filter((thread) => thread.worker !== worker);
+  }
+}
