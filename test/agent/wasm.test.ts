@@ -2,7 +2,9 @@ import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { ProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
 import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
+import { wasmEntries } from '../../agent/runtimes/wasm/entries.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { script, temporaryDirectory } from './rig.ts';
 import { handleOf, RuntimeRig, runtimeSuite } from './runtime-suite.ts';
@@ -21,7 +23,14 @@ function program(name: string, overrides: Partial<Workload> = {}, path = directo
 const make = (options: Parameters<typeof createRuntimes>[0]): ReturnType<typeof createRuntimes>['wasm'] =>
   createRuntimes(options).wasm;
 
-runtimeSuite('wasm', make, {
+/** The suite gives ports to its programs, which would make them components (test/wasm/). */
+const makeForPrograms: typeof make = (options) =>
+  new ProcessRuntime(options, {
+    ...wasmEntries,
+    command: (workload) => wasmEntries.command({ ...workload, ports: [] }, []),
+  });
+
+runtimeSuite('wasm', makeForPrograms, {
   orderly: program('waiter'),
   writer: program('liner'),
   teller: program('teller'),

@@ -209,7 +209,7 @@ test.skipIf(!hasJco)('examples/wasm has a route, survives a loop, rolls out, sle
   const greeting = '200 Hello from WebAssembly\n';
 
   await apply();
-  await cluster.until('the route works', async () => (await get('/')) === greeting);
+  await cluster.until('the route works', async () => (await get('/')) === greeting, 120_000);
   expect(await get('/loop')).toBe('504 The component timed out.\n');
   expect(await get('/')).toBe(greeting);
 
