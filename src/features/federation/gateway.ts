@@ -78,7 +78,7 @@ async function towardsMember(context: ApiContext, request: IncomingMessage): Pro
     'the route admits only users',
   );
   const links = await linksOf(context);
-  return { connection: links.connect(cluster, { name: caller.name, role }), path, headers: {} };
+  return { connection: links.openStream(cluster, { name: caller.name, role }), path, headers: {} };
 }
 
 /** Resolves once the connection is verified, so that NO_LEADER means that nothing was sent. */

@@ -8,10 +8,10 @@ import { openWebSocket } from '../../platform/net/sockets.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { PeerHost } from '../../server/feature.ts';
 import { same } from '../../server/state/same.ts';
-import { linkedCallerOf } from './hub-requests.ts';
 import { federationLimits } from './limits.ts';
 import { keyHeader, leftCode, Link, socketOptions } from './link.ts';
 import { readReason } from './messages.ts';
+import { linkedCallerOf } from './policy.ts';
 import type { Contact, Hub } from './schema.ts';
 
 /** What this leader knows about one Hub object. */

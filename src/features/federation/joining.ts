@@ -15,7 +15,7 @@ import { bodyTextOf, queryOf } from '../../server/api/request.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { keylessOrigin } from '../../server/api/submit.ts';
 import type { Applied } from '../../server/peer/control-plane.ts';
-import { contactFor } from './contact.ts';
+import { contactFor, receivedContactSchema } from './contact.ts';
 import { encodeInvitation, hashOf, type Invitation, parseInvitation } from './invitation.ts';
 import { federationLimits } from './limits.ts';
 import { readMessage, readReason } from './messages.ts';
@@ -25,7 +25,6 @@ import {
   type ClusterInvitation,
   clusterInviteSchema,
   type Contact,
-  contactSchema,
   federationModel,
   hubJoinSchema,
   invalidInvitation,
@@ -117,7 +116,7 @@ async function enrolAtHub(
       );
       if (status === 403) throw new OrionError('CONFLICT', await readReason(status, body));
       if (status !== 200) throw new Error(await readReason(status, body));
-      const contact = await readMessage(body, contactSchema);
+      const contact = await readMessage(body, receivedContactSchema);
       if (contact === undefined) throw new Error('invalid response');
       return contact;
     } catch (error) {

@@ -11,9 +11,10 @@ import { z } from 'zod';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { roles } from '../../model/security/roles.ts';
+import { receivedContactSchema } from './contact.ts';
 import { federationLimits } from './limits.ts';
 import { LinkStream } from './link-stream.ts';
-import { type Contact, contactSchema } from './schema.ts';
+import type { Contact } from './schema.ts';
 
 export const keyHeader = 'orion-link-key';
 
@@ -77,7 +78,7 @@ export class Link {
   }
 
   /** A connection to the member's API. Call it while `isOpen`. Throws BUSY. */
-  connect(caller: HubCaller): Duplex {
+  openStream(caller: HubCaller): Duplex {
     const stream = this.#addStream(this.#lastId + 1);
     this.#send('open', this.#lastId, encode(caller));
     return stream;
@@ -109,7 +110,7 @@ export class Link {
         if (this.#member !== undefined) stream?.destroy(); // The hub's client has left.
         return;
       case frameTypes.contact:
-        return this.#member?.onContact(decode(contactSchema, payload));
+        return this.#member?.onContact(decode(receivedContactSchema, payload));
       default:
     }
   }

@@ -48,9 +48,9 @@ export class MemberLinks extends LeaderLoop {
   }
 
   /** Throws NO_LEADER while the member reconnects, CLUSTER_UNREACHABLE once it is away, or BUSY. */
-  connect(cluster: Cluster, caller: HubCaller): Duplex {
+  openStream(cluster: Cluster, caller: HubCaller): Duplex {
     const { link } = this.#memberOf(cluster);
-    if (link?.isOpen === true) return link.connect(caller);
+    if (link?.isOpen === true) return link.openStream(caller);
     const { state, since } = cluster.status;
     const subject = `The cluster "${cluster.metadata.name}"`;
     if (state === 'connected') throw new OrionError('NO_LEADER', `${subject} is reconnecting; retry.`);

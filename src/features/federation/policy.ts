@@ -1,7 +1,11 @@
-// The routes that a hub may call on its member. Every other route is refused, whatever the role.
+// The role and the routes that a hub has on its member. Every other route is refused, whatever the role.
 // The member enforces this. The hub checks too, so that the body of a refused request does not leave it.
 
 import { OrionError } from '../../lib/errors.ts';
+import { includes } from '../../model/security/roles.ts';
+import type { LinkedCaller } from '../../server/api/linked.ts';
+import type { HubCaller } from './link.ts';
+import type { Hub } from './schema.ts';
 
 /** Each has `GET /api/COLLECTION` and `GET /api/COLLECTION/NAME`. */
 const collections = `addresses alerts archives assignments backups backuptargets certificates channels clusters events hubs images jobs
@@ -41,7 +45,7 @@ const refusal = (): OrionError =>
   );
 
 /** `route`: the pattern that the member's router matched, so that no spelling of a path matters. Throws FORBIDDEN. */
-export function assertRoute(method: string, route: string): void {
+function assertRoute(method: string, route: string): void {
   if (!allowed.includes(`${method} ${route.replaceAll(/:\w+/g, '*')}`)) throw refusal();
 }
 
@@ -49,3 +53,14 @@ export function assertRoute(method: string, route: string): void {
 export function assertTarget(method: string, target: string): void {
   if (!allowedTargets.test(`${method === 'HEAD' ? 'GET' : method} ${target}`)) throw refusal();
 }
+
+/** Token names have no slash, so a hub cannot pose as a user of this cluster. */
+export const linkedCallerOf = (
+  { metadata, spec: { allow } }: Hub,
+  { name, role }: HubCaller,
+): LinkedCaller => ({
+  address: `hub/${metadata.name}`,
+  name: `hub/${metadata.name}/${name}`,
+  role: includes(role, allow) ? allow : role,
+  assertRoute,
+});

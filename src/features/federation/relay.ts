@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import { type ClientRequest, type IncomingMessage, request as requestHttp } from 'node:http';
 import type { Duplex, Writable } from 'node:stream';
 import { OrionError } from '../../lib/errors.ts';
+import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { problemSchema } from '../../protocol/api/problem-schema.ts';
 import type { Clients } from '../../server/api/clients.ts';
 import { pickHeaders } from '../../server/api/pass-on.ts';
@@ -96,7 +97,8 @@ export async function relayUpgrade(
   if (response === undefined || (response.statusCode === 101 && connection.destroyed)) throw lost();
   if (response.statusCode !== 101) {
     const problem = await readMessage(response, problemSchema);
-    if (problem === undefined || problem.code === 'UNAUTHENTICATED') throw invalidResponse();
+    const isKnown = problem !== undefined && Object.hasOwn(errorMeanings, problem.code);
+    if (!isKnown || !isRelayed(errorMeanings[problem.code].status)) throw invalidResponse();
     throw new OrionError(problem.code, problem.detail);
   }
   socket.write(handshakeFor(request));

@@ -99,7 +99,7 @@ export interface Federation {
   /** Throws NO_LEADER unless this peer leads. */
   memberLinks(): Promise<{
     attach(member: Cluster, link: WebSocket): void;
-    connect(member: Cluster, caller: { readonly name: string; readonly role: Role }): Duplex;
+    openStream(member: Cluster, caller: { readonly name: string; readonly role: Role }): Duplex;
   }>;
   /** The current cluster secret, if this peer has it. */
   secret(): OpenSecret | undefined;
