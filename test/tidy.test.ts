@@ -167,9 +167,10 @@ const bans: readonly Ban[] = [
     // Health checks, hooks, webhooks, scrapes and proxies connect to the programs of users, containers have an engine on their machine, and a machine that joins
     // has nothing yet to prove who it is. A browser secures its WebSockets itself. Copiers call other agents, not peers.
     // An ACME CA, the assistant's model and a file's origin are outside the cluster. The dashboard's route calls peers with a protocol of its own. `orion ui` only tests whether a port is open.
+    // A hub relays requests over connections that are already open.
     where: (file) =>
       product(file) &&
-      !/^(src\/lib\/http|src\/platform\/(engine\/engine|otlp\/receiver|net\/(node-http|sockets)|pki\/(peer-call|dialling))|src\/proxy\/(connect|reachability|http\/upstreams\/(peer-link|upstream))|src\/cli\/commands\/inspect\/dashboard-url|src\/proxy\/http\/upstreams\/(upstream|peer-link)|web\/session\/session|src\/features\/(plugins\/notify\/(http|smtp)|assistant\/completion|metrics\/scraper|certificates\/renewal-info)|agent\/(checks\/(loopback-probes|outside-check)|runtimes\/containers\/secret-call-main|tunnels\/loopback|network\/node-transport|named-files\/range-request|git\/forge-request|hooks\/request|network\/proxy-link))\.ts$/.test(
+      !/^(src\/lib\/http|src\/platform\/(engine\/engine|otlp\/receiver|net\/(node-http|sockets)|pki\/(peer-call|dialling))|src\/proxy\/(connect|reachability|http\/upstreams\/(peer-link|upstream))|src\/cli\/commands\/inspect\/dashboard-url|src\/proxy\/http\/upstreams\/(upstream|peer-link)|web\/session\/session|src\/features\/(plugins\/notify\/(http|smtp)|assistant\/completion|federation\/relay|metrics\/scraper|certificates\/renewal-info)|agent\/(checks\/(loopback-probes|outside-check)|runtimes\/containers\/secret-call-main|tunnels\/loopback|network\/node-transport|named-files\/range-request|git\/forge-request|hooks\/request|network\/proxy-link))\.ts$/.test(
         file,
       ),
     pattern:

@@ -180,6 +180,25 @@ test('a backup of the state that stays incomplete fires until it is stored', asy
   expect(await it.after(10)).toEqual(['resolved backup-old cluster.state']);
 });
 
+test('a member cluster that is away fires until it reconnects', async () => {
+  const it = await AlertWorld.with({});
+  const { world } = it;
+  const name = 'cabin';
+  world.run({
+    kind: 'cluster.invite',
+    name,
+    spec: {},
+    invitation: { id: '0'.repeat(64), expires: '', generation: 1 },
+  });
+  const uid = world.lab.state.table('cluster').get(name)?.metadata.uid ?? '';
+  world.run({ kind: 'cluster.report', fence: world.lab.fence, name, uid, state: 'away' });
+  expect(await it.after(5)).toEqual([]);
+  world.lab.time += 120_000;
+  expect(await it.after(5)).toEqual(['firing cluster-away cabin']);
+  world.run({ kind: 'cluster.report', fence: world.lab.fence, name, uid, state: 'connected' });
+  expect(await it.after(10)).toEqual(['resolved cluster-away cabin']);
+});
+
 test('a repository whose polls keep failing fires until one succeeds', async () => {
   const it = await AlertWorld.with({});
   const spec = repositoryBodySchema.parse({ url: 'file:///srv/site.git' });

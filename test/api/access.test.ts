@@ -107,7 +107,12 @@ test('each route is served to the callers that the table of routes names, and to
 
 test('without a token there is nothing but health, releases, and what has a proof of its own', () => {
   const open = routes.filter(({ access }) => access === 'public').map(({ path }) => path);
-  const proving = ['/api/certificates/renew', '/api/join', '/api/security/offer'];
+  const proving = [
+    '/api/certificates/renew',
+    '/api/clusters/{name}/enrol',
+    '/api/join',
+    '/api/security/offer',
+  ];
   const releases = ['/api/install', '/api/install/{name}'];
   const health = ['/health', '/livez', '/ready', '/readyz'];
   expect(open.toSorted()).toEqual(

@@ -36,7 +36,10 @@ function served(): string[] {
 describe('the table of routes', () => {
   test('has an entry for every route that is served, and none for another', async () => {
     await app.ready();
-    const listed = routes.map(({ method, path }) => `${method.toUpperCase()} ${path}`);
+    // The tree shows a wildcard route without its prefix.
+    const listed = routes.map(
+      ({ method, path }) => `${method.toUpperCase()} ${path.endsWith('{path}') ? '*' : path}`,
+    );
     expect(listed.toSorted()).toEqual(served());
   });
 

@@ -246,6 +246,12 @@ export const suites: readonly Suite[] = [
     2,
   ),
   tests('wasm', ['agent/runtimes/', 'examples/wasm/', 'src/tooling/', 'test/wasm/'], ['test/wasm/'], 2),
+  tests(
+    'federation',
+    ['src/features/federation/', 'src/server/api/', 'src/platform/pki/', 'src/client/', 'test/federation/'],
+    filesIn('hosts', 'federation'),
+    2,
+  ),
   tests('proxy', ['src/proxy/', 'agent/network/'], filesIn('e2e', 'proxy-takeover')),
   tests(
     'cli',

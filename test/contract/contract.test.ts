@@ -46,7 +46,7 @@ beforeAll(async () => {
   const { body } = await request<OpenApiDocument>(`${await anyApi()}/api/openapi.json`);
   // Tunnels are no requests: test/e2e/tunnels.test.ts. test/triggers checks queues and hooks against the document,
   // test/api the work on the data of volumes, test/volumes the backups,
-  // test/e2e the releases and upgrades, test/models the usage of models, and test/hosts the shared address.
+  // test/e2e the releases and upgrades, test/models the usage of models, and test/hosts the shared address and links.
   const elsewhere = new Set([
     'tunnels',
     'queues',
@@ -54,6 +54,7 @@ beforeAll(async () => {
     'addresses',
     'releases',
     'upgrades',
+    'links',
     'modelusages',
     'backups',
     ...lockedTags,
@@ -445,7 +446,14 @@ test('every answer was one of the document, and everything in it was answered', 
   expect(contract.failures).toEqual([]);
   // A bug (test/api/errors.test.ts), a cluster of several builds (test/peer/refusals.test.ts), a locked one (locked.test.ts), and one
   // without room for files (test/archives).
-  const elsewhere = ['INTERNAL', 'LEVEL_TOO_LOW', 'LOCKED', 'STORE_FULL', 'UNAUTHENTICATED'] as const;
+  const elsewhere = [
+    'INTERNAL',
+    'LEVEL_TOO_LOW',
+    'LOCKED',
+    'CLUSTER_UNREACHABLE',
+    'STORE_FULL',
+    'UNAUTHENTICATED',
+  ] as const;
   // Where the leader is of an earlier version.
   expect(contract.missing(elsewhere).filter((place) => place !== `${usage} 404`)).toEqual([]);
 });

@@ -25,6 +25,8 @@ export const lockedTags: readonly string[] = [
   'backuptargets',
   'certificates',
   'channels',
+  'clusters',
+  'hubs',
   'plugins',
   'secrets',
   'security',

@@ -1,6 +1,11 @@
 // The operations of locked clusters against the OpenAPI document: each is carried out once, and its answer judged.
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
+import {
+  hashOf,
+  parseInvitation as parseClusterInvitation,
+} from '../../src/features/federation/invitation.ts';
+import type { ClusterInvitation } from '../../src/features/federation/schema.ts';
 import { newMachineKeys } from '../../src/platform/pki/certify.ts';
 import { parseInvitation } from '../../src/platform/pki/invitation.ts';
 import { signatureOf } from '../../src/platform/pki/public-key.ts';
@@ -9,6 +14,7 @@ import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
 import { startLocked } from '../e2e/locked.ts';
+import { startSite } from '../federation/rig.ts';
 import { startWebhook } from '../plugins/receivers.ts';
 import { selfSigned } from '../proxy/http/self-signed.ts';
 import { Contract, lockedTags } from './contract.ts';
@@ -31,10 +37,10 @@ beforeAll(async () => {
 afterAll(() => cluster.stop());
 
 /** The answer to an administrator. */
-async function ask(name: string, body?: object): Promise<unknown> {
+async function ask(name: string, body?: object, at = cluster, object = 'one'): Promise<unknown> {
   const [method = '', path = ''] = name.split(' ');
-  const url = `${cluster.peerUrls()[0]}${path.replace('{name}', 'one')}`;
-  const options = { method: method.toUpperCase(), security: cluster.security, body, timeoutMs: 60_000 };
+  const url = `${at.peerUrls()[0]}${path.replace('{name}', object)}`;
+  const options = { method: method.toUpperCase(), security: at.security, body, timeoutMs: 60_000 };
   const answer = await request<unknown>(url, options);
   const text = answer.body === '' ? '' : JSON.stringify(answer.body);
   const headers = Object.fromEntries(answer.headers.entries());
@@ -43,6 +49,20 @@ async function ask(name: string, body?: object): Promise<unknown> {
     expect.stringMatching(/^20[0-4]$/),
   ]);
   return answer.body;
+}
+
+async function askFederation(): Promise<void> {
+  const { cluster: member } = await startSite({ agents: 0 });
+  onTestFinished(() => member.stop());
+  const invite = async (): Promise<string> =>
+    ((await ask('post /api/clusters', { name: 'one' })) as ClusterInvitation).token;
+  const { secret, hub } = parseClusterInvitation(await invite());
+  await ask('post /api/clusters/{name}/enrol', { secret, keyHash: hashOf('key'), allow: 'readonly' });
+  await ask('post /api/hubs', { token: await invite() }, member);
+  for (const name of ['get /api/clusters', 'get /api/clusters/{name}', 'delete /api/clusters/{name}'])
+    await ask(name);
+  for (const name of ['get /api/hubs', 'get /api/hubs/{name}', 'delete /api/hubs/{name}'])
+    await ask(name, undefined, member, hub);
 }
 
 test('every operation of a locked cluster answers what the document says', async () => {
@@ -92,6 +112,7 @@ test('every operation of a locked cluster answers what the document says', async
   const proof = signatureOf(provedText(secret, machine), privateKey);
   await ask('post /api/join', { secret, machines: [{ ...machine, proof }] });
   await ask('post /api/certificates/renew', { addresses: ['127.0.0.1'] });
+  await askFederation();
   await ask('post /api/security/rotate', {});
   await ask('get /api/security');
 
