@@ -32,28 +32,38 @@ export function rowsOf(kind: OrionObject['kind'], target: Target, world: World):
   return objects.map((object) => rowOf(object, target, world)).sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** A cluster, with the members of its federation as children. */
-export function clusterRow(
+/** A cluster, followed by the members of its federation. */
+export function clusterRows(
   target: Target,
   { world, problem }: LiveCluster,
   selected: Target | undefined,
-): Row {
-  const marked = (row: Row): Row =>
-    row.target.id === selected?.id ? { ...row, description: joined('selected', row.description) } : row;
+): readonly Row[] {
   const summary = problem ?? joined(plural(world.nodes.size, 'node'), plural(world.services.size, 'service'));
-  return marked({
-    target,
+  const rowFor = (
+    cluster: Target,
+    { description, tone, tooltip }: Pick<Row, 'description' | 'tone' | 'tooltip'>,
+  ): Row => ({
+    target: cluster,
     kind: 'Cluster',
-    name: target.name,
-    id: target.id,
-    label: target.name,
+    name: cluster.name,
+    id: cluster.id,
+    label: cluster.name,
+    description: cluster.id === selected?.id ? joined('selected', description) : description,
+    tone,
+    tooltip,
+    children: [],
+  });
+  const hub = rowFor(target, {
     description: summary,
     tone: problem === undefined ? 'good' : 'warn',
     tooltip: summary,
-    children: rowsOf('Cluster', target, world).map((row) =>
-      marked({ ...row, target: memberOf(target, row.name) }),
-    ),
   });
+  const unknown = { description: 'unknown', tone: 'dim', tooltip: summary } as const;
+  const members = rowsOf('Cluster', target, world);
+  return [
+    hub,
+    ...members.map((row) => rowFor(memberOf(target, row.name), problem === undefined ? row : unknown)),
+  ];
 }
 
 function rowOf(object: OrionObject, target: Target, world: World): Row {

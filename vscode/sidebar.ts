@@ -5,7 +5,7 @@ import { messageOf } from '../src/lib/errors.ts';
 import { collectionOf } from '../src/model/kinds.ts';
 import { kindView } from '../src/views/kinds/list.ts';
 import { LiveCluster } from './live-cluster.ts';
-import { clusterRow, rowsOf } from './rows.ts';
+import { clusterRows, rowsOf } from './rows.ts';
 import type { Selection } from './selection.ts';
 import { connectionOf, type Target } from './targets.ts';
 import { Tree } from './tree.ts';
@@ -82,7 +82,7 @@ export class Sidebar {
     const { all, current } = this.#selection;
     const clusters = all.flatMap((target) => {
       const live = this.#watches.get(target.id);
-      return live === undefined ? [] : [clusterRow(target, live, current)];
+      return live === undefined ? [] : clusterRows(target, live, current);
     });
     this.#clusterTree.show(clusters, this.#problem);
     const live = current && this.#watches.get(current.id);
@@ -94,7 +94,7 @@ export class Sidebar {
       }
       const rows = rowsOf(kind, current, live.world);
       if (rows.length === 0) tree.show([], live.problem ?? kindView(kind).empty);
-      else tree.show(rows, live.problem && `Out of date: ${live.problem}`);
+      else tree.show(rows, live.problem && `Out of date: ${live.problem.split(': ')[0]}`);
     }
   }
 }

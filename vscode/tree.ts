@@ -45,8 +45,7 @@ export class Tree {
 
 function itemOf(row: Row): TreeItem {
   const { id, label, description, tooltip, kind, tone, children } = row;
-  const { None, Collapsed, Expanded } = TreeItemCollapsibleState;
-  const initialState = kind === 'Cluster' ? Expanded : Collapsed;
+  const { None, Collapsed } = TreeItemCollapsibleState;
   return {
     id,
     label,
@@ -54,7 +53,7 @@ function itemOf(row: Row): TreeItem {
     tooltip,
     contextValue: kind,
     iconPath: icons[tone] ?? new ThemeIcon('circle-large-outline'),
-    collapsibleState: children.length === 0 ? None : initialState,
+    collapsibleState: children.length === 0 ? None : Collapsed,
     accessibilityInformation: { label: `${label}: ${description}` },
     ...(kind === 'Cluster' && { command: { title: 'Select', command: 'orion.select', arguments: [row] } }),
   };

@@ -19,6 +19,8 @@ export const hasCodeServer = existsSync(entry);
 
 const settings = {
   'chat.disableAIFeatures': true,
+  'editor.cursorBlinking': 'solid',
+  'editor.hover.enabled': 'off',
   'editor.minimap.enabled': false,
   'editor.quickSuggestions': { other: false, strings: false },
   'editor.wordBasedSuggestions': 'off',
@@ -28,6 +30,7 @@ const settings = {
   'security.workspace.trust.startupPrompt': 'never',
   'terminal.integrated.gpuAcceleration': 'off', // puts the terminal's text into the page
   'terminal.integrated.localEchoEnabled': 'off',
+  'workbench.hover.delay': 3_600_000, // a tooltip could cover the next click
   'workbench.reduceMotion': 'on',
   'workbench.secondarySideBar.defaultVisibility': 'hidden',
   'workbench.startupEditor': 'none',

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import type { Browser, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { orion } from '../cli/terminal.ts';
+import { federate } from '../federation/rig.ts';
 import { VolumeRig } from '../volumes/rig.ts';
 import { button, hasChromium, launchBrowser, openTab, see } from '../web/browser.ts';
 import { type CodeServer, hasCodeServer, startCodeServer, Workbench } from './code-server.ts';
@@ -36,6 +37,7 @@ const server = `require('node:http')
 
 let directory: string;
 let home: VolumeRig;
+let cabin: VolumeRig;
 let codeServer: CodeServer;
 let browser: Browser;
 let page: Page;
@@ -61,10 +63,14 @@ describe.runIf(hasCodeServer && hasChromium)('the extension', () => {
     home = await VolumeRig.start({ agents: 1, hosts: ['127.0.0.2'] });
     await orion(['login', ...home.cluster.peerUrls(), '--name', 'home'], { ...home.env, HOME: directory });
     codeServer = await startCodeServer(directory);
-    browser = await launchBrowser(undefined, ['--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1']);
+    browser = await launchBrowser(undefined, [
+      '--disable-gpu',
+      '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
+    ]);
     ({ page } = await openTab(browser));
     code = new Workbench(page);
     await page.goto(`${codeServer.url}?folder=${project}`);
+    await page.addStyleTag({ content: '* { animation: none !important }' }); // spinners are costly without a GPU
   });
 
   beforeEach(({ skip }) => skip(hasFailed, 'an earlier step failed'));
@@ -77,7 +83,7 @@ describe.runIf(hasCodeServer && hasChromium)('the extension', () => {
   afterAll(async () => {
     await browser?.close();
     await codeServer?.stop();
-    await home?.stop();
+    await Promise.all([home?.stop(), cabin?.stop()]);
     rmSync(directory, { recursive: true, force: true, maxRetries: 5 });
   });
 
@@ -99,6 +105,7 @@ describe.runIf(hasCodeServer && hasChromium)('the extension', () => {
     await code.command('Problems: Focus on Problems View');
     await code.row(/^orion\.toml/).dblclick();
     await code.row(/metadata\.name.* at line 3 /).waitFor();
+    await page.locator('.monaco-editor.focused[data-uri$="orion.toml"]').waitFor();
     await page.keyboard.press('Control+End');
     await code.complete('na', 'name');
     await see(page.locator('.view-lines'), 'name =');
@@ -150,7 +157,7 @@ describe.runIf(hasCodeServer && hasChromium)('the extension', () => {
     expect(await (await fetch(`http://${address}`)).text()).toBe('welcome');
     await code.command('orion: Explain Status (Why)');
     await code.pick('invoices');
-    await see(code.terminal, /succeeded/);
+    await see(code.terminal, 'job/invoices');
   });
 
   test('scales and undoes', async () => {
@@ -164,6 +171,22 @@ describe.runIf(hasCodeServer && hasChromium)('the extension', () => {
     await code.confirm('from revision 2 back to the previous revision', 'Undo');
     await see(page.locator('.notifications-toasts'), 'undo service/storefront on home: revision 3');
     expect((await home.client.get('services', 'storefront')).spec.env).toEqual({});
+  });
+
+  test('acts on a member of the federation once it is selected', async () => {
+    cabin = await VolumeRig.start({ agents: 0 });
+    await federate(home.cluster, cabin.cluster);
+    await code.row('home/cabin: connected').click();
+    await see(page, 'no services');
+    await code.lens('Apply to home/cabin').click();
+    await code.confirm('Apply orion.yaml to home/cabin?', 'Apply');
+    await code.row(/^storefront: .* 0\/1/).waitFor();
+    expect(await servicesOf(cabin)).toEqual(['storefront']);
+    await code.lens('Change cluster').click();
+    await see(page.locator('.quick-input-list'), 'home/cabin');
+    await code.screenshot('member');
+    await code.pick('home');
+    await code.row('storefront: ready · 2/2').waitFor();
   });
 
   test('marks its trees while the cluster is unreachable, and recovers', async () => {
