@@ -87,8 +87,8 @@ async function untilEveryPeerRelays(): Promise<void> {
   }
 }
 
-/** Deploys a program that prints `greeting`, reads its log, and runs a command beside it. */
-async function operate(greeting: string): Promise<void> {
+/** Deploys a program that prints `greeting`, waits for its log, and reads its source with `exec`. */
+async function operate(greeting: string): Promise<string> {
   const directory = join(home.desk.directory, 'app');
   mkdirSync(directory, { recursive: true });
   writeFileSync(join(directory, 'main.mjs'), `console.log('${greeting}'); setInterval(() => {}, 1000);`);
@@ -106,7 +106,7 @@ spec:
   await cabin.cluster.until('the log has the greeting', async () =>
     (await run(home, 'logs sauna --cluster cabin')).includes(greeting),
   );
-  expect(await run(home, 'exec sauna --cluster cabin -- cat main.mjs')).toContain(greeting);
+  return run(home, 'exec sauna --cluster cabin -- cat main.mjs');
 }
 
 /** Replaces the CA and all keys, and drops the old ones. Resolves to the new CA. */
@@ -150,7 +150,7 @@ describe.skipIf(!canHost)('a member behind NAT', () => {
   });
 
   test('takes apply, logs, exec and cp from the hub, and audits hub and caller', async () => {
-    await operate('first');
+    expect(await operate('first')).toContain('first');
     const data = randomBytes(2_000_000);
     writeFileSync(join(home.desk.directory, 'sent'), data);
     const remote = `sauna:${join(cabin.desk.directory, 'copy')}`;
@@ -175,7 +175,7 @@ describe.skipIf(!canHost)('a member behind NAT', () => {
     await untilEveryPeerRelays();
     await (await cabin.cluster.leader()).kill();
     await untilEveryPeerRelays();
-    await operate('second');
+    expect(await operate('second')).toContain('second');
   });
 
   test.skipIf(!hasChromium)('appears in the dashboard of the hub', async () => {

@@ -10,7 +10,7 @@ import type { PeerHost } from '../../server/feature.ts';
 import { same } from '../../server/state/same.ts';
 import { federationLimits } from './limits.ts';
 import { keyHeader, leftCode, Link, socketOptions } from './link.ts';
-import { readReason } from './messages.ts';
+import { dialFailureOf, readReason } from './messages.ts';
 import { linkedCallerOf } from './policy.ts';
 import type { Contact, Hub } from './schema.ts';
 
@@ -99,7 +99,7 @@ export class HubLink extends LeaderLoop {
     );
     membership.socket = socket;
     let reason: string | undefined;
-    socket.on('error', (error) => (reason ??= error.message));
+    socket.on('error', (error) => (reason ??= dialFailureOf(error)));
     socket.once('open', () => this.#serve(hub, membership, socket));
     socket.once('unexpected-response', (_request, response) => {
       void readReason(response.statusCode, response).then((text) => {

@@ -3,7 +3,7 @@
 import type { FastifyRequest } from 'fastify';
 import { randomBytes } from 'node:crypto';
 import type { z } from 'zod';
-import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
+import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { nameFrom } from '../../model/names.ts';
 import { linkKeySecret } from '../../model/security/own-secrets.ts';
@@ -18,7 +18,7 @@ import type { Applied } from '../../server/peer/control-plane.ts';
 import { contactFor, receivedContactSchema } from './contact.ts';
 import { encodeInvitation, hashOf, type Invitation, parseInvitation } from './invitation.ts';
 import { federationLimits } from './limits.ts';
-import { readMessage, readReason } from './messages.ts';
+import { dialFailureOf, readMessage, readReason } from './messages.ts';
 import {
   alreadyJoined,
   clusterEnrolSchema,
@@ -121,7 +121,7 @@ async function enrolAtHub(
       return contact;
     } catch (error) {
       if (isOrionError(error, 'CONFLICT')) throw error;
-      failures.push(`${address}: ${signal.aborted ? 'no response' : messageOf(error)}`);
+      failures.push(`${address}: ${signal.aborted ? 'no response' : dialFailureOf(error)}`);
     }
   }
   throw new OrionError(

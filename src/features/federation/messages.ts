@@ -1,6 +1,8 @@
-// Reads the JSON messages of another cluster, which are untrusted input.
+// Reads the JSON messages and errors of another cluster, which are untrusted input.
 
 import { z } from 'zod';
+import { messageOf } from '../../lib/errors.ts';
+import { unknownCa } from '../../model/security/security.ts';
 import { federationLimits } from './limits.ts';
 
 /** Undefined if the message is invalid, too large or interrupted. */
@@ -32,3 +34,7 @@ export async function readReason(
     problem?.detail.slice(0, federationLimits.errorCharsMax).replaceAll(/[^ -~]/g, '?') ?? `status ${status}`
   );
 }
+
+/** Why a connection to the hub failed. */
+export const dialFailureOf = (error: unknown): string =>
+  messageOf(error) === unknownCa ? 'its certificate is not signed by the CA of the hub' : messageOf(error);

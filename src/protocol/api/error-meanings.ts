@@ -127,7 +127,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, ErrorMeaning>> = {
   CLUSTER_UNREACHABLE: {
     status: 502,
     title: 'Cluster unreachable',
-    help: 'Check that the member is running, and that it can reach an API port of the hub.',
+    help: 'Check that both clusters are running, and that the member can reach an API port of the hub.',
   },
   NO_LEADER: {
     status: 503,
