@@ -11,7 +11,6 @@ import type { ReadStream, WriteStream } from 'node:tty';
 import type { OrionClient } from '../src/client/index.ts';
 import { unreachable } from '../src/lib/assert.ts';
 import { namePattern } from '../src/model/names.ts';
-import { pollSummaries } from '../src/views/federation/summary-feed.ts';
 import type { Feed } from '../src/views/live/feed.ts';
 import type { Effect, Input, Now } from '../src/views/model/messages.ts';
 import { memoryPath, readMemory, writeMemory } from './memory-file.ts';
@@ -65,7 +64,7 @@ class Tui {
   /** With those that earlier feeds discovered. */
   #peers: readonly string[];
   #model: Model;
-  #stopSummaries: (() => void) | undefined;
+  #summaries: AbortController | undefined;
   #feed: Feed | undefined;
   #paintTimer: NodeJS.Timeout | undefined;
   #paintSoon = false;
@@ -158,7 +157,7 @@ class Tui {
   }
 
   #disconnect(): void {
-    this.#showSummaries(false);
+    this.#summaries?.abort();
     this.#peers = this.#feed?.peers ?? this.#peers;
     this.#feed?.stop();
     this.#feed = undefined;
@@ -172,12 +171,14 @@ class Tui {
     void this.#connect();
   }
 
-  #showSummaries(isShown: boolean): void {
-    this.#stopSummaries?.();
-    if (!isShown) return;
-    this.#stopSummaries = pollSummaries(
+  async #pollSummaries(): Promise<void> {
+    this.#summaries = new AbortController();
+    const { signal } = this.#summaries;
+    const { pollSummaries } = await import('../src/views/federation/summary-feed.ts');
+    pollSummaries(
       (member) => this.#options.openClient(this.#feed?.peers ?? this.#peers, member),
       (response) => this.#take({ kind: 'summaries', response }),
+      signal,
     );
   }
 
@@ -231,7 +232,7 @@ class Tui {
       case 'switch':
         return this.#switchTo(effect.member);
       case 'summaries':
-        return this.#showSummaries(effect.isShown);
+        return effect.isShown ? void this.#pollSummaries() : this.#summaries?.abort();
       case 'write':
         return feed?.write(effect.write);
       case 'revisions':

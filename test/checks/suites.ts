@@ -161,6 +161,11 @@ export const suites: readonly Suite[] = [
     filesIn('web', 'dashboard route session volumes'),
   ),
   tests(
+    'clusters',
+    ['src/features/federation/', 'src/client/', 'src/cli/', 'src/views/', 'tui/', 'web/'],
+    filesIn('web', 'clusters'),
+  ),
+  tests(
     'dashboard-tasks',
     ['web/', 'src/views/', 'src/importing/', 'src/features/git/', 'test/web/'],
     ['test/web/tasks/'],

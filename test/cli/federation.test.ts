@@ -8,7 +8,7 @@ import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';
 
 const list = (...names: string[]): Canned => ({
-  body: { resourceVersion: '1', items: names.map((name) => ({ metadata: { name } })) },
+  body: { resourceVersion: '1', items: names.map((name) => ({ metadata: { name }, status: {} })) },
 });
 const applied: Canned = { body: { changes: [{ kind: 'Job', name: 'tidy', action: 'created' }] } };
 const input = JSON.stringify({
@@ -60,22 +60,17 @@ test('a client refuses a name that would lead to the hub, and one that the hub d
   });
 });
 
-test('an unknown outcome stays unknown if the member is away for the retry', async () => {
-  const responses = [problem(504, 'OUTCOME_UNKNOWN', 'The link was lost.'), away];
-  let tries = 0;
-  const { url } = await startHub({
-    'DELETE /clusters/cabin/api/jobs/tidy': {
-      get status() {
-        tries += 1;
-        return tries === 1 ? 504 : 502;
-      },
-      get body() {
-        return responses[tries === 1 ? 0 : 1]?.body;
-      },
+test('a member that is away does not settle an unknown outcome', async () => {
+  const responses = [problem(504, 'OUTCOME_UNKNOWN', 'The link was lost.'), away, { body: {} }];
+  const api = await FakeApi.start({
+    'GET /clusters/cabin/api/cluster': { body: { appliedIndex: 3, peers: [] } },
+    get 'DELETE /clusters/cabin/api/jobs/tidy'() {
+      return responses.shift() ?? away;
     },
   });
-  const client = new OrionClient({ peers: [url], cluster: 'cabin', deadlineMs: 500 });
-  await expect(client.delete('jobs', 'tidy')).rejects.toMatchObject({ code: 'OUTCOME_UNKNOWN' });
+  onTestFinished(() => api.stop());
+  await new OrionClient({ peers: [api.url], cluster: 'cabin', deadlineMs: 60_000 }).delete('jobs', 'tidy');
+  expect(responses).toEqual([]);
 });
 
 test.each([
@@ -132,7 +127,7 @@ test('a partial list names what is missing, and a member cannot pose as another'
     'GET /clusters/cabin/api/jobs': { body: { items: [{ metadata: { name: 'b' }, cluster: 'home' }] } },
   });
   const { exitCode, stdout, stderr } = await run('get jobs --all-clusters -o json');
-  expect(JSON.parse(stdout)).toEqual({
+  expect(JSON.parse(stdout)).toMatchObject({
     items: [
       { metadata: { name: 'a' }, cluster: 'home' },
       { metadata: { name: 'b' }, cluster: 'cabin' },

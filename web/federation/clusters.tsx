@@ -20,15 +20,16 @@ const urlOf = (name: string | undefined, section = ''): string =>
 export function Clusters(): VNode {
   const [summaries, setSummaries] = useState<Summaries>(undefined);
   useEffect(() => {
-    let stop: (() => void) | undefined;
+    let stop: AbortController | undefined;
     const pollIfVisible = (): void => {
-      stop?.();
-      stop = document.hidden ? undefined : pollSummaries(clientOf, setSummaries);
+      stop?.abort();
+      stop = new AbortController();
+      if (!document.hidden) pollSummaries(clientOf, setSummaries, stop.signal);
     };
     pollIfVisible();
     document.addEventListener('visibilitychange', pollIfVisible);
     return () => {
-      stop?.();
+      stop?.abort();
       document.removeEventListener('visibilitychange', pollIfVisible);
     };
   }, []);
@@ -54,19 +55,20 @@ export function Clusters(): VNode {
 }
 
 /** Opens the same section of another cluster. */
+function switchCluster(select: HTMLSelectElement): void {
+  const url = urlOf(select.value, parsePath(location.pathname).section);
+  select.value = member ?? ''; // This page stays if the user cancels, and returns with the Back button.
+  location.assign(url);
+}
+
 export function Switcher(): VNode {
   const clusters = valueOf(useResponse(() => listClusters(hub), store.world.objects.Cluster.size)) ?? [];
-  const onChange = ({ currentTarget: select }: { readonly currentTarget: HTMLSelectElement }): void => {
-    const url = urlOf(select.value, parsePath(location.pathname).section);
-    select.value = member ?? ''; // This page stays if the user cancels, and returns with the Back button.
-    location.assign(url);
-  };
   return (
     <select
       class={member === undefined ? 'switcher' : 'switcher member'}
       aria-label="Current cluster"
       value={member ?? ''}
-      onChange={onChange}
+      onChange={(event) => switchCluster(event.currentTarget)}
     >
       {!clusters.some((one) => one.member === member) && (
         <option value={member ?? ''}>{store.clusterName}</option>

@@ -26,24 +26,24 @@ export interface ClusterSummary extends NamedCluster {
 
 export type Summaries = Fetched<readonly ClusterSummary[]>;
 
-/** `open` returns a client for the hub or a member. Returns the function that stops polling. */
+/** `open` returns a client for the hub or a member. */
 export function pollSummaries(
   open: (member: string | undefined) => OrionClient,
   onChange: (summaries: Summaries) => void,
-): () => void {
+  stop: AbortSignal,
+): void {
   const hub = open(undefined);
   const healths = new Map<string | undefined, Fetched<Health>>();
   const pending = new Set<string | undefined>();
   let clusters: readonly NamedCluster[] | undefined;
   let timer: ReturnType<typeof setTimeout> | undefined;
-  let isStopped = false;
 
   const summaryOf = (one: NamedCluster): ClusterSummary => ({ ...one, health: healths.get(one.member) });
   const refresh = async (member: string | undefined): Promise<void> => {
     pending.add(member);
     healths.set(member, await readHealth(open(member)));
     pending.delete(member);
-    if (!isStopped && clusters !== undefined) onChange({ value: clusters.map(summaryOf) });
+    if (!stop.aborted && clusters !== undefined) onChange({ value: clusters.map(summaryOf) });
   };
   const poll = async (): Promise<void> => {
     try {
@@ -51,16 +51,13 @@ export function pollSummaries(
       for (const { member } of clusters) if (!pending.has(member)) void refresh(member);
     } catch (error) {
       clusters = undefined;
-      if (!isStopped) onChange({ error: failureText(error) });
+      if (!stop.aborted) onChange({ error: failureText(error) });
     }
-    if (!isStopped) timer = setTimeout(() => void poll(), pollMs);
+    if (!stop.aborted) timer = setTimeout(() => void poll(), pollMs);
   };
 
+  stop.addEventListener('abort', () => clearTimeout(timer));
   void poll();
-  return () => {
-    isStopped = true;
-    clearTimeout(timer);
-  };
 }
 
 async function readHealth(client: OrionClient): Promise<Fetched<Health>> {

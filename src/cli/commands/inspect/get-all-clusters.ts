@@ -26,8 +26,9 @@ export async function readAllClusters<T extends object>(
   access: ClusterAccess,
   read: (client: OrionClient) => Promise<Listing<T>>,
 ): Promise<{ readonly merged: Merged; readonly table: Views<Merged>['table'] }> {
+  const joined = (await listClusters(access.client)).filter(({ link }) => link?.status.state !== 'invited');
   const results = await Promise.all(
-    (await listClusters(access.client)).map(async ({ name: cluster, member }) => {
+    joined.map(async ({ name: cluster, member }) => {
       try {
         return { cluster, listing: await read(access.clientOf(member)) };
       } catch (error) {

@@ -37,7 +37,8 @@ export abstract class KindCommand extends ListCommand {
     await this.show(format, list, listViews({ name: kind, singular: kind.toLowerCase() }, lookups));
     if (list.items.length > 0 || (format !== 'table' && format !== 'wide')) return;
     const isSelected = Object.keys(selectors).length > 0;
-    this.say(`there are no ${kind.toLowerCase()}s${isSelected ? ' that match' : ''}`);
+    const plural = kind === 'Cluster' ? 'member clusters' : collectionOf(kind);
+    this.say(`there are no ${plural}${isSelected ? ' that match' : ''}`);
   }
 
   /** Reads the other objects that the table needs. */
