@@ -21,6 +21,7 @@ test('the package holds the program and its documentation, but no tests and no b
       'dist/agent/main.js',
       'dist/bundle/programs.js',
       'dist/bundle/licenses.txt',
+      'dist/bundle/orion.vsix',
       'dist/jco/js-component-bindgen-component.core.wasm',
       'dist/jco/LICENSE',
       'dist/src/main.js',

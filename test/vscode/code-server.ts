@@ -62,7 +62,7 @@ export async function startCodeServer(home: string): Promise<CodeServer> {
   assert(exitCode === 0, `the extension is installed: ${stderr}`);
 
   const args = ['--auth=none', '--bind-addr=127.0.0.1:0', '--disable-telemetry', '--disable-update-check'];
-  const server = spawn('code-server', args, { env, detached: true });
+  const server = spawn(join(bin, 'code-server'), args, { env, detached: true });
   const exit = once(server, 'exit');
   let output = '';
   for (const stream of [server.stdout, server.stderr]) stream.on('data', (part) => (output += part));
