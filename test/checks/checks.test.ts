@@ -85,7 +85,7 @@ describe('selection', () => {
 
   test('paths select their suites, and a test file selects its own', () => {
     expect(chosenBy(['README.md', '.ci/last-full'])).toEqual([]);
-    expect(chosenBy(['web/main.tsx'])).toEqual(['dashboard', 'dashboard-tasks']);
+    expect(chosenBy(['web/main.tsx'])).toEqual(['dashboard', 'clusters', 'dashboard-tasks']);
     expect(chosenBy(['test/e2e/lock.test.ts'])).toEqual(['security']);
     expect(chosenBy(['raft/log.ts'])).toEqual(expect.arrayContaining(['chaos', 'sim', 'simulators']));
   });
