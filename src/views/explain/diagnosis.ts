@@ -189,10 +189,11 @@ function fromFailedRun({
   status,
 }: Run): Pick<Diagnosis, 'state' | 'output' | 'next' | 'log'> {
   const failure = parseFailure(status.reason, [status.message, ...(status.lastLines ?? [])].join('\n'));
+  const input = spec.input === undefined ? '' : ' --input FILE';
   return {
     state: status.state,
     output: failure.output,
-    next: [stepAfter(failure) ?? [], `\`orion run ${spec.job}\` starts a new run.`].flat().join(' '),
+    next: [stepAfter(failure) ?? [], `\`orion run ${spec.job}${input}\` starts a new run.`].flat().join(' '),
     log: { source: `run/${metadata.name}`, isPrevious: false },
   };
 }
