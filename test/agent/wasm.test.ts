@@ -1,7 +1,17 @@
-import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { parse } from '@bytecodealliance/jco-transpile/wasm-tools';
+import {
+  copyFileSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
+import { readOutput } from '../../agent/replicas/output.ts';
 import { ProcessRuntime } from '../../agent/runtimes/process/process-runtime.ts';
 import { createRuntimes } from '../../agent/runtimes/runtimes.ts';
 import { wasmEntries } from '../../agent/runtimes/wasm/entries.ts';
@@ -80,4 +90,16 @@ test('a WebAssembly program mounts volumes', async () => {
 test('a WebAssembly program gets no more memory than its limit', async () => {
   const resources = { cpu: 0, memory: 0, limits: { memory: 100 * 65_536 } };
   expect(await outputOf(program('grower', { resources }))).toBe('96\n');
+});
+
+test('a WebAssembly job writes its output, but no link next to it', async () => {
+  const workload = program('copier', { level: 3, run: { name: 'a-1', input: { data: 'text' } } });
+  const source = readFileSync(join(import.meta.dirname, 'wasm/output.wat'), 'utf8');
+  writeFileSync(join(directory, 'copier.wasm'), await parse(source));
+  const rig = new RuntimeRig(make, workload);
+  const runtime = rig.runtime();
+  const { exited } = await rig.start(runtime);
+  await exited;
+  expect(runtime.endOf(rig.assigned)).toMatchObject({ code: 76 });
+  expect(readOutput(rig.options.runFileOf(rig.assigned.assignmentId))).toEqual({ output: btoa('text') });
 });

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { jobLimits, limits } from '../../src/lib/limits.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { assignmentRow } from '../api/fake-rows.ts';
 import {
@@ -45,6 +46,21 @@ describe('reports', () => {
         { assignmentId: 'a-1', sequence: 1 },
       ],
     });
+  });
+
+  test('the largest outputs are spread over commands that the log takes', async () => {
+    const ids = Array.from({ length: dispatcherLimits.agentReportsMax }, (_, at) => `a-${at}`);
+    peer.write(...ids.map((id) => ({ after: assignmentRow(id, { node: 'n1' }) })));
+    const agent = await joined('n1');
+    const apply = held();
+    const output = Buffer.alloc(jobLimits.outputBytesMax + 1).toString('base64');
+    for (const id of ids) agent.say(status(id, 1, { output }));
+    agent.say({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } });
+    await until(() => liveness.includes('heartbeat n1'));
+    apply();
+    await until(() => JSON.stringify(reports()).includes(`"${ids.at(-1)}"`));
+    for (const command of reports())
+      expect(JSON.stringify(command).length).toBeLessThan(limits.commandBytesMax);
   });
 
   test('a worker cannot act as another, nor fill the queue with what nobody assigned', async () => {
