@@ -1,6 +1,6 @@
 // Two secure clusters of three peers: the hub `home`, and its member `cabin` behind a masquerading router.
 
-import { randomBytes } from 'node:crypto';
+import { randomBytes, X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -110,18 +110,22 @@ spec:
 }
 
 /** Replaces the CA and all keys, and drops the old ones. Resolves to the new CA. */
-async function rotate(site: Site): Promise<string | undefined> {
+async function rotate(site: Site): Promise<string> {
   const { cluster } = site;
-  await run(site, 'cert rotate');
-  const { authorities } = await cluster.until('all machines have renewed', async () => {
-    cluster.security = new CredentialFile(cluster.peers[0]!.dataDir).current;
-    const { body } = await cluster.get<SecurityResponse>('/api/security');
-    return body.authorities.length === 1 && cluster.security?.authorities.length === 1 && body;
-  });
+  const { authorities } = JSON.parse(await run(site, 'cert rotate -o json')) as SecurityResponse;
+  const ca = authorities.at(-1)!.certificate;
+  const { publicKey } = new X509Certificate(ca);
+  for (const { id, dataDir } of [...cluster.agents, ...cluster.peers]) {
+    // The test continues with the identity of the last peer.
+    cluster.security = await cluster.until(`${id} has a certificate of the new CA`, () => {
+      const { current } = new CredentialFile(dataDir);
+      return new X509Certificate(current!.certificates[0]!).verify(publicKey) && current;
+    });
+  }
   const finish = { method: 'POST', body: { finish: true }, security: cluster.security, timeoutMs: 60_000 };
   expect((await request(`${(await cluster.leader()).api}/api/security/rotate`, finish)).status).toBe(200);
   site.token = await tokenFor(cluster, 'bob');
-  return authorities[0]?.certificate;
+  return ca;
 }
 
 describe.skipIf(!canHost)('a member behind NAT', () => {
