@@ -18,8 +18,9 @@ import type { ReplicaStep } from './step.ts';
 
 const { O_NOFOLLOW, O_NONBLOCK, O_RDONLY } = fs.constants;
 
-/** Peers take outputs from level 3 on. */
-export const hasOutput = ({ run, level }: Workload): boolean => run !== undefined && level !== undefined;
+/** Peers take outputs from level 3 on. Earlier releases let a job set the variable itself, and such a job keeps its value. */
+export const hasOutput = ({ run, level, env }: Workload): boolean =>
+  run !== undefined && level !== undefined && env['ORION_OUTPUT'] === undefined;
 
 export const outputDirectoryOf = (runFile: string): string => `${runFile}.out`;
 

@@ -129,6 +129,14 @@ function withOutput(id: string, shell: string): Assigned {
   return { ...one, workload: { ...one.workload, level: 3 } };
 }
 
+test('a job that sets ORION_OUTPUT itself keeps its value', async () => {
+  const leader = await gateway();
+  const one = withOutput('one', '[ "$ORION_OUTPUT" = json ]');
+  leader.desire({ ...one, workload: { ...one.workload, env: { ORION_OUTPUT: 'json' } } });
+  await agentFor(leader);
+  expect(await leader.status('one', { reason: 'COMPLETED' })).not.toHaveProperty('output');
+});
+
 test('each agent reports the output of a success, until its assignment is removed', async () => {
   const leader = await gateway();
   leader.desire(withOutput('one', 'printf done > "$ORION_OUTPUT"'));

@@ -19,7 +19,6 @@ export const jobVariables = [
   'ORION_ATTEMPT',
   'ORION_TASKS',
   'ORION_TICK',
-  'ORION_OUTPUT',
 ];
 
 export function jobForms({ text, whole }: FormTools): Readonly<Record<string, FormTools['text']>> {
