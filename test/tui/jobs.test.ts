@@ -14,9 +14,9 @@ function screenAfter(command: string, options: Partial<ModelOptions> = {}): Driv
 }
 
 test.each([
-  ['jobs', ['r'], ['runJob', 'backup']],
-  ['runs', ['r'], ['runJob', 'sync']],
-  ['run report', [], ['runJob', 'report']],
+  ['jobs', ['r'], ['runJob', 'backup', {}]],
+  ['runs', ['r'], ['runJob', 'sync', {}]],
+  ['run report', [], ['runJob', 'report', {}]],
   ['jobs sync', ['c'], ['cancelRun', 'sync-7']],
   ['schedule', ['c'], ['cancelRun', 'sync-7']],
   ['cancel sync-7', [], ['cancelRun', 'sync-7']],
