@@ -7,6 +7,7 @@ import type { Browser, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Assignment, Service } from '../../src/model/objects.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
+import { Clone } from '../deploy/clone.ts';
 import { mainFile } from '../e2e/program.ts';
 import { canDraw, Pane } from '../e2e/tmux.ts';
 import { until } from '../e2e/until.ts';
@@ -116,6 +117,18 @@ describe.skipIf(!hasChromium || !canDraw)('a hub with a member', () => {
         home,
         'cabin',
       ]);
+  });
+
+  test('git push deploys to the member, whose volumes can be managed but not exported', async () => {
+    const clone = await Clone.create(hub.cluster.directory, envOf(hub));
+    await clone.commit({
+      'orion.toml': `apiVersion = "orion/v1"\nkind = "Config"\nmetadata.name = "stock"\nspec.volumes = [{ name = "stock" }]`,
+    });
+    await clone.git('push', 'orion:///stock?cluster=cabin', 'main');
+    expect(await output(hub, 'get volumes -o name')).toBe('');
+    expect(await output(hub, 'get volumes -o name --cluster cabin')).toBe('volume/stock');
+    expect((await run(hub, 'volume export stock --cluster cabin')).exitCode).toBe(6);
+    await output(hub, 'delete volume stock --yes --cluster cabin');
   });
 
   test('commands with streams and tunnels reach the member', async () => {

@@ -11,15 +11,20 @@ import type { RefUpdate } from './helper-protocol.ts';
 export const deployedRefs: readonly string[] = ['refs/heads/main', 'refs/heads/master'];
 
 /** Throws `USAGE`. */
-export function parseRemoteUrl(url: string): { readonly context: string | undefined; readonly app: string } {
-  const [, context, app] = /^orion:\/\/([^/]*)\/([^/]+?)(?:\.git)?\/?$/.exec(url) ?? [];
+export function parseRemoteUrl(url: string): {
+  readonly context: string | undefined;
+  readonly app: string;
+  readonly cluster: string | undefined;
+} {
+  const [, context, app, cluster] =
+    /^orion:\/\/([^/]*)\/([^/]+?)(?:\.git)?\/?(?:\?cluster=(.*))?$/.exec(url) ?? [];
   if (app === undefined)
     throw new OrionError(
       'USAGE',
       `"${url}" names no app: write orion://CONTEXT/APP, or orion:///APP for the current context`,
     );
   if (!namePattern.test(app)) throw new OrionError('USAGE', `"${app}" cannot name an app: ${nameRule}`);
-  return { context: context || undefined, app };
+  return { context: context || undefined, app, cluster };
 }
 
 /** Why `update`, one of `all`, deploys nothing. */

@@ -46,11 +46,16 @@ export class RemoteHelperCommand extends FollowCommand {
   words = Option.Proxy();
   #app = '';
 
-  protected override async run(): Promise<void> {
-    const [remote = '', url] = this.words;
+  protected override async prepare(): Promise<void> {
+    const [, url] = this.words;
     if (url === undefined)
       throw new OrionError('USAGE', 'git runs this program: git push orion://CONTEXT/APP main');
-    ({ context: this.contextName, app: this.#app } = parseRemoteUrl(url));
+    ({ context: this.contextName, app: this.#app, cluster: this.cluster } = parseRemoteUrl(url));
+    await super.prepare();
+  }
+
+  protected override async run(): Promise<void> {
+    const [remote = ''] = this.words;
     await serveGit(this.context.stdin, (text) => this.print(text), {
       list: (isForPush) => (isForPush ? this.#listForPush(remote) : this.#list()),
       push: async (updates, options) => {
