@@ -79,7 +79,10 @@ describe.skipIf(!canRunApps)('programs from a directory', () => {
     fakeTools(directory, ['vite'], { 'dist/index.html': 'album' });
     const before = readdirSync(directory);
     await run(directory, 'init');
-    expect(readdirSync(directory).filter((name) => !before.includes(name))).toEqual(['orion.yaml']);
+    expect(readdirSync(directory).filter((name) => !before.includes(name))).toEqual([
+      '.orion.schema.json',
+      'orion.yaml',
+    ]);
     await lab.orion('delete', 'service', 'web', '--yes'); // That of the Procfile.
     await run(directory, 'apply', '-f', 'orion.yaml', '--wait');
     const [replica] = await lab.cluster.untilRuns('web', 1);
