@@ -8,7 +8,7 @@ import type { World } from '../src/views/model/world.ts';
 import type { LiveCluster } from './live-cluster.ts';
 import { memberOf, type Target } from './targets.ts';
 
-/** What a command acts on. It includes the cluster, so a later change of the selection cannot redirect the command. */
+/** The target of a command. It includes the cluster, so a later change of the selection cannot redirect the command. */
 export interface Subject {
   readonly target: Target;
   /** Menus in package.json match it as `viewItem`. `Task` is the assignment of a run. */

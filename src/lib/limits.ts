@@ -303,7 +303,7 @@ export const jobLimits = {
   activeRunsMax: 200,
   /** Input, variables and arguments of one run, as JSON. */
   runBytesMax: 256 * 1_024,
-  /** What all tasks of one run write to $ORION_OUTPUT. */
+  /** The total that all tasks of one run write to $ORION_OUTPUT. */
   outputBytesMax: 64 * KiB,
   /** Entries of `status.missed`; the oldest go first. */
   missedMax: 100,

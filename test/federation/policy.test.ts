@@ -1,4 +1,4 @@
-// What a member serves to a hub that sends anything it likes.
+// A member's responses to an untrusted hub.
 
 import { once } from 'node:events';
 import { type IncomingMessage, request, type RequestOptions } from 'node:http';

@@ -1,4 +1,4 @@
-// What a hub sends to a member, and what it makes of a member that responds with anything it likes.
+// A hub's requests to a member, and its handling of untrusted responses.
 
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';

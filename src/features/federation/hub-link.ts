@@ -14,7 +14,7 @@ import { dialFailureOf, readReason } from './messages.ts';
 import { linkedCallerOf } from './policy.ts';
 import type { Contact, Hub } from './schema.ts';
 
-/** What this leader knows about one Hub object. */
+/** This leader's state for one Hub object. */
 interface Membership {
   readonly uid: string;
   contact: Contact;
