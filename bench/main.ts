@@ -55,7 +55,7 @@ const benches: Readonly<
   crossing: { usage: 'crossing', run: benchCrossing },
   failover: { usage: 'failover [RUNS]', run: () => benchFailover(count(50)) },
   flood: { usage: 'flood [SECONDS]', run: () => benchFlood(count(20)) },
-  idle: { usage: 'idle [SECONDS] [MAIN.JS...]', run: () => benchIdle(count(120), process.argv.slice(4)) },
+  idle: { usage: 'idle [SECONDS] [BUILD...]', run: () => benchIdle(count(120), process.argv.slice(4)) },
   locked: { usage: 'locked [PAIRS] [FAILOVERS]', run: () => benchLocked(count(5), count(20, 4)) },
   loss: {
     usage: 'loss [ROUNDS] [PERCENT] [MAIN.JS...]',

@@ -17,8 +17,22 @@ const outDir = join(dist, 'bundle');
 /** The digest of the last bundle's inputs. */
 const recordFile = join(dist, 'bundle-inputs');
 
-/** Packages in the bundle. Bundling fastify, pino, prom-client and ws, too, saved no memory. */
-const packages = ['clipanion', 'jose', 'yaml', 'zod'];
+/** Packages that stay out of the bundle: they load files next to their own, or are large and rarely needed. */
+const unbundled = [
+  '@fastify/ajv-compiler',
+  '@fastify/fast-json-stringify-compiler',
+  '@modelcontextprotocol/server',
+  'blessed',
+  'bufferutil',
+  'classic-level',
+  'light-my-request',
+  'msgpackr',
+  'nodemailer',
+  'prom-client',
+  'tinypool',
+  'undici',
+  'utf-8-validate',
+];
 /** Tests change the limits before the program starts, so both must get the same module. */
 const limitsFile = join(dist, 'src/lib/limits.js');
 
@@ -39,6 +53,17 @@ const keepPlaces: Plugin = {
   },
 };
 
+/** An `import` of a built-in module evaluates all of its lazy exports. For node:http on Node 24, that loads undici: 5 MiB and 50 ms. */
+const keepBuiltinsLazy: Plugin = {
+  name: 'lazy-builtins',
+  renderChunk: (code) =>
+    code.replaceAll(
+      /^import (?:\* as )?([\w$]+|\{[^}]*\}) from ("node:[\w/]+");$/gm,
+      (_line, names: string, id: string) =>
+        `const ${names.replaceAll(' as ', ': ')} = globalThis.process.getBuiltinModule(${id});`,
+    ),
+};
+
 /** V8 keeps the text of a module, and needs two bytes for each character of it if a single one is not Latin-1. */
 const escapeWideCharacters: Plugin = {
   name: 'one-byte',
@@ -53,28 +78,29 @@ const escapeWideCharacters: Plugin = {
   },
 };
 
-async function bundle(): Promise<void> {
+async function bundle(name: string, entry: string, licenses: string): Promise<void> {
   const { build } = await import('vite');
   await build({
     root,
     configFile: false,
     logLevel: 'warn',
     publicDir: false,
-    plugins: [keepPlaces, escapeWideCharacters],
+    plugins: [keepPlaces, keepBuiltinsLazy, escapeWideCharacters],
     resolve: { preserveSymlinks: true }, // the bundle is the same wherever node_modules is
-    ssr: { noExternal: packages },
+    ssr: { noExternal: true, external: unbundled },
     build: {
-      ssr: join(dist, 'src/programs.js'),
+      ssr: join(dist, entry),
       outDir,
-      emptyOutDir: true,
+      emptyOutDir: false,
       minify: false,
       target: 'es2023',
       reportCompressedSize: false,
-      license: { fileName: 'licenses.txt' },
+      license: { fileName: licenses },
       rolldownOptions: {
         external: [limitsFile],
         makeAbsoluteExternalsRelative: false,
         output: {
+          entryFileNames: name,
           chunkFileNames: '[name]-[hash].js',
           comments: false,
           paths: { [limitsFile]: relative(outDir, limitsFile) },
@@ -91,6 +117,9 @@ const digest = createHash('sha256')
 const isCurrent = existsSync(outDir) && existsSync(recordFile) && readFileSync(recordFile, 'utf8') === digest;
 if (!isCurrent) {
   rmSync(recordFile, { force: true });
-  await bundle();
+  rmSync(outDir, { recursive: true, force: true });
+  await bundle('programs.js', 'src/programs.js', 'licenses.txt');
+  // On its own, so that it has only the code that the proxy uses.
+  await bundle('proxy.js', 'src/proxy/program.js', 'licenses-proxy.txt');
   writeFileSync(recordFile, digest);
 }
