@@ -34,7 +34,6 @@ import type {
   Runtime,
   RuntimeOptions,
   Started,
-  StartOptions,
 } from '../runtime.ts';
 import { memoryKillsIn } from './cgroups.ts';
 import { endGuard, startGuard } from './lease-guard.ts';
@@ -49,7 +48,14 @@ import {
   signalFamily,
 } from './process-table.ts';
 import { exactMemoryOf, usageOf } from './process-usage.ts';
-import { endOfRun, environmentOf, inputFileOf, launch, secretNamesOf } from './process.ts';
+import {
+  endOfRun,
+  environmentOf,
+  inputFileOf,
+  launch,
+  type ProcessStartOptions,
+  secretNamesOf,
+} from './process.ts';
 import { runProgram } from './program.ts';
 import { RepeatedProgram, type RepeatedProgramOptions } from './repeated-program.ts';
 import { openSandbox } from './sandbox.ts';
@@ -96,7 +102,7 @@ export class ProcessRuntime implements Runtime {
     if (isRecorded(assigned)) beginRecording(runFile);
   }
 
-  async start(options: StartOptions): Promise<Started> {
+  async start(options: ProcessStartOptions): Promise<Started> {
     const { assignmentId, workload } = options.assigned;
     const { agentId, nodeId, machine, cgroups, logFileOf, runFileOf } = this.#options;
     const obstacle = this.#entries.obstacle(workload);

@@ -6,6 +6,7 @@
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import * as fs from 'node:fs';
+import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import { resolve } from 'node:path';
 import type { Readable } from 'node:stream';
@@ -26,7 +27,15 @@ import { shimReadyDescriptor, shimScript, pipePathOf, readRun, type Run, userFil
 
 const inherited = ['PATH', 'HOME', 'USER', 'LOGNAME', 'SHELL', 'LANG', 'LC_ALL', 'LC_CTYPE', 'TZ', 'TMPDIR'];
 
-export interface LaunchOptions extends StartOptions {
+/** The program's end of the socket of `onChannel`. The shim uses the descriptors below it. */
+export const channelDescriptor = 6;
+
+export interface ProcessStartOptions extends StartOptions {
+  /** Asks for a socket to the program. It closes when the start has ended. */
+  readonly onChannel?: (channel: Socket) => void;
+}
+
+export interface LaunchOptions extends ProcessStartOptions {
   /** Program and arguments. */
   readonly argv: readonly string[];
   /** Added by the agent to the variables of every replica. */
@@ -78,7 +87,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
       groups: options.groups,
       opening: options.opening,
     });
-    shim = spawnShim(script, `${runFile}.sh`, cwd);
+    shim = spawnShim(script, `${runFile}.sh`, cwd, options.onChannel !== undefined);
   } catch (error) {
     return { kind: 'failed', message: explain(error, workload, argv) };
   }
@@ -88,6 +97,7 @@ export async function launch(options: LaunchOptions): Promise<Started> {
     return { kind: 'failed', message: explain(error, workload, argv) };
   }
   shim.unref();
+  options.onChannel?.(shim.stdio.at(channelDescriptor) as Socket);
   await isReady(shim);
   fs.rmSync(pipePathOf(logFile), { force: true });
   const { process } = readRun(runFile) ?? {};
@@ -113,7 +123,7 @@ function missingScript({ path, entry, command = [] }: Workload): string | undefi
 }
 
 /** The script is an unlinked file, because it holds the environment and arguments are visible to all users. */
-function spawnShim(script: string, path: string, cwd: string): ChildProcess {
+function spawnShim(script: string, path: string, cwd: string, hasChannel: boolean): ChildProcess {
   fs.writeFileSync(path, script, { mode: 0o600 });
   const input = fs.openSync(path, 'r');
   fs.unlinkSync(path);
@@ -121,7 +131,13 @@ function spawnShim(script: string, path: string, cwd: string): ChildProcess {
     return spawn('/bin/sh', ['-s', 'keeper'], {
       cwd,
       env: inheritedEnvironment(),
-      stdio: [input, 'ignore', 'ignore', 'pipe'],
+      stdio: [
+        input,
+        'ignore',
+        'ignore',
+        'pipe',
+        ...(hasChannel ? (['ignore', 'ignore', 'pipe'] as const) : []),
+      ],
       detached: true,
     });
   } finally {
