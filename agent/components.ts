@@ -9,6 +9,7 @@ import { systemClock } from '../src/lib/clock.ts';
 import { Prng } from '../src/lib/prng.ts';
 import { Discovery } from '../src/platform/discovery/discovery.ts';
 import { machineAddresses } from '../src/platform/discovery/machine-addresses.ts';
+import { probeMachine } from '../src/platform/net/machine-probe.ts';
 import { nodeHttp } from '../src/platform/net/node-http.ts';
 import { AgentRenewal } from '../src/platform/pki/agent-renewal.ts';
 import { CredentialFile } from '../src/platform/pki/credentials.ts';
@@ -268,6 +269,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     onStatus,
     urlOf: (service) => network.urlOf(service),
     isWaking: (service) => network.isWaking(service),
+    isRecovering: (service) => network.isRecovering(service),
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
     log,
   });
@@ -414,6 +416,10 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       network: (message) => network.onMessage(message),
       'network.secrets': (message) => network.onMessage(message),
       'address.probe': (message) => void network.address.onProbe(message),
+      'machine.probe': ({ requestId, probe }) =>
+        void probeMachine(probe, resolver.lookup).then((outcome) =>
+          session.send({ type: 'machine.probed', requestId, outcome }),
+        ),
       'checks.run': ({ requestId, targets }) =>
         void Promise.all(targets.map((target) => checkOutside(target, resolver.lookup, systemClock))).then(
           (results) => session.send({ type: 'checks.results', requestId, results }),

@@ -28,6 +28,8 @@ export const agentLimits = {
   agentShutdownMs: 5_000,
   /** An agent drops a leader that sends no message or pong for this long. Checked at each heartbeat. */
   agentSilenceMs: 2_500,
+  /** After this much silence, which is one missed pong, it asks the other peers whether the leader has changed. */
+  leaderSearchMs: 1_500,
   /** Maximum first wait after all peers have failed. It doubles with each round. */
   agentRetryBaseMs: 100,
   /** Maximum wait while some peer responds. Short, because elections are quick. */

@@ -153,6 +153,11 @@ export class Network {
     return onDemand === 'asleep' || onDemand === 'waking';
   }
 
+  /** Whether `service` has lost its last ready replica with a node. */
+  isRecovering(service: string): boolean {
+    return this.#rows.service(service)?.recovering === true;
+  }
+
   /** How long open requests may delay this replica's stop; 0 if it has none. */
   drainSecondsOf({ assignmentId, service }: Assigned): number {
     if (!this.#busy.includes(assignmentId)) return 0;

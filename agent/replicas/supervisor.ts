@@ -8,7 +8,7 @@
 // V5. Processes keep running when the agent exits.
 // V6. A replica with `onIsolation: stop` runs only within the node's lease (lease.ts).
 // V7. Health checks run from the start of a process until it exits or is asked to stop.
-// V8. A replica of a waking service counts as running as soon as it is ready, even before `aliveMs`, because requests are waiting.
+// V8. A replica of a waking or recovering service counts as running as soon as it is ready, even before `aliveMs`: no other one serves.
 // V9. A held replica gets its files and its image, and then waits until the leader releases it.
 
 import { isDeepStrictEqual } from 'node:util';
@@ -128,6 +128,7 @@ export interface SupervisorOptions {
   readonly urlOf: (service: string) => string | undefined;
   /** V8. */
   readonly isWaking: (service: string) => boolean;
+  readonly isRecovering: (service: string) => boolean;
   /** The service's `rollout.drainSeconds` while this replica has open requests, otherwise 0. */
   readonly drainSecondsOf: (assigned: Assigned) => number;
   readonly log: Log;
@@ -592,7 +593,9 @@ export class Supervisor {
 
   #onHealth(assignmentId: string): void {
     const unit = this.#units.get(assignmentId);
-    if (unit?.replica.phase.kind === 'starting' && this.#options.isWaking(unit.replica.assigned.service)) {
+    if (unit?.replica.phase.kind === 'starting') {
+      const { service } = unit.replica.assigned;
+      if (!this.#options.isWaking(service) && !this.#options.isRecovering(service)) return;
       if (this.#checks.reportOf(assignmentId)?.ready === true) this.#input(unit, { kind: 'wake' }); // V8
       return;
     }

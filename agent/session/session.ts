@@ -272,6 +272,7 @@ export class Session {
     if (nowMs - this.#receivedMs > agentLimits.agentSilenceMs) {
       return this.#leave('the leader stopped responding', this.#options.peers.failed());
     }
+    if (nowMs - this.#receivedMs > agentLimits.leaderSearchMs) this.findNewLeader();
     this.#options.peers.served();
     this.#logged.clear();
     const sentSeconds = bootSeconds();

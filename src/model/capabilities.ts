@@ -53,6 +53,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `flows`: its proxy sends the PROXY protocol, and gives clients of other machines their own source address.
  * `outputs`: it gives attempts $ORION_OUTPUT, and reports what they wrote to it.
  * `models`: it runs services with `model` or `resources.gpuMemory`.
+ * `probes`: it probes the machines of other nodes.
  */
 const capabilities = [
   'tolerant',
@@ -93,6 +94,7 @@ const capabilities = [
   'files',
   'outputs',
   'models',
+  'probes',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];

@@ -390,6 +390,8 @@ export type CommandBody =
       readonly state: NodeState;
       readonly reason: string;
     })
+  /** Makes a node `unknown`, and its stateless replicas lost. Refused when its resourceVersion has moved. */
+  | (Fenced & { readonly kind: 'node.unreachable'; readonly node: string; readonly resourceVersion: string })
   /** Records the progress of a joining peer. */
   | (Fenced & {
       readonly kind: 'machine.progress';
@@ -528,6 +530,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'rollout.promote': 2,
   'rollout.revert': 2,
   'node.state': 1,
+  'node.unreachable': 3,
   'event.record': 1,
   'level.raise': 1,
   'node.register': 1,

@@ -23,7 +23,7 @@ import type { FeatureHost, PeerHost } from './feature.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
 import { openOwnSecret } from './security/own-secret.ts';
 import { createPeerSecurity } from './security/wiring.ts';
-import { createControl, runControllers } from './startup/controllers.ts';
+import { createControl, createFailureDetector, runControllers } from './startup/controllers.ts';
 import { createApi } from './startup/create-api.ts';
 import { openPeer } from './startup/open-peer.ts';
 import {
@@ -121,7 +121,11 @@ async function startParts(
 
   const early = startEarlyFeatures(peerHost);
   const { control, recorder, levelRaise } = createControl(peerHost, early.ports.score);
-  runControllers(peerHost, [control, recorder, levelRaise, ...peerSecurity.controllers]);
+  const detector = createFailureDetector(peerHost, {
+    heardMs: (node) => control.heardMs(node),
+    callsOf: (node) => dispatcher.callsOf(node),
+  });
+  runControllers(peerHost, [control, detector, recorder, levelRaise, ...peerSecurity.controllers]);
   const onEvent: FeatureHost['onEvent'] = (event) => recorder.record(event);
   const dispatcher = createDispatcher({
     controlPlane: peer,

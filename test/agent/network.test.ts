@@ -106,6 +106,15 @@ test('a replica of a waking service serves as soon as it listens, however young 
   await agent.stopAll();
 });
 
+test('so does the replacement of the last replica of a service', async () => {
+  const { leader, port } = await cluster({ recovering: true });
+  const agent = await agentFor(leader, { timing: { ...quick, aliveMs: 600_000, stableMs: 700_000 } });
+  await until('the agent has the rows', () => hasProxy(leader));
+  leader.desire(saying('hello'));
+  expect(await answer(port)).toBe('hello');
+  await agent.stopAll();
+});
+
 test('a replica starts once it reaches the services on which it depends, at the URLs that it gets', async () => {
   const { leader, port } = await cluster();
   const program = script(

@@ -12,6 +12,7 @@ import { echoScript } from '../e2e/services.ts';
 import { until } from '../e2e/until.ts';
 import type { Box } from './box.ts';
 import { startCluster } from './cluster.ts';
+import { untilSurveyed } from './failover.ts';
 import { canHost, Hosts } from './hosts.ts';
 import { ask, copiesIn } from './replicas.ts';
 
@@ -132,6 +133,16 @@ test.skipIf(!canHost)('boxes end with the process that made them, even if it is 
   expect(existsSync(directory)).toBe(false);
 });
 
+test.skipIf(!canHost)('a probe finds a machine silent only while its cable is pulled', async () => {
+  const [a, b] = (await start('a', 'b')).boxes as [Box, Box];
+  const script = `import('${join(projectRoot, 'dist/src/platform/net/machine-probe.js')}')
+    .then(({ probeMachine }) => probeMachine({ address: '${b.address}', port: 8060, attempts: 20 }))
+    .then(console.log)`;
+  expect((await a.run(process.execPath, ['-e', script])).stdout).toBe('responds\n');
+  b.cut();
+  expect((await a.run(process.execPath, ['-e', script])).stdout).toBe('silent\n');
+});
+
 test.skipIf(!canHost)('three boxes run a service, also while the leader is cut off', async () => {
   const hosts = await start('pi-1', 'pi-2', 'pi-3');
   const cluster = await startCluster(hosts);
@@ -151,6 +162,7 @@ test.skipIf(!canHost)('three boxes run a service, also while the leader is cut o
     expect(JSON.parse(String(answer))).toMatchObject({ index: String(index) });
   }
 
+  await untilSurveyed(cluster);
   lost.cut();
   await cluster.until('a write through another box succeeds', async () => {
     const url = `${cluster.peer(other.name).api}/api/settings/motd`;

@@ -37,6 +37,8 @@ export const networkRowSchemas = {
      * of a revision that has served before. Absent while the service fails: its clients get their errors soon.
      */
     onDemand: z.enum(['asleep', 'waking', 'awake']).optional(),
+    /** No replica is ready, and one of the current revision was lost with its node. */
+    recovering: z.literal(true).optional(),
     /** Of an on-demand model: the generation of its service. */
     modelGeneration: z.int().optional(),
     /** `rollout.drainSeconds`, unless it is the default. */

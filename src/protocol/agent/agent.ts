@@ -15,6 +15,7 @@ import {
   addressSpecSchema,
   probeResultSchema,
 } from '../../model/network/address-schema.ts';
+import { machineProbeSchema, probeOutcomeSchema } from '../../model/network/machine-probe.ts';
 import { networkRowsSchema, nodeProxySchema } from '../../model/network/network-rows.ts';
 import { replicaReportShape, resourcesSchema, runtimeSchema } from '../../model/objects.ts';
 import { checkResultSchema, checkTargetSchema, outsideCheckLimits } from '../../model/outside-check.ts';
@@ -169,6 +170,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     results: z.array(checkResultSchema).max(outsideCheckLimits.targetsMax),
   }),
   maskedLogsSchema,
+  /** Response to `machine.probe`. */
+  z.strictObject({ type: z.literal('machine.probed'), requestId: z.int(), outcome: probeOutcomeSchema }),
   /** Response to `address.probe`. */
   z.strictObject({ type: z.literal('address.probed'), requestId: z.int(), result: probeResultSchema }),
   /** Only to peers with `volumes`: the directories that it has created and removed. Sent on each connection, until the cluster has recorded them. */
@@ -265,6 +268,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     requestId: z.int(),
     targets: z.array(checkTargetSchema).max(outsideCheckLimits.targetsMax),
   }),
+  /** To agents with `probes`: asks whether the machine of a silent node responds. */
+  z.strictObject({ type: z.literal('machine.probe'), requestId: z.int(), probe: machineProbeSchema }),
   /** To agents with `address`: asks which device replies to ARP for an address. */
   z.strictObject({
     type: z.literal('address.probe'),

@@ -239,6 +239,10 @@ export class Control {
     this.#run?.liveness.heartbeat(node, this.#options.nowMs());
   }
 
+  heardMs(node: string): number | undefined {
+    return this.#run?.liveness.heardMs(node);
+  }
+
   /** Call at even intervals, several times a second: a late tick counts as a pause of this process. */
   tick(): void {
     const run = this.#run;

@@ -9,6 +9,7 @@ import type { Condition } from '../../model/metadata.ts';
 import type { Assignment, Certificate, Event, Job, Node, Run, Service } from '../../model/objects.ts';
 import { shownNodeState } from '../../model/scheduling/node.ts';
 import { type SpreadReason, spreadType } from '../../model/scheduling/spread.ts';
+import { isUnreachable } from '../../model/services/early-failover.ts';
 import { isRevert, progressingType } from '../../model/services/progress.ts';
 import { isLive } from '../../model/services/replica.ts';
 import { filesMissingReason } from '../../views/explain/why.ts';
@@ -208,6 +209,11 @@ function ofNode({ before, after }: Change<Node>): readonly EventSpec[] {
   }
   const subject = about(after, 'node');
   const { state } = after.status;
+  if (before !== undefined && !isUnreachable(before) && isUnreachable(after)) {
+    return [
+      warning(subject, 'NodeUnreachable', 'no other machine reaches it: its stateless replicas are replaced'),
+    ];
+  }
   if (before?.status.state === state) return [...ofMaintenance(before, after), ...ofProxy(before, after)];
   switch (state) {
     case 'ready':

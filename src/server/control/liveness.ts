@@ -15,6 +15,7 @@
 
 import { limits } from '../../lib/limits.ts';
 import type { Node, NodeState } from '../../model/objects.ts';
+import { isUnreachable } from '../../model/services/early-failover.ts';
 import type { NodeStateCommand } from './plan.ts';
 
 interface Silence {
@@ -69,6 +70,12 @@ export class Liveness {
 
   heartbeat(node: string, nowMs: number): void {
     if (this.#sessions.has(node)) this.#recordHeartbeat(node, nowMs);
+  }
+
+  /** The time of the node's last heartbeat. Undefined during a grace period. */
+  heardMs(node: string): number | undefined {
+    const silence = this.#silences.get(node);
+    return silence?.isContact === true ? silence.sinceMs : undefined;
   }
 
   /** The state changes by `nowMs`: at most one command per node. `nodes` must be all nodes. */
@@ -132,11 +139,13 @@ export class Liveness {
   }
 
   /** L3: the silence before this leader's start that counts against a node. */
-  #silentBeforeMs({ status }: Node): number {
+  #silentBeforeMs(node: Node): number {
+    const { status } = node;
     if (status.state !== 'unknown') return 0;
     const ready = status.conditions.find(({ type }) => type === 'Ready');
     const unknownForMs = this.#startWallMs - Date.parse(ready?.lastTransitionTime ?? '');
-    const silentMs = limits.nodeUnknownMs + (unknownForMs > 0 ? unknownForMs : 0);
+    // An unreachable node became unknown early, which must not shorten the wait for its lease.
+    const silentMs = (isUnreachable(node) ? 0 : limits.nodeUnknownMs) + (unknownForMs > 0 ? unknownForMs : 0);
     return Math.min(silentMs, limits.nodeDownMs - limits.nodeUnknownMs);
   }
 }

@@ -15,6 +15,7 @@ const responseTypes = {
   'git.prepare': 'git.prepared',
   'git.report': 'git.reported',
   'logs.mask': 'logs.masked',
+  'machine.probe': 'machine.probed',
   'state.upload': 'state.uploaded',
   'upgrade.order': 'upgrade.report',
   'usage.read': 'usage.history',

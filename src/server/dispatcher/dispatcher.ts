@@ -6,7 +6,7 @@
 //     and is accepted.
 // G2. When the control term changes, all sessions of the old term are closed first.
 // G3. Connections beyond `agentSessionsMax` are refused.
-// G4. A node that is declared down has no session: its agent registers again, and reports what it still runs.
+// G4. A node that is declared down or unreachable has no session: its agent registers again, and reports what it still runs.
 // G5. After the level is raised, each agent registers and reports again, so that the rows get its
 //     capabilities and data.
 // G6. Bursts of connections, messages and disconnections are handled a few at a time (lib/pacer.ts), so that
@@ -29,6 +29,7 @@ import {
   tunnelHeader,
 } from '../../model/capabilities.ts';
 import type { Event, Resources } from '../../model/objects.ts';
+import { isUnreachable } from '../../model/services/early-failover.ts';
 import type { LookupFunction } from '../../platform/net/sockets.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/entrance.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
@@ -423,8 +424,11 @@ export class Dispatcher implements LogSource, SessionHost {
     this.volumes.onChanges(changes);
     if (this.#sessions.size === 0) return;
     for (const { after } of changes) {
-      if (after?.kind !== 'Node' || after.status.state !== 'down') continue;
-      this.#liveSession(after.metadata.name)?.end('its node was given up'); // G4, before it is sent what it lost
+      if (after?.kind !== 'Node') continue;
+      // G4, before the agent is sent what it lost.
+      const { name } = after.metadata;
+      if (after.status.state === 'down') this.#liveSession(name)?.end('its node was given up');
+      else if (isUnreachable(after)) this.#byNode.get(name)?.session.end('its node was unreachable');
     }
     for (const { metadata, status } of nodesWithDeletions(changes)) {
       this.#liveSession(metadata.name)?.sendDeletedVolumes(status.deletedVolumes ?? []);

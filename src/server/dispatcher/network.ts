@@ -86,7 +86,9 @@ export function keysOfChange({ before, after }: RowChange): readonly NetworkKey[
     case 'Job':
       return namesKeys({ before, after });
     case 'Assignment':
-      return isOffered(before) || isOffered(after) ? [`service/${object.spec.service}`] : [];
+      return [before, after].some((one) => isLost(one) || isOffered(one))
+        ? [`service/${object.spec.service}`]
+        : [];
     case 'Route':
       return [`route/${object.metadata.name}`, 'api/peers', 'keys/all'];
     case 'Token':
@@ -194,14 +196,19 @@ function serviceRow(name: string, view: NetworkView): NetworkRowOf['service'] | 
   const { uid, generation } = service.metadata;
   const onDemand = onDemandOf(service, view);
   const { drainSeconds } = service.spec.rollout ?? {};
+  const replicas = view.assignmentsOfService(name).filter((one) => one.spec.serviceUid === uid);
+  const isRecovering =
+    view.level >= 3 &&
+    !replicas.some(isOffered) &&
+    replicas.some((one) => isLost(one) && one.spec.revision === service.status.revision);
   return {
     ports: portsOf(service),
+    ...(isRecovering && { recovering: true }),
     ...(onDemand !== undefined && { onDemand }),
     ...(onDemand !== undefined && service.spec.model !== undefined && { modelGeneration: generation }),
     ...(drainSeconds !== undefined && { drainSeconds }),
-    replicas: view
-      .assignmentsOfService(name)
-      .filter((one) => one.spec.serviceUid === uid && isOffered(one))
+    replicas: replicas
+      .filter(isOffered)
       .toSorted((a, b) => a.spec.index - b.spec.index)
       .map(replicaRow),
   };
@@ -243,6 +250,9 @@ export function isAwaited({ before, after }: RowChange): boolean {
 /** N2 of src/model/network/network-rows.ts. On a node that is down, every replica is lost. */
 const isOffered = (object: RowChange['after']): object is Assignment =>
   object?.kind === 'Assignment' && isReady(object) && object.spec.evicted !== true;
+
+const isLost = (object: RowChange['after']): boolean =>
+  object?.kind === 'Assignment' && object.status.state === 'lost';
 
 function certificateRow(name: string, view: NetworkView): NetworkRowOf['certificate'] | undefined {
   const certificate = view.table('certificate').get(name);

@@ -392,6 +392,7 @@ export class Session {
       case 'git.prepared':
       case 'git.reported':
       case 'logs.masked':
+      case 'machine.probed':
       case 'state.uploaded':
       case 'upgrade.report':
       case 'usage.history':

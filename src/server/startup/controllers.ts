@@ -3,8 +3,11 @@
 import { messageOf } from '../../lib/errors.ts';
 import { eventLimits, limits } from '../../lib/limits.ts';
 import { supportedLevel } from '../../model/level.ts';
+import { probeMachine } from '../../platform/net/machine-probe.ts';
 import { Control } from '../control/control.ts';
 import { EventRecorder } from '../control/events.ts';
+import { type DetectorOptions, FailureDetector } from '../control/failover/detector.ts';
+import { Survey } from '../control/failover/survey.ts';
 import { type Controller, runWhileLeading } from '../control/leader-loop.ts';
 import { LevelRaise } from '../control/level-raise.ts';
 import { PluginScores } from '../control/scheduler/plugin-scores.ts';
@@ -63,6 +66,24 @@ export function createControl(
     onError: (error) => log({ error: messageOf(error) }, 'the level cannot be raised'),
   });
   return { control, recorder, levelRaise };
+}
+
+export function createFailureDetector(
+  { peer, clock, lookup, log, onStop }: PeerHost,
+  agents: Pick<DetectorOptions, 'heardMs' | 'callsOf'>,
+): FailureDetector {
+  const probe: DetectorOptions['probe'] = (request) => probeMachine(request, lookup);
+  const survey = new Survey({ view: peer.view, probe, clock, log });
+  onStop(async () => survey.close());
+  return new FailureDetector({
+    ...agents,
+    view: peer.view,
+    survey,
+    probe,
+    propose: (term, body) => peer.proposeAsLeader(term, body),
+    nowMs: () => clock.monotonicMs(),
+    onError: (error) => log({ error: messageOf(error) }, 'early failover failed'),
+  });
 }
 
 /** Runs `controllers` while the peer leads, until it stops. */

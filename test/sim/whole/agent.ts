@@ -10,6 +10,7 @@ import { createSequence } from '../../../agent/replicas/status.ts';
 import { DesiredSet } from '../../../agent/session/desired.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
+import type { MachineProbe, ProbeOutcome } from '../../../src/model/network/machine-probe.ts';
 import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
 import {
   agentProtocolVersion,
@@ -27,7 +28,6 @@ import type { WholePeer } from './whole-peer.ts';
 import { Wire } from './wire.ts';
 
 const wallStartMs = 1_700_000_000_000;
-const capabilities = parseCapabilities(announcedCapabilities);
 
 /** The part of an agent that keeps volumes. It outlives the agent, like a disk. */
 export interface AgentVolumes {
@@ -44,6 +44,8 @@ export interface AgentVolumes {
 }
 
 export interface SimAgentOptions {
+  /** With it, the node has a proxy, and its name is its address. */
+  readonly probe: ((from: string, probe: MachineProbe) => Promise<ProbeOutcome>) | undefined;
   readonly volumes: AgentVolumes | undefined;
   readonly box: SimBox;
   readonly time: VirtualTime;
@@ -60,6 +62,8 @@ interface Running {
 }
 
 export class SimAgent {
+  /** Announced in the next session. */
+  readonly capabilities = new Set(parseCapabilities(announcedCapabilities));
   readonly box: SimBox;
   readonly #options: SimAgentOptions;
   /** In memory, as if its disk had it: this agent never loses what it accepted. */
@@ -105,7 +109,7 @@ export class SimAgent {
 
   start(): void {
     if (this.#run !== undefined) return;
-    const { time, prng, note, volumes } = this.#options;
+    const { time, prng, note, volumes, probe } = this.#options;
     this.#starts += 1;
     note('agent', this.box.name, this.#starts);
     const supervisor = new SimSupervisor(
@@ -132,8 +136,14 @@ export class SimAgent {
         if (this.#isLeaving) session.send({ type: 'shutdown' });
         for (const status of supervisor.statuses) session.send(status);
         volumes?.onWelcome();
+        if (probe !== undefined) session.send({ type: 'proxy', proxy: { port: 8_060 } });
       },
-      onOther: (message) => volumes?.onMessage(message),
+      onOther: (message) => {
+        if (message.type !== 'machine.probe') return volumes?.onMessage(message);
+        void probe?.(this.box.name, message.probe).then((outcome) =>
+          session.send({ type: 'machine.probed', requestId: message.requestId, outcome }),
+        );
+      },
       onAssignments: (message) => {
         const refusal = this.#desired.accept(message);
         if (refusal === undefined && !this.#isLeaving) supervisor.apply(this.#desired.unsaved ?? []);
@@ -215,7 +225,7 @@ export class SimAgent {
       agentId: `agent-of-${this.box.name}`,
       nodeId: this.box.name,
       name: this.box.name,
-      address: '127.0.0.1',
+      address: this.#options.probe === undefined ? '127.0.0.1' : this.box.name,
       labels: {},
       capacity: { cpu: 4, memory: 1_000_000 },
       runtimes: ['command'],
@@ -246,7 +256,7 @@ export class SimAgent {
           if (gateway === undefined || process === undefined) return onRefused();
           const wire = new Wire({ time, process, isCut, agent });
           gateway.accept(wire.socket, {
-            capabilities,
+            capabilities: new Set(this.capabilities),
             build: {},
             address: this.box.name,
             node: undefined,

@@ -10,7 +10,7 @@ import { calmNetwork } from '../faults.ts';
 import { Violation } from '../observation.ts';
 import type { Trace } from '../trace.ts';
 import { VirtualTime } from '../virtual-time.ts';
-import { type AgentVolumes, SimAgent } from './agent.ts';
+import { type AgentVolumes, SimAgent, type SimAgentOptions } from './agent.ts';
 import { SimBox } from './box.ts';
 import { WholeClient } from './client.ts';
 import { Copies } from './copies.ts';
@@ -42,6 +42,7 @@ export interface WholeClusterOptions {
   readonly parts: WholeParts;
   /** Hears each entry, from every peer that applies it. */
   readonly onChanges?: (changes: readonly RowChange[]) => void;
+  readonly probe?: SimAgentOptions['probe'];
   readonly volumesOf?: (box: SimBox, time: VirtualTime) => AgentVolumes;
 }
 
@@ -105,6 +106,7 @@ export class WholeCluster {
           links,
           situations,
           note,
+          probe: options.probe,
           volumes: options.volumesOf?.(box, time),
         }),
     );

@@ -12,6 +12,7 @@
 // N7. A replica that should stop is removed if the node registers without it. But its agent may be starting
 //     it, so from level 2 on it stays until the agent reports (A3 of assignment.ts).
 // N8. A lost replica never returns on a node that its app has left.
+// N9. An unreachable node loses only the replicas that may run twice. Like a node that is down, it returns by registering.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandResult } from '../../../model/command.ts';
@@ -21,6 +22,7 @@ import { hasAppLeft } from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import type { MachineFacts } from '../../../model/scheduling/machine-facts.ts';
 import { isBoundElsewhere } from '../../../model/services/binding.ts';
+import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model/services/early-failover.ts';
 import { isEnded, isUnknown } from '../../../model/services/replica.ts';
 import { type ConditionUpdate, withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
@@ -45,7 +47,8 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   const proxy = capabilities?.includes('network') === true ? existing?.status.proxy : undefined;
   const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...existing?.spec }; // N5
   const allLabels = { ...labels, ...spec.labels };
-  const returnedAt = existing?.status.state === 'down' ? overlay.time : existing?.status.returnedAt;
+  const wasLost = existing !== undefined && (existing.status.state === 'down' || isUnreachable(existing));
+  const returnedAt = wasLost ? overlay.time : existing?.status.returnedAt;
   const node: Node = {
     kind: 'Node',
     metadata: existing
@@ -151,6 +154,21 @@ export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>)
   overlay.put('node', { ...node, status: { ...node.status, state, conditions } });
   if (state === 'down') for (const row of overlay.assignmentsOfNode(command.node)) lose(overlay, row);
   return { kind: 'done' };
+}
+
+/** N9. */
+export function setUnreachable(overlay: Overlay, command: CommandOf<'node.unreachable'>): CommandResult {
+  const result = setNodeState(overlay, {
+    ...command,
+    kind: 'node.state',
+    state: 'unknown',
+    reason: unreachableReason,
+  });
+  if (result.kind === 'refused') return result;
+  for (const row of overlay.assignmentsOfNode(command.node)) {
+    if (failsOverEarly(row, overlay.get('service', row.spec.service))) lose(overlay, row);
+  }
+  return result;
 }
 
 function lose(overlay: Overlay, assignment: Assignment): void {

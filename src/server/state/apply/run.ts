@@ -21,7 +21,7 @@ import { deleteJob, tickJob } from './job.ts';
 import { raiseLevel } from './level.ts';
 import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
 import { applyManifests } from './manifest.ts';
-import { deleteNode, registerNode, setNodeState } from './node.ts';
+import { deleteNode, registerNode, setNodeState, setUnreachable } from './node.ts';
 import { setProxy } from './proxy.ts';
 import { applyFeatureCommand } from './registry.ts';
 import { controlRollout, promoteRollout, revertRollout } from './rollout.ts';
@@ -122,6 +122,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return registerNode(overlay, command);
     case 'node.state':
       return setNodeState(overlay, command);
+    case 'node.unreachable':
+      return setUnreachable(overlay, command);
     case 'node.delete':
       return deleteNode(overlay, command);
     case 'node.schedule':

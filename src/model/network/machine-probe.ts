@@ -1,0 +1,18 @@
+// A probe of whether a node's machine is on the network. Peers and agents run it (src/platform/net/machine-probe.ts).
+
+import { z } from 'zod';
+
+/** Between two attempts, and after the last one. */
+export const probeIntervalMs = 100;
+
+export const machineProbeSchema = z.strictObject({
+  address: z.string().min(1).max(253),
+  port: z.int().min(1).max(65_535),
+  attempts: z.int().min(1).max(50),
+});
+
+/** `failed`: a problem of the sender, such as a name that does not resolve. It says nothing about the machine. */
+export const probeOutcomeSchema = z.enum(['responds', 'silent', 'failed']);
+
+export type MachineProbe = z.infer<typeof machineProbeSchema>;
+export type ProbeOutcome = z.infer<typeof probeOutcomeSchema>;

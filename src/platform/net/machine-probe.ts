@@ -1,0 +1,38 @@
+// Tests whether a machine is on the network, by opening TCP connections to it. Its kernel accepts or refuses them even while its
+// programs are busy, paused or stopped.
+
+import { isIP, type LookupFunction, type Socket } from 'node:net';
+import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
+import { type MachineProbe, probeIntervalMs, type ProbeOutcome } from '../../model/network/machine-probe.ts';
+import { openSocket } from './sockets.ts';
+
+const silentCodes = new Set(['EHOSTUNREACH', 'EHOSTDOWN', 'ENETUNREACH', 'ENETDOWN', 'ETIMEDOUT']);
+
+/**
+ * Each attempt is a new connection, because TCP repeats a lost SYN only after a second. Attempts are counted instead of time, so
+ * that a pause of this process is not taken for silence.
+ */
+export async function probeMachine(
+  { address, port, attempts }: MachineProbe,
+  lookup: LookupFunction,
+): Promise<ProbeOutcome> {
+  const sockets: Socket[] = [];
+  let outcome: ProbeOutcome | undefined;
+  let isResolved = isIP(address) !== 0;
+  const attempt = (): Socket =>
+    openSocket({ target: { host: address, port }, security: undefined }, lookup)
+      .once('lookup', (error) => (isResolved ||= !(error instanceof Error)))
+      .once('connect', () => (outcome = 'responds'))
+      .on('error', ({ code = '' }: NodeJS.ErrnoException) => {
+        if (code === 'ECONNREFUSED') outcome = 'responds';
+        else if (!silentCodes.has(code)) outcome ??= 'failed';
+      });
+  while (sockets.length < attempts) {
+    sockets.push(attempt());
+    await sleep(probeIntervalMs);
+    await setImmediate(); // After a pause, timers run before pending I/O.
+    if (outcome !== undefined) break;
+  }
+  for (const socket of sockets) socket.destroy();
+  return outcome ?? (isResolved ? 'silent' : 'failed');
+}
