@@ -15,6 +15,7 @@ import { benchLocked } from './locked.ts';
 import { benchLostBox } from './lost-box.ts';
 import { benchModels } from './models.ts';
 import { benchLoss, benchOutages } from './outages/outages.ts';
+import { benchPlug } from './plug/plug.ts';
 import { benchPm2 } from './pm2.ts';
 import { benchProxy } from './proxy.ts';
 import { benchPush } from './push.ts';
@@ -64,6 +65,10 @@ const benches: Readonly<
   'lost-box': { usage: 'lost-box [RUNS]', run: () => benchLostBox(count(20)) },
   models: { usage: 'models [PAIRS]', run: () => benchModels(count(200)) },
   outages: { usage: 'outages [ROUNDS]', run: () => benchOutages(count(3)) },
+  plug: {
+    usage: 'plug [SECONDS] [MAIN.JS OF ANOTHER BUILD]',
+    run: () => benchPlug(count(300), process.argv[4]),
+  },
   pm2: { usage: 'pm2 [SERVICES] [RESTARTS]', run: () => benchPm2(count(50), count(20, 4)) },
   proxy: { usage: 'proxy [ROUNDS] [SECONDS]', run: () => benchProxy(count(3), count(5, 4)) },
   push: { usage: 'push [PAIRS] [FILES]', run: () => benchPush(count(10), count(200, 4)) },

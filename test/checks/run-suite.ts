@@ -29,11 +29,11 @@ export function execute(
   command: string,
   logName: string,
   isBackground: boolean,
-  run: Run,
+  run: Run & Pick<Suite, 'timeout'>,
 ): Promise<number | string> {
   const prefix = isBackground
     ? `nice -n 19 timeout -k 30 ${limits.background}`
-    : `timeout -k 30 ${limits.foreground}`;
+    : `timeout -k 30 ${run.timeout ?? limits.foreground}`;
   const log = openSync(join(run.logDirectory, `${logName}.log`), 'w');
   const child = spawn('sh', ['-c', `exec ${prefix} ${command}`], {
     cwd: projectRoot,
@@ -56,7 +56,11 @@ export async function runSuite(suite: Suite, run: Run): Promise<Outcome> {
   const reporters = ' --reporter=default --reporter=json --outputFile.json="$ORION_CHECK_REPORT"';
   const command = suite.command + (suite.report === 'vitest' ? reporters : '');
   const env = { ...run.env, ORION_CHECK_REPORT: json };
-  const exit = await execute(command, suite.name, suite.slots === 'background', { ...run, env });
+  const exit = await execute(command, suite.name, suite.slots === 'background', {
+    ...run,
+    env,
+    timeout: suite.timeout,
+  });
   const output = readFileSync(join(run.logDirectory, `${suite.name}.log`), 'utf8');
   const count: Record<Suite['report'], () => Counts | undefined> = {
     status: () => ({ passed: exit === 0 ? 1 : 0, failed: 0, skipped: [] }),

@@ -14,6 +14,8 @@ export interface Suite {
   readonly files?: readonly string[];
   /** A shell command that starts with the run, and must finish before the suite starts. */
   readonly prepare?: string;
+  /** Replaces the runner's time limit, in the format of timeout(1). */
+  readonly timeout?: string | undefined;
   /** Keeps NODE_EXTRA_CA_CERTS, which slows every start of Node (test/authorities.ts). */
   readonly usesRegistry?: true;
 }
@@ -153,7 +155,7 @@ export const suites: readonly Suite[] = [
   tests('simulators', wholePeer, [
     ...filesIn('raft', 'members-chaos mending-chaos snapshot-chaos'),
     ...filesIn('sim', 'exhaustive mutations sim'),
-    ...filesIn('sim/whole', 'alerts mutations schedules survival whole'),
+    ...filesIn('sim/whole', 'alerts failover mutations schedules survival whole'),
   ]),
   tests(
     'dashboard',
@@ -300,6 +302,15 @@ export const suites: readonly Suite[] = [
     ...program('getting-started', 'never', 'machines/main.js getting-started', slotsMax),
     prepare: 'test/machines/machines.sh build',
     usesRegistry: true,
+  },
+  {
+    ...program(
+      'soak',
+      'never',
+      'hosts/soak-main.js --minutes ${SOAK_MINUTES:-60} --seed $ORION_TEST_SEED',
+      slotsMax,
+    ),
+    timeout: '75m',
   },
 
   search('mutants-whole-1', 'never', 'sim/gate-main.js --only whole: --shard 1/2'),
