@@ -63,7 +63,7 @@ export function bulkRoutes(app: FastifyInstance, { controlPlane, bodies }: ApiCo
     await controlPlane.readBarrier();
     const all = messagesIn(controlPlane.view, queue, kind === 'delete' ? messageStates : ['dead'])
       .filter(({ id }) => only === undefined || id === only)
-      .map(({ id }) => ({ kind, queue, id }));
+      .map(({ id }) => ({ id, kind, queue }));
     if (only !== undefined && all.length === 0) throw noSuch('dead letter', { queue, id: only });
     allowResponse(request, queueLimits.bulkMs);
     for (let done = 0; done < all.length; done += queueLimits.batchMessagesMax) {

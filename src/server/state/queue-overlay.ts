@@ -84,10 +84,20 @@ export class QueueOverlay {
 
   /** Leaves a tombstone, which evicts the oldest one at the limit. `index`: the log index of this entry. */
   delete(row: MessageRow, index: number): void {
-    const { reason: _reason, ...kept } = row;
-    const status = { state: 'deleted', digest: hash128(row.json) } as const;
-    // Without a priority, tombstones sort by age alone.
-    this.#write(row, { ...kept, json: '', priority: 0, index, position: this.#deleted, status });
+    // In the order in which it is encoded.
+    this.#write(row, {
+      attempts: row.attempts,
+      createdAt: row.createdAt,
+      id: row.id,
+      index,
+      json: '',
+      kind: 'Message',
+      position: this.#deleted,
+      priority: 0, // tombstones sort by age alone
+      queue: row.queue,
+      retries: row.retries,
+      status: { digest: hash128(row.json), state: 'deleted' },
+    });
     this.#count(row, -1);
     const { tombstones } = this.#base;
     const displaced = tombstones[tombstones.length + this.#deleted - queueLimits.tombstonesMax];

@@ -106,8 +106,9 @@ export class Queues implements QueuesView {
 
   /** Stores the writes of the entry at `index`. */
   commit(index: number, writes: readonly MessageWrite[]): void {
-    if (writes.length > 0) this.changedAt = index;
-    for (const { before } of writes) if (before !== undefined) this.#remove(before);
+    if (writes.length === 0) return;
+    this.changedAt = index;
+    this.#removeAll(writes.flatMap(({ before }) => before ?? []));
     for (const { after } of writes) if (after !== undefined) this.add(after);
   }
 
@@ -126,19 +127,31 @@ export class Queues implements QueuesView {
     this.#count(queue, row, 1);
   }
 
-  #remove(row: MessageRow): void {
+  #removeAll(rows: readonly MessageRow[]): void {
+    const byList = new Map<MessageRow[], MessageRow[]>();
+    for (const row of rows) {
+      const list = this.#unindex(row);
+      const removed = byList.get(list) ?? [];
+      removed.push(row);
+      byList.set(list, removed);
+    }
+    for (const [list, removed] of byList) removeSorted(list, removed);
+  }
+
+  /** Removes `row` from every index except its sorted list, which it returns. */
+  #unindex(row: MessageRow): MessageRow[] {
     if (row.status.state === 'deleted') {
       this.#tombstonesByKey.delete(messageKey(row));
-      return removeSorted(this.#tombstones, row);
+      return this.#tombstones;
     }
     const queue = present(this.#queues.get(row.queue), 'a stored message has a queue');
     queue.byId.delete(row.id);
     if (queue.byId.size === 0) this.#queues.delete(row.queue);
-    removeSorted(queue.byState[row.status.state], row);
     const receipt = receiptOf(row);
     if (receipt !== undefined) this.#byReceipt.delete(receipt);
     this.#timed.delete(row);
     this.#count(queue, row, -1);
+    return queue.byState[row.status.state];
   }
 
   #count(queue: Queue, row: MessageRow, sign: 1 | -1): void {
@@ -154,11 +167,21 @@ function emptyQueue(): Queue {
 }
 
 function insertSorted(rows: MessageRow[], row: MessageRow): void {
-  rows.splice(positionOf(rows, row), 0, row);
+  const last = rows.at(-1);
+  if (last === undefined || deliveryOrder(last, row) < 0) rows.push(row);
+  else rows.splice(positionOf(rows, row), 0, row);
 }
 
-function removeSorted(rows: MessageRow[], row: MessageRow): void {
-  rows.splice(positionOf(rows, row), 1);
+/** Each splice moves the rest of the list, so neighbours leave in one. */
+function removeSorted(rows: MessageRow[], removed: readonly MessageRow[]): void {
+  const sorted = removed.toSorted(deliveryOrder);
+  for (let next = 0; next < sorted.length;) {
+    const start = positionOf(rows, present(sorted[next], 'the index is in range'));
+    let count = 1;
+    while (next + count < sorted.length && rows[start + count] === sorted[next + count]) count += 1;
+    rows.splice(start, count);
+    next += count;
+  }
 }
 
 /** The position that `row` has, or would have, in the sorted `rows`. */
