@@ -12,12 +12,12 @@ import {
 
 /** The first 128 bits of SHA-256 of a text: 32 hex digits. */
 export function hash128(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 32);
+  return hash('sha256', text, 'hex').slice(0, 32);
 }
 
 /** The first 128 bits of SHA-256 of a text, as a number. */
 export function digest128(text: string): bigint {
-  return BigInt(`0x${hash('sha256', text, 'hex').slice(0, 32)}`);
+  return BigInt(`0x${hash128(text)}`);
 }
 
 export function hmacSha256(key: string | Uint8Array, data: Uint8Array): Buffer {
