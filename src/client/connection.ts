@@ -9,6 +9,7 @@
 // T4. 503 and RATE_LIMITED mean that nothing was applied: the next peer is tried, until the deadline.
 // T5. Once an outcome is unknown, only a result for the same key settles it. A refusal to serve does not.
 // T6. Requests for a member go only to the hub's peers. Addresses that the member reports never get the hub's token.
+// T7. Concurrent requests wait for one probe. A probe for each would slow the peer down until they all time out.
 
 import type { ApiEndpoint } from '../lib/endpoint.ts';
 import { isOrionError, OrionError } from '../lib/errors.ts';
@@ -97,9 +98,15 @@ const roundPauseMs = 100;
 interface Attempts {
   /** Whether the request is safe to send again after an unknown outcome. */
   readonly canRepeat: boolean;
+  /** Whether the first attempt may rely on a probe that is already in flight (T7). */
+  readonly sharesProbe?: boolean;
   readonly stop?: AbortSignal | undefined;
   readonly waitMs?: number | undefined;
   readonly onTry?: ((peer: string) => void) | undefined;
+}
+
+interface Search extends Attempts {
+  readonly onFailure: (peer: string, error: unknown) => void;
 }
 
 interface Contact {
@@ -129,6 +136,7 @@ export class Connection {
   readonly #startedMs: number | undefined;
   /** The peer of the last successful probe, unless it has failed since. */
   #contact: Contact | undefined;
+  #probing: Promise<unknown> | undefined;
   #sharedUrl: string | undefined;
   #clusterId: string | null = null;
 
@@ -182,7 +190,7 @@ export class Connection {
     let headers = request.headers ?? {};
     if (this.#userAgent !== undefined) headers = { ...headers, 'user-agent': this.#userAgent };
     if (key !== 'new' && key !== 'none') headers = { ...headers, 'idempotency-key': key };
-    return this.#somewhere({ canRepeat, onTry, stop, waitMs }, async (contact) => {
+    return this.#somewhere({ canRepeat, sharesProbe: canRepeat, onTry, stop, waitMs }, async (contact) => {
       if (key === 'new' && headers['idempotency-key'] === undefined) {
         headers = { ...headers, 'idempotency-key': keyOf(contact) };
       }
@@ -246,8 +254,9 @@ export class Connection {
    * get more, because the peer or this machine may only be busy.
    */
   async #somewhere<T>(options: Attempts, attempt: (contact: Contact) => Promise<T>): Promise<T> {
-    const { canRepeat, stop, onTry, waitMs = 0 } = options;
+    const { canRepeat, sharesProbe = false, stop, onTry, waitMs = 0 } = options;
     const startMs = performance.now();
+    if (sharesProbe && this.#probing !== undefined && this.#freshContact === undefined) await this.#probing;
     const failures = new Map<string, unknown>();
     let round = new Set(this.#peers.urls); // the peers left in this round
     let busyRounds = 0;
@@ -281,17 +290,24 @@ export class Connection {
     }
   }
 
-  /** A peer of `round` that is up, if any (T2). */
-  async #reach(
-    round: ReadonlySet<string>,
-    { canRepeat, onFailure, onTry }: Attempts & { onFailure: (peer: string, error: unknown) => void },
-  ): Promise<Contact | undefined> {
+  get #freshContact(): Contact | undefined {
     const known = this.#contact;
-    const isFresh = known !== undefined && performance.now() - known.atMs < freshMs;
-    if (isFresh && canRepeat && round.has(known.peer)) {
-      onTry?.(known.peer);
+    return known !== undefined && performance.now() - known.atMs < freshMs ? known : undefined;
+  }
+
+  /** A peer of `round` that is up, if any (T2). */
+  async #reach(round: ReadonlySet<string>, search: Search): Promise<Contact | undefined> {
+    const known = this.#freshContact;
+    if (known !== undefined && search.canRepeat && round.has(known.peer)) {
+      search.onTry?.(known.peer);
       return known;
     }
+    const found = this.#probeAll(round, search);
+    this.#probing ??= Promise.allSettled([found]).then(() => (this.#probing = undefined));
+    return found;
+  }
+
+  async #probeAll(round: ReadonlySet<string>, { onFailure, onTry }: Search): Promise<Contact | undefined> {
     const order = this.#peers.urls.filter((peer) => round.has(peer));
     const probe = (peer: string, loser: AbortSignal): Promise<Probed> => {
       onTry?.(peer);

@@ -1,6 +1,8 @@
 import { EventEmitter, once } from 'node:events';
-import { afterEach, expect, test } from 'vitest';
+import { afterEach, expect, test, vi } from 'vitest';
+import { OrionClient as CoreClient } from '../../src/client/client.ts';
 import { OrionClient } from '../../src/client/index.ts';
+import { fetchHttp, type Http } from '../../src/lib/http.ts';
 import {
   answers,
   dies,
@@ -286,6 +288,22 @@ test('a busy client asks a peer about the cluster once a second at most, not bef
   const seconds = Math.ceil((performance.now() - before) / 1_000);
   expect(one.seen).toHaveLength(5);
   expect(one.probes).toBeLessThanOrEqual(seconds);
+});
+
+test('concurrent requests share a probe, except those that need a new one', async () => {
+  const text = vi
+    .fn<Http['text']>()
+    .mockResolvedValue({ status: 200, body: '{"appliedIndex":7,"peers":[]}' });
+  const client = new CoreClient({ peers: [nobody] }, { ...fetchHttp, text });
+  const writes = Array.from({ length: 20 }, () => client.putSetting('a', 'x'));
+  await Promise.all([...writes, client.cluster(), client.removePeer('pi-3')]);
+  expect(text.mock.calls.filter(([, { path }]) => path === '/api/cluster')).toHaveLength(3);
+});
+
+test('each request reports the failure of a shared probe', async () => {
+  const client = new OrionClient({ peers: [nobody] });
+  const errors = await Promise.all([failure(client.list('nodes')), failure(client.putSetting('a', 'x'))]);
+  for (const { message } of errors) expect(message).toContain(`${nobody} (ECONNREFUSED)`);
 });
 
 test('a long list is read in pages, and begins anew when what it is as of was forgotten', async () => {
