@@ -18,7 +18,7 @@ export function isPassing(error: unknown, canRepeat: boolean): boolean {
   return isTimeout(error);
 }
 
-/** `node:http`, which carries requests to a secure cluster, wraps the timeout in an AbortError. */
+/** `node:http` wraps the timeout of a stream in an AbortError. */
 const isTimeout = (error: unknown): boolean =>
   error instanceof Error && (error.name === 'TimeoutError' || isTimeout(error.cause));
 
@@ -36,12 +36,10 @@ export function unreachable(failures: ReadonlyMap<string, unknown>): OrionError 
   return new OrionError('UNREACHABLE', `No peer answered: tried ${tried}. Is one running there?`);
 }
 
-/** fetch hides what happened in the cause of its error. */
 function reasonOf(error: unknown): string {
   if (isTimeout(error)) return 'no answer in time';
-  const cause = error instanceof Error ? error.cause : undefined;
-  if (cause instanceof Error && cause.message === 'bad port')
-    return "Node's fetch blocks this port; choose another";
-  if (cause instanceof Error && 'code' in cause) return String(cause.code);
-  return messageOf(cause ?? error);
+  // fetch hides what happened in the cause of its error.
+  const cause = error instanceof Error ? (error.cause ?? error) : error;
+  const code = cause instanceof Error && 'code' in cause ? String(cause.code) : '';
+  return /^E[A-Z]+$/.test(code) ? code : messageOf(cause);
 }

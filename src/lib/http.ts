@@ -13,7 +13,7 @@ export interface HttpRequest {
   readonly signal: AbortSignal;
 }
 
-interface TextResponse {
+export interface TextResponse {
   readonly status: number;
   readonly body: string;
 }

@@ -1,13 +1,13 @@
 // HTTP requests to an endpoint in Node, for the client, the CLI, the terminal UI and peers.
 //
 // Why not `fetch`: in Node it aborts a body that is silent for five minutes, such as a quiet service's log, and that timeout
-// cannot be changed. Nor can it verify a server by the cluster's rules.
+// cannot be changed. Nor can it verify a server by the cluster's rules. It is also slow to load, and takes more CPU time.
 
-import { Agent, ClientRequest, type IncomingMessage, type RequestOptions } from 'node:http';
+import { Agent, ClientRequest, type RequestOptions } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { addressOfUrl } from '../../lib/address.ts';
 import { type ApiEndpoint, authorization, type Security } from '../../lib/endpoint.ts';
-import { fetchHttp, type Http, type HttpRequest, type StreamResponse, textOf } from '../../lib/http.ts';
+import type { Http, HttpRequest, StreamResponse, TextResponse } from '../../lib/http.ts';
 import { connectSecurely } from '../pki/dialling.ts';
 
 export interface NodeStreamResponse extends StreamResponse {
@@ -19,44 +19,68 @@ interface NodeHttp extends Http {
 }
 
 export const nodeHttp: NodeHttp = {
-  text: async (endpoint, request) => {
-    if (endpoint.security === undefined) return fetchHttp.text(endpoint, request);
-    const response = await open(endpoint, request, agentOf(endpoint.security));
-    return { status: response.statusCode ?? 0, body: await textOf(response) };
-  },
-  stream: async (endpoint, request) => {
-    // A dedicated connection, so that no other request queues behind the stream.
-    const agent = endpoint.security === undefined ? false : new SecureAgent(endpoint.security, {});
-    const response = await open(endpoint, request, agent);
-    return { status: response.statusCode ?? 0, headers: response.headers, body: response };
-  },
+  text: requestText,
+  stream: (endpoint, request) =>
+    new Promise((resolve, reject) => {
+      // A dedicated connection, so that no other request queues behind the stream.
+      const agent = endpoint.security === undefined ? false : new SecureAgent(endpoint.security, {});
+      send(endpoint, request, { agent, signal: request.signal })
+        .on('error', reject)
+        .on('response', (body) => resolve({ status: body.statusCode ?? 0, headers: body.headers, body }));
+    }),
 };
 
-function open(
+const utf8 = new TextDecoder();
+
+/** Plain listeners cost much less than the option `signal` and an iterator over the response. */
+function requestText(endpoint: ApiEndpoint, request: HttpRequest): Promise<TextResponse> {
+  return new Promise((resolve, reject) => {
+    const { signal } = request;
+    signal.throwIfAborted();
+    const sent = send(endpoint, request, { agent: sharedAgentOf(endpoint) });
+    const abort = (): void => fail(signal.reason as Error);
+    const fail = (error: Error): void => {
+      signal.removeEventListener('abort', abort);
+      reject(error);
+      sent.destroy();
+    };
+    signal.addEventListener('abort', abort);
+    sent.on('error', fail).on('response', (response) => {
+      const chunks: Buffer[] = [];
+      response.on('error', fail).on('data', (chunk: Buffer) => chunks.push(chunk));
+      response.on('end', () => {
+        signal.removeEventListener('abort', abort);
+        resolve({ status: response.statusCode ?? 0, body: utf8.decode(Buffer.concat(chunks)) });
+      });
+    });
+  });
+}
+
+function send(
   endpoint: ApiEndpoint,
-  { method = 'GET', path, headers, body, signal }: HttpRequest,
-  agent: Agent | false,
-): Promise<IncomingMessage> {
+  { method = 'GET', path, headers, body }: HttpRequest,
+  { agent, signal }: Pick<RequestOptions, 'agent' | 'signal'>,
+): ClientRequest {
   const url = new URL(endpoint.target + path);
-  const isOwnTls = endpoint.security === undefined && url.protocol === 'https:';
+  const { host, port } = addressOfUrl(endpoint.target);
   const options: RequestOptions = {
     method,
-    ...addressOfUrl(endpoint.target),
+    host,
+    port,
     path: url.pathname + url.search,
     headers: { ...headers, ...authorization(endpoint) },
     signal,
     agent,
   };
-  return new Promise((resolve, reject) => {
-    // Not `http.request`: VS Code patches it to replace the agent, which would send the token without TLS.
-    const request = isOwnTls ? requestHttps(options, resolve) : new ClientRequest(options, resolve);
-    request.on('error', reject);
-    request.end(body);
-  });
+  // Not `http.request`: VS Code patches it to replace the agent, which would send the token without TLS.
+  return (usesSystemTrust(endpoint) ? requestHttps(options) : new ClientRequest(options)).end(body);
 }
 
-/** Idle timeout of a connection, shorter than the peer's. */
-const idleMs = 30_000;
+const usesSystemTrust = ({ security, target }: ApiEndpoint): boolean =>
+  security === undefined && new URL(target).protocol === 'https:';
+
+/** The idle timeout is shorter than the peer's. */
+const pooling = { keepAlive: true, timeout: 30_000 };
 
 /** An agent whose connections authenticate the peer. */
 class SecureAgent extends Agent {
@@ -74,9 +98,12 @@ class SecureAgent extends Agent {
 
 /** One per `Security`, so that new credentials get new connections. */
 const agents = new WeakMap<Security, Agent>();
+const plainAgent = new Agent(pooling);
 
-function agentOf(security: Security): Agent {
-  const agent = agents.get(security) ?? new SecureAgent(security, { keepAlive: true, timeout: idleMs });
-  agents.set(security, agent);
-  return agent;
+/** Undefined: the default agent of `node:https`. */
+function sharedAgentOf(endpoint: ApiEndpoint): Agent | undefined {
+  const { security } = endpoint;
+  if (security === undefined) return usesSystemTrust(endpoint) ? undefined : plainAgent;
+  if (!agents.has(security)) agents.set(security, new SecureAgent(security, pooling));
+  return agents.get(security);
 }

@@ -5,8 +5,8 @@ import type { OrionClient } from '../../../../client/index.ts';
 import { systemClock } from '../../../../lib/clock.ts';
 import { isOrionError, messageOf, OrionError } from '../../../../lib/errors.ts';
 import { randomHex } from '../../../../lib/hash.ts';
+import { fetchHttp } from '../../../../lib/http.ts';
 import { limits } from '../../../../lib/limits.ts';
-import { nodeHttp } from '../../../../platform/net/node-http.ts';
 import { requireSpareVoter } from '../../../../protocol/api/rehearsal.ts';
 import { trackEffects } from './effects.ts';
 import { type ProbeResult, startProbe } from './probe.ts';
@@ -44,7 +44,7 @@ export async function dispensableLeader(client: OrionClient): Promise<string> {
 export async function requestUrl(url: string): Promise<void> {
   const { origin, pathname, search } = new URL(url);
   const signal = AbortSignal.timeout(urlTimeoutMs);
-  const { status } = await nodeHttp.text({ target: origin }, { path: pathname + search, signal });
+  const { status } = await fetchHttp.text({ target: origin }, { path: pathname + search, signal });
   if (status >= 400) throw new Error(`status ${status}`);
 }
 
