@@ -1,7 +1,7 @@
-// etcd as a target, if it is installed: three members, through the JSON gateway.
+// etcd as a target, if it is installed: three members, through the JSON gateway or, with TLS, through gRPC.
 
 import { spawnSync, type ChildProcess } from 'node:child_process';
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { present } from '../src/lib/assert.ts';
@@ -14,6 +14,7 @@ import { keyCount, valueOf, type FailoverTarget, type WriteRequest } from './tar
 interface Member {
   readonly id: string;
   readonly clientPort: number;
+  readonly tlsUrl: string;
   readonly args: readonly string[];
   child: ChildProcess | undefined;
 }
@@ -21,6 +22,11 @@ interface Member {
 interface Status {
   readonly header: { readonly member_id: string };
   readonly leader?: string;
+}
+
+interface Etcd extends FailoverTarget {
+  /** The leader's TLS listener, and its self-signed certificate. */
+  secureLeader(): Promise<{ readonly url: string; readonly ca: string }>;
 }
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
@@ -32,9 +38,10 @@ function etcdWrite(i: number): WriteRequest {
 
 export const etcdIsInstalled = (): boolean => spawnSync('etcd', ['--version']).status === 0;
 
-export async function startEtcd(): Promise<FailoverTarget> {
+/** With `hasTls`, members encrypt their links, and have a second listener for clients. */
+export async function startEtcd({ hasTls = false } = {}): Promise<Etcd> {
   const directory = mkdtempSync(join(tmpdir(), 'orion-etcd-'));
-  const members = describeMembers(directory, await freePorts(6));
+  const members = describeMembers(directory, await freePorts(9), hasTls);
   const start = (member: Member): void => {
     member.child = startChild('etcd', member.args);
   };
@@ -48,6 +55,10 @@ export async function startEtcd(): Promise<FailoverTarget> {
       const { clientPort } = await leader();
       const others = members.map((one) => one.clientPort).filter((port) => port !== clientPort);
       return { leader: clientPort, followers: others };
+    },
+    secureLeader: async () => {
+      const { id, tlsUrl } = await leader();
+      return { url: tlsUrl, ca: readFileSync(join(directory, id, 'fixtures/client/cert.pem'), 'utf8') };
     },
     write: etcdWrite,
     pids: () => members.map(({ child }) => present(child?.pid, 'it runs')),
@@ -80,25 +91,30 @@ export async function startEtcd(): Promise<FailoverTarget> {
   };
 }
 
-function describeMembers(directory: string, ports: readonly number[]): Member[] {
+function describeMembers(directory: string, ports: readonly number[], hasTls: boolean): Member[] {
   const url = (i: number): string => `http://127.0.0.1:${ports[i]}`;
-  const initial = [0, 1, 2].map((i) => `m${i}=${url(i + 3)}`).join(',');
+  const peerUrl = (i: number): string => `${hasTls ? 'https' : 'http'}://127.0.0.1:${ports[i + 3]}`;
+  const tlsUrl = (i: number): string => `https://127.0.0.1:${ports[i + 6]}`;
+  const initial = [0, 1, 2].map((i) => `m${i}=${peerUrl(i)}`).join(',');
   return [0, 1, 2].map((i) => ({
     id: `m${i}`,
-    clientPort: present(ports[i], 'six ports were drawn'),
+    clientPort: present(ports[i], 'each member has ports'),
+    tlsUrl: tlsUrl(i),
     child: undefined,
     args: Object.entries({
       name: `m${i}`,
       'data-dir': join(directory, `m${i}`),
       logger: 'zap',
       'log-outputs': join(directory, `m${i}.log`),
-      'listen-client-urls': url(i),
+      'auto-tls': hasTls,
+      'peer-auto-tls': hasTls,
+      'listen-client-urls': hasTls ? `${url(i)},${tlsUrl(i)}` : url(i),
       'advertise-client-urls': url(i),
-      'listen-peer-urls': url(i + 3),
-      'initial-advertise-peer-urls': url(i + 3),
+      'listen-peer-urls': peerUrl(i),
+      'initial-advertise-peer-urls': peerUrl(i),
       'initial-cluster': initial,
       'initial-cluster-state': 'new',
-    }).flatMap(([key, value]) => [`--${key}`, value]),
+    }).map(([key, value]) => `--${key}=${value}`),
   }));
 }
 

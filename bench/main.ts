@@ -18,6 +18,7 @@ import { benchLoss, benchOutages } from './outages/outages.ts';
 import { benchPlug } from './plug/plug.ts';
 import { benchPm2 } from './pm2.ts';
 import { benchProxy } from './proxy.ts';
+import { benchPurge } from './purge.ts';
 import { benchPush } from './push.ts';
 import { benchReads } from './reads.ts';
 import { benchScheduler } from './scheduler.ts';
@@ -32,6 +33,7 @@ import { benchWake } from './wake.ts';
 import { benchWatch } from './watch.ts';
 import { benchWear } from './wear.ts';
 import { benchWeb } from './web.ts';
+import { benchWrites } from './writes/writes.ts';
 
 const count = (byDefault: number, at = 3): number => Number(process.argv[at] ?? byDefault);
 
@@ -71,6 +73,7 @@ const benches: Readonly<
   },
   pm2: { usage: 'pm2 [SERVICES] [RESTARTS]', run: () => benchPm2(count(50), count(20, 4)) },
   proxy: { usage: 'proxy [ROUNDS] [SECONDS]', run: () => benchProxy(count(3), count(5, 4)) },
+  purge: { usage: 'purge [ROUNDS] [MAIN.JS...]', run: () => benchPurge(count(3), process.argv.slice(4)) },
   push: { usage: 'push [PAIRS] [FILES]', run: () => benchPush(count(10), count(200, 4)) },
   reads: { usage: 'reads', run: benchReads },
   scheduler: {
@@ -90,6 +93,7 @@ const benches: Readonly<
   watch: { usage: 'watch', run: benchWatch },
   wear: { usage: 'wear [IDLE MINUTES]', run: () => benchWear(count(5)) },
   web: { usage: 'web [SECONDS]', run: () => benchWeb(count(20)) },
+  writes: { usage: 'writes [ROUNDS] [MAIN.JS...]', run: () => benchWrites(count(3), process.argv.slice(4)) },
 };
 
 const bench = benches[process.argv[2] ?? ''];
