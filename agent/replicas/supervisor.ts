@@ -152,6 +152,8 @@ export class Supervisor {
     },
   });
   readonly #timers: NodeJS.Timeout[] = [];
+  /** Set only while a replica is stopping. */
+  #stoppingPoll: NodeJS.Timeout | undefined;
   #phase: 'running' | 'draining' | 'closed' = 'running';
 
   constructor(options: SupervisorOptions) {
@@ -195,7 +197,6 @@ export class Supervisor {
     const every = (delayMs: number, poll: () => void): number =>
       this.#timers.push(setInterval(poll, delayMs));
     every(timing.adoptedPollMs, () => this.#pollLive());
-    every(timing.stoppingPollMs, () => this.#pollStopping());
     every(timing.adoptedPollMs, () => this.#pollLease());
     this.#timers.push(setTimeout(() => this.#gate.open(), timing.launchHoldMs));
   }
@@ -310,7 +311,7 @@ export class Supervisor {
   /** V5 */
   close(): void {
     this.#phase = 'closed';
-    for (const timer of this.#timers) clearTimeout(timer);
+    for (const timer of [...this.#timers, this.#stoppingPoll]) clearTimeout(timer);
     for (const unit of this.#units.values()) {
       clearTimeout(unit.wake);
       clearTimeout(unit.leave);
@@ -404,6 +405,7 @@ export class Supervisor {
       }
     }
     this.#checkWhileLive(unit);
+    if (replica.phase.kind === 'stopping') this.#pollStoppingSoon();
     // V1: a launch saves the record with its ports, so an end with an immediate retry is not saved separately. An agent that
     // finds the older record learns of the exit from the runtime.
     const isLaunched = replica.phase.kind === 'launching' || effects.some(isAtOnce);
@@ -718,10 +720,16 @@ export class Supervisor {
     return attempt === 0 ? 0 : backoffMs(attempt - 1, prng.fraction(), timing.restartBackoff);
   }
 
+  #pollStoppingSoon(): void {
+    this.#stoppingPoll ??= setTimeout(() => this.#pollStopping(), this.#options.timing.stoppingPollMs);
+  }
+
   #pollStopping(): void {
+    this.#stoppingPoll = undefined;
     for (const unit of this.#units.values()) {
       const { phase, assigned } = unit.replica;
       if (phase.kind !== 'stopping') continue;
+      this.#pollStoppingSoon();
       if (!this.#runtimeOf(unit).isGone(assigned, phase.process)) continue;
       this.#input(unit, { kind: 'exited', process: phase.process, exit: this.#exitOf(unit) });
       this.#input(unit, { kind: 'groupGone' });
