@@ -4,6 +4,8 @@
 // P1. A bundled module keeps its original path in dist/ as `import.meta`, so it finds the unbundled workers and programs next to
 //     it.
 // P2. Code is not minified, and a comment names the file of each part: stack traces stay readable.
+// P3. Each daemon is a bundle of its own, so that it holds only the code and schemas that it uses. It shares no module with the CLI that
+//     starts it, except `sharedFiles`.
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -33,8 +35,16 @@ const unbundled = [
   'undici',
   'utf-8-validate',
 ];
-/** Tests change the limits before the program starts, so both must get the same module. */
-const limitsFile = join(dist, 'src/lib/limits.js');
+/** Tests change the limits before the program starts, and the CLI recognizes a daemon's errors by their class. */
+const sharedFiles = ['src/lib/limits.js', 'src/lib/errors.js'].map((file) => join(dist, file));
+
+/** P3. The entry of each bundle, by its name. */
+const entries = {
+  programs: join(dist, 'src/programs.js'),
+  peer: join(dist, 'src/server/main.js'),
+  agent: join(dist, 'agent/main.js'),
+  proxy: join(dist, 'src/proxy/program.js'),
+};
 
 /** P1. */
 const keepPlaces: Plugin = {
@@ -49,6 +59,28 @@ const keepPlaces: Plugin = {
     return code.replaceAll(
       /import\.meta(?:\.(\w+))?/g,
       (found, name: string) => places[name] ?? this.error(`${found} has no place: use import.meta.url`),
+    );
+  },
+};
+
+/** Modules whose constants are computed without side effects. */
+const declarative = /^src\/(model\/|protocol\/|features\/[^/]+\/schema\.js$)/;
+
+/** Lets the bundler drop unused schemas, which it cannot tell from calls with side effects. All schemas together take 9 MiB. */
+const markSchemasPure: Plugin = {
+  name: 'pure-schemas',
+  transform(code, id) {
+    if (!declarative.test(relative(dist, id))) return undefined;
+    const values = this.parse(code)
+      .body.map((node) => (node.type === 'ExportNamedDeclaration' ? node.declaration : node))
+      .flatMap((node) => (node?.type === 'VariableDeclaration' ? node.declarations : []))
+      .flatMap(({ init }) =>
+        init && /^(Call|Object|Array|Member|New)Expression$/.test(init.type) ? [init] : [],
+      );
+    return values.reduceRight(
+      (text, { start, end }) =>
+        `${text.slice(0, start)}/* @__PURE__ */ (() => (${text.slice(start, end)}))()${text.slice(end)}`,
+      code,
     );
   },
 };
@@ -78,32 +110,37 @@ const escapeWideCharacters: Plugin = {
   },
 };
 
-async function bundle(name: string, entry: string, licenses: string): Promise<void> {
+async function bundle(name: string, entry: string): Promise<void> {
+  const others = Object.entries(entries).filter(([other]) => other !== name);
+  const paths: Record<string, string> = Object.fromEntries([
+    ...sharedFiles.map((file) => [file, relative(outDir, file)]),
+    ...others.map(([other, file]) => [file, `./${other}.js`]),
+  ]);
   const { build } = await import('vite');
   await build({
     root,
     configFile: false,
     logLevel: 'warn',
     publicDir: false,
-    plugins: [keepPlaces, keepBuiltinsLazy, escapeWideCharacters],
+    plugins: [keepPlaces, markSchemasPure, keepBuiltinsLazy, escapeWideCharacters],
     resolve: { preserveSymlinks: true }, // the bundle is the same wherever node_modules is
     ssr: { noExternal: true, external: unbundled },
     build: {
-      ssr: join(dist, entry),
+      ssr: entry,
       outDir,
       emptyOutDir: false,
       minify: false,
       target: 'es2023',
       reportCompressedSize: false,
-      license: { fileName: licenses },
+      license: { fileName: name === 'programs' ? 'licenses.txt' : `licenses-${name}.txt` },
       rolldownOptions: {
-        external: [limitsFile],
+        external: Object.keys(paths),
         makeAbsoluteExternalsRelative: false,
         output: {
-          entryFileNames: name,
+          entryFileNames: `${name}.js`,
           chunkFileNames: '[name]-[hash].js',
           comments: false,
-          paths: { [limitsFile]: relative(outDir, limitsFile) },
+          paths,
         },
       },
     },
@@ -118,8 +155,6 @@ const isCurrent = existsSync(outDir) && existsSync(recordFile) && readFileSync(r
 if (!isCurrent) {
   rmSync(recordFile, { force: true });
   rmSync(outDir, { recursive: true, force: true });
-  await bundle('programs.js', 'src/programs.js', 'licenses.txt');
-  // On its own, so that it has only the code that the proxy uses.
-  await bundle('proxy.js', 'src/proxy/program.js', 'licenses-proxy.txt');
+  for (const [name, entry] of Object.entries(entries)) await bundle(name, entry);
   writeFileSync(recordFile, digest);
 }
