@@ -111,6 +111,22 @@ test('the expiry of an old timer leaves an extended message hidden', () => {
   ).toEqual(['done', 'skipped']);
 });
 
+test('one entry deletes any messages in any order, and leaves the others in order', () => {
+  const all = ids(20);
+  fc.assert(
+    fc.property(fc.shuffledSubarray(all), (gone) => {
+      const lab = new Lab();
+      apply(lab, [pushing('mail', all)]);
+      apply(
+        lab,
+        gone.map((id) => ({ kind: 'delete', queue: 'mail', id })),
+      );
+      const left = lab.state.queues.messages('mail', 'ready').map(({ id }) => id);
+      expect(left).toEqual(all.filter((id) => !gone.includes(id)));
+    }),
+  );
+});
+
 test('the state forgets the oldest deletions beyond its bound, also after a restart', () => {
   const first = new Lab();
   const remove = (id: string): QueueStep => ({ kind: 'delete', queue: 'mail', id });
