@@ -13,8 +13,8 @@ import type { Run, Store, WriteFigures } from './writers-main.ts';
 
 const writerCounts = [16, 64, 256];
 const warming: Run = { writers: 64, ms: 7_000 };
-/** Before each run, to open its connections. */
-const rampMs = 500;
+/** Connections open in steps before a run: hundreds of handshakes at once would drive the client to a follower. */
+const rampStep: Run = { writers: 16, ms: 20 };
 const runMs = 3_000;
 
 interface Row {
@@ -66,7 +66,6 @@ async function measureRounds(clients: ReadonlyMap<string, ChildProcess>, rounds:
   for (let round = 0; round < rounds; round += 1) {
     for (const row of round % 2 === 0 ? rows : rows.toReversed()) {
       const { name, writers, client } = row;
-      await measure(client, { writers, ms: rampMs });
       const figures = await measure(client, { writers, ms: runMs });
       process.stdout.write(`${JSON.stringify({ bench: 'writes', round, name, writers, ...figures })}\n`);
       row.rounds.push(figures);
@@ -76,6 +75,13 @@ async function measureRounds(clients: ReadonlyMap<string, ChildProcess>, rounds:
 }
 
 async function measure(client: ChildProcess, run: Run): Promise<WriteFigures> {
+  for (let { writers } = rampStep; writers <= run.writers; writers += rampStep.writers) {
+    await load(client, { ...rampStep, writers });
+  }
+  return load(client, run);
+}
+
+async function load(client: ChildProcess, run: Run): Promise<WriteFigures> {
   client.send(run);
   const [figures] = await once(client, 'message', { signal: AbortSignal.timeout(run.ms + 30_000) });
   return figures as WriteFigures;
