@@ -67,7 +67,7 @@ test("a developer can neither plan with an admin's secret, nor use or replace it
   for (const body of [deployment('forge'), both])
     for (const dryRun of [true, false])
       await expect(client.deploy(body, { dryRun })).rejects.toMatchObject(refusal);
-  expect(await run('git rm infra')).toMatchObject({ exitCode: 0 });
+  expect(await run('git rm infra --yes')).toMatchObject({ exitCode: 0 });
 });
 
 test('contexts and tokens outlive a rotation; --finish ends tokens, and stores a new one for its caller', async () => {

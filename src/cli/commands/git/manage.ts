@@ -61,6 +61,9 @@ export class GitRemoveCommand extends OutputCommand {
   };
 
   name = Option.String({ name: 'NAME' });
+  yes = Option.Boolean('--yes', false, {
+    description: 'Accepted as in orion delete; this command never asks',
+  });
 
   protected override async run(): Promise<void> {
     await this.deleteObject('Repository', this.name);
