@@ -4,6 +4,7 @@
 import { messageOf } from '../lib/errors.ts';
 import { version } from '../model/version.ts';
 import { didYouMean } from '../views/nearest.ts';
+import { fullHelp } from './built-help.ts';
 import { commands, commandsOf, type CommandEntry, findCommand, findMisplaced } from './commands.ts';
 import type { Context } from './context.ts';
 import { exitOk, exitUsage } from './exit.ts';
@@ -14,8 +15,7 @@ export async function run(args: readonly string[], context: Context): Promise<nu
   const [first, second] = args;
   if (first === undefined) return print(context, firstHelp);
   if (isVersion(first)) return print(context, `${version}\n`);
-  if (isHelp(first) && args.length <= 1)
-    return print(context, await (await import('./help.ts')).renderHelp());
+  if (isHelp(first) && args.length <= 1) return print(context, await fullHelp());
   if (first === 'help') return run([...args.slice(1), '--help'], context);
   const entry = findCommand(args);
   if (entry !== undefined) return runCommand(entry, args, context);

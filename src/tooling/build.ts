@@ -7,4 +7,5 @@ await import('./copy-transpiler.ts');
 await import('./bundle-web.ts');
 await import('./stamp.ts');
 await import('./bundle-programs.ts');
+await import('./render-help.ts');
 await import('./bundle-vscode.ts');

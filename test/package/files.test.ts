@@ -20,6 +20,7 @@ test('the package holds the program and its documentation, but no tests and no b
       'docs/operations/runbook.md',
       'dist/agent/main.js',
       'dist/bundle/programs.js',
+      'dist/bundle/help.txt',
       'dist/bundle/licenses.txt',
       'dist/bundle/orion.vsix',
       'dist/jco/js-component-bindgen-component.core.wasm',
