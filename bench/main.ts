@@ -6,6 +6,7 @@ import { benchAgents } from './agents.ts';
 import { benchApi } from './api.ts';
 import { benchCatchUp } from './catch-up.ts';
 import { benchChecks } from './checks.ts';
+import { benchCli } from './cli.ts';
 import { benchCost } from './cost/cost.ts';
 import { benchCrossing } from './crossing.ts';
 import { benchFailover } from './failover.ts';
@@ -16,7 +17,7 @@ import { benchLostBox } from './lost-box.ts';
 import { benchModels } from './models.ts';
 import { benchLoss, benchOutages } from './outages/outages.ts';
 import { benchPlug } from './plug/plug.ts';
-import { benchPm2 } from './pm2.ts';
+import { benchPm2, benchPm2Start } from './pm2.ts';
 import { benchProxy } from './proxy.ts';
 import { benchPurge } from './purge.ts';
 import { benchPush } from './push.ts';
@@ -51,6 +52,7 @@ const benches: Readonly<
     run: () => benchCatchUp(count(160), count(0, 4)),
   },
   checks: { usage: 'checks [REPLICAS] [PAIRS]', run: () => benchChecks(count(1_000), count(5, 4)) },
+  cli: { usage: 'cli [ROUNDS] [BUILD...]', run: () => benchCli(count(20), process.argv.slice(4)) },
   cost: {
     usage: 'cost [PAIRS] [CONNECTIONS] [MAIN.JS OF ANOTHER BUILD]',
     run: () => benchCost(count(5), count(64, 4), process.argv[5]),
@@ -72,6 +74,10 @@ const benches: Readonly<
     run: () => benchPlug(count(300), process.argv[4]),
   },
   pm2: { usage: 'pm2 [SERVICES] [RESTARTS]', run: () => benchPm2(count(50), count(20, 4)) },
+  'pm2-start': {
+    usage: 'pm2-start [ROUNDS] [BUILD...]',
+    run: () => benchPm2Start(count(5), process.argv.slice(4)),
+  },
   proxy: { usage: 'proxy [ROUNDS] [SECONDS]', run: () => benchProxy(count(3), count(5, 4)) },
   purge: { usage: 'purge [ROUNDS] [MAIN.JS...]', run: () => benchPurge(count(3), process.argv.slice(4)) },
   push: { usage: 'push [PAIRS] [FILES]', run: () => benchPush(count(10), count(200, 4)) },

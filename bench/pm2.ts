@@ -5,17 +5,16 @@
 import { execFile, execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { renderTable } from '../src/cli/output/table.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
+import { projectRoot } from '../test/e2e/program.ts';
 import { until } from '../test/e2e/until.ts';
 import { median } from './median.ts';
 
 const run = promisify(execFile);
-const orion = fileURLToPath(new URL('../src/main.js', import.meta.url));
 const pm2Package = 'pm2@7';
 const MiB = 1024 * 1024;
 const loggedBytes = 1024 * MiB;
@@ -23,6 +22,9 @@ const loggedBytes = 1024 * MiB;
 const patienceMs = 600_000;
 /** Before a service is killed, so that it counts as stable for both, in milliseconds. */
 const stableMs = 12_000;
+
+/** Extra certificates slow down each start of Node, and only PM2 would pass them on to services. */
+const shellEnv = { ...process.env, NODE_EXTRA_CA_CERTS: undefined };
 
 /** What keeps services running. */
 interface Keeper {
@@ -48,15 +50,12 @@ export async function benchPm2(services: number, restarts: number): Promise<void
   const directory = mkdtempSync(join(tmpdir(), 'orion-bench-pm2-'));
   const keepers: Keeper[] = [];
   try {
-    for (const begin of [startPm2, startOrion]) keepers.push(await begin(directory));
+    keepers.push(await startPm2(directory, installPm2(directory)));
+    keepers.push(await startOrion(directory, projectRoot));
     const firstStartMs: number[] = [];
     const all = keepers.map(({ name }) => Array.from({ length: services }, (_, i) => `${name}-${i}`));
     for (const [i, keeper] of keepers.entries()) {
-      const names = all[i] ?? [];
-      const atMs = Date.now();
-      await keeper.start(names, program(directory));
-      await until('all listen', () => names.every((name) => starts(directory, name).length > 0), patienceMs);
-      firstStartMs.push(Math.max(...names.map((name) => starts(directory, name)[0]?.atMs ?? NaN)) - atMs);
+      firstStartMs.push(await firstStart(keeper, directory, all[i] ?? []));
       process.stderr.write(`${keeper.name}: all listen after ${firstStartMs.at(-1)} ms\n`);
     }
     await sleep(stableMs);
@@ -88,6 +87,39 @@ export async function benchPm2(services: number, restarts: number): Promise<void
     for (const keeper of keepers) await keeper.stop();
     rmSync(directory, { recursive: true, force: true });
   }
+}
+
+/** Only the first start of 50 services, with new daemons in each round. `others`: the directories of further builds. */
+export async function benchPm2Start(rounds: number, others: readonly string[]): Promise<void> {
+  const root = mkdtempSync(join(tmpdir(), 'orion-bench-pm2-'));
+  const names = Array.from({ length: 50 }, (_, i) => `app-${i}`);
+  const times = new Map(['pm2', projectRoot, ...others].map((name): [string, number[]] => [name, []]));
+  try {
+    const pm2 = installPm2(root);
+    for (let round = 0; round < rounds; round += 1) {
+      for (const [name, all] of times) {
+        const directory = mkdtempSync(join(root, 'round-'));
+        const keeper = await (name === 'pm2' ? startPm2(directory, pm2) : startOrion(directory, name));
+        all.push(await firstStart(keeper, directory, names).finally(keeper.stop));
+      }
+    }
+  } finally {
+    rmSync(root, { recursive: true, force: true });
+  }
+  const rows = [...times].map(([name, all]) => {
+    const ratios = all.map((ms, round) => ms / (times.get('pm2')?.[round] ?? NaN));
+    return { name, ms: median(all), timesPm2: Number(median(ratios).toFixed(2)), rounds: all.join(' ') };
+  });
+  console.table(rows);
+  for (const row of rows) process.stdout.write(`${JSON.stringify({ bench: 'pm2-start', ...row })}\n`);
+}
+
+/** From the command until all services listen, in milliseconds. */
+async function firstStart(keeper: Keeper, directory: string, names: readonly string[]): Promise<number> {
+  const atMs = Date.now();
+  await keeper.start(names, program(directory));
+  await until('all listen', () => names.every((name) => starts(directory, name).length > 0), patienceMs);
+  return Math.max(...names.map((name) => starts(directory, name)[0]?.atMs ?? NaN)) - atMs;
 }
 
 /** Answers HTTP on a port of its own, and notes when it listens. */
@@ -142,7 +174,8 @@ async function restart(directory: string, name: string): Promise<number> {
   return after.atMs - atMs;
 }
 
-async function startPm2(directory: string): Promise<Keeper> {
+/** Returns the file of its command. */
+function installPm2(directory: string): string {
   const home = join(directory, 'pm2');
   mkdirSync(home);
   process.stderr.write(`installing ${pm2Package}\n`);
@@ -153,9 +186,15 @@ async function startPm2(directory: string): Promise<Keeper> {
       stdio: ['ignore', 'ignore', 'inherit'],
     },
   );
-  const env = { ...process.env, PM2_HOME: home, HOME: home };
+  return join(home, 'node_modules/pm2/bin/pm2');
+}
+
+async function startPm2(directory: string, command: string): Promise<Keeper> {
+  const home = mkdtempSync(join(directory, 'home-'));
+  writeFileSync(join(home, 'touch'), ''); // Otherwise PM2 reports a new installation to its makers.
+  const env = { ...shellEnv, PM2_DISABLE_VERSION_CHECK: 'true', PM2_HOME: home, HOME: home };
   const pm2 = (...args: readonly string[]): Promise<unknown> =>
-    run(process.execPath, [join(home, 'node_modules/pm2/bin/pm2'), ...args], { env, maxBuffer: 64 * MiB });
+    run(process.execPath, [command, ...args], { env, maxBuffer: 64 * MiB });
   await pm2('ping'); // Starts its daemon.
   const pid = (): number => Number(readFileSync(join(home, 'pm2.pid'), 'utf8'));
   return {
@@ -177,8 +216,9 @@ async function startPm2(directory: string): Promise<Keeper> {
   };
 }
 
-async function startOrion(directory: string): Promise<Keeper> {
-  const cluster = await Cluster.start({ peers: 1, agents: 1 });
+async function startOrion(directory: string, build: string): Promise<Keeper> {
+  const mainFile = resolve(build, 'dist/src/main.js');
+  const cluster = await Cluster.start({ peers: 1, agents: 1, mainFile });
   return {
     name: 'orion',
     pid: () => cluster.agents[0]?.pid ?? NaN,
@@ -196,7 +236,9 @@ async function startOrion(directory: string): Promise<Keeper> {
         file,
         JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata, spec: { services } }),
       );
-      await run(process.execPath, [orion, 'apply', '-f', file, '--peers', cluster.peerUrls().join(',')]);
+      await run(process.execPath, [mainFile, 'apply', '-f', file, '--peers', cluster.peerUrls().join(',')], {
+        env: shellEnv,
+      });
     },
     stop: () => cluster.stop(),
   };
