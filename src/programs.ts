@@ -1,16 +1,22 @@
 // Connects the command line to the programs that it can run. They are imported lazily, so that `orion get`
 // starts without loading a server.
 
+import { useCompileCache } from './cli/compile-cache.ts';
 import { exitFailed, exitOk } from './cli/exit.ts';
 import { run } from './cli/run.ts';
-import { withWatchdog } from './platform/process/watchdog.ts';
+import type * as watchdog from './platform/process/watchdog.ts';
+
+const withWatchdog: typeof watchdog.withWatchdog = async (...args) =>
+  (await import('./platform/process/watchdog.ts')).withWatchdog(...args);
 
 /** Runs the command line of this process, and ends the process. `mainFile`: the file that node runs as `orion`. */
 export async function main(mainFile: string): Promise<void> {
   process.stdout.on('error', endWithoutOutput);
   process.stderr.on('error', () => undefined); // A closed standard error must not stop the command.
 
-  const exitCode = await run(process.argv.slice(2), {
+  const args = process.argv.slice(2);
+  useCompileCache(args, process.env);
+  const exitCode = await run(args, {
     env: process.env,
     stdin: process.stdin,
     stdout: process.stdout,

@@ -33,6 +33,7 @@ export const withoutEscapes = (text: string): string => text.replaceAll(escapes,
 
 /** How many terminal cells `text` takes. */
 export function widthOf(text: string): number {
+  if (/^[ -~]*$/.test(text)) return text.length;
   let width = 0;
   for (const character of text) {
     width += zeroWidth.test(character) ? 0 : doubleWidth.test(character) ? 2 : 1;

@@ -22,11 +22,10 @@ export async function listIfKnown<Name extends Collection>(
   }
 }
 
+/** One request at a time, because each parallel one would need its own TLS handshake. */
 export async function readEndpoints(client: OrionClient): Promise<Endpoints> {
-  const [routes, nodes, addresses] = await Promise.all([
-    listIfKnown(client, 'routes'),
-    listIfKnown(client, 'nodes'),
-    listIfKnown(client, 'addresses'),
-  ]);
+  const routes = await listIfKnown(client, 'routes');
+  const nodes = await listIfKnown(client, 'nodes');
+  const addresses = await listIfKnown(client, 'addresses');
   return new Endpoints({ routes, nodes, addresses }, isLocalAddress);
 }

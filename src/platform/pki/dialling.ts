@@ -45,6 +45,7 @@ function contextOf(security: Security): SecureContext {
     const { certificates, privateKey } = security;
     context = createSecureContext({
       minVersion: 'TLSv1.3',
+      ca: [], // Otherwise Node parses all public root certificates, which `verify` never uses.
       ...(certificates !== undefined && { cert: certificates.join('\n'), key: privateKey }),
     });
     contexts.set(security, context);

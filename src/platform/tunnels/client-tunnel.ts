@@ -7,7 +7,6 @@ import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { TunnelFrame } from '../../protocol/agent/tunnel-frames.ts';
 import type { TerminalSize, TunnelRequest } from '../../protocol/agent/tunnel.ts';
-import { openWebSocket } from '../net/sockets.ts';
 import { FrameSocket, writeTo } from './frame-socket.ts';
 
 export interface Tunnel {
@@ -41,7 +40,8 @@ export async function openTunnel(
   return tunnel;
 }
 
-function connected(peer: ApiEndpoint, path: string, refused: Refused): Promise<WebSocket> {
+async function connected(peer: ApiEndpoint, path: string, refused: Refused): Promise<WebSocket> {
+  const { openWebSocket } = await import('../net/sockets.ts'); // Most commands never need `ws`.
   const socket = openWebSocket(peer, path, {
     handshakeTimeout: limits.tunnelOpenMs,
     maxPayload: limits.tunnelFrameBytesMax,

@@ -41,18 +41,17 @@ export abstract class KindCommand extends ListCommand {
     this.say(`there are no ${plural}${isSelected ? ' that match' : ''}`);
   }
 
-  /** Reads the other objects that the table needs. */
+  /** Reads the other objects that the table needs, in sequence, so that one connection is enough. */
   protected async lookupsFor(
     format: OutputFormat,
     kind: ObjectKind,
     client: OrionClient = this.client(),
   ): Promise<Lookups> {
-    const [serviceOf, replicasOf, endpoints] = await Promise.all([
-      needs(format, kind, 'serviceOf') ? this.#readServices(client) : undefined,
-      needs(format, kind, 'replicasOf') ? this.#readReplicas(client) : undefined,
-      needs(format, kind, 'endpoints') ? readEndpoints(client) : undefined,
-    ]);
-    return { serviceOf, replicasOf, endpoints };
+    return {
+      serviceOf: needs(format, kind, 'serviceOf') ? await this.#readServices(client) : undefined,
+      replicasOf: needs(format, kind, 'replicasOf') ? await this.#readReplicas(client) : undefined,
+      endpoints: needs(format, kind, 'endpoints') ? await readEndpoints(client) : undefined,
+    };
   }
 
   async #readReplicas(client: OrionClient): Promise<Lookups['replicasOf']> {
