@@ -21,11 +21,12 @@
     try {
       const file = openSync(path, 'r+'); // Opened now, since the program may drop its privileges.
       const lags = [0];
-      let last = performance.now();
+      const nowMs = () => process.uptime() * 1_000; // Loading `performance` would delay the program's start.
+      let last = nowMs();
       let told = -1;
       let left = 0;
       const look = () => {
-        const now = performance.now();
+        const now = nowMs();
         lags.push(now - last - periodMs);
         last = now;
         if (lags.length > lagsMax) lags.shift();
