@@ -2,8 +2,8 @@
 //
 // Requests are staggered because the first peer nearly always responds, which spares the others.
 
-/** How long to wait for one peer before also trying the next. */
-const apartMs = 300;
+/** How long to wait for one peer before also trying the next, as RFC 8305 recommends for addresses. */
+const apartMs = 250;
 
 export interface Winner<T> {
   readonly peer: string;
@@ -11,7 +11,7 @@ export interface Winner<T> {
 }
 
 /**
- * Tries `peers` in order, 300 ms apart or as soon as one fails. Resolves with the first response and aborts the others, or with
+ * Tries `peers` in order, 250 ms apart or as soon as one fails. Resolves with the first response and aborts the others, or with
  * undefined if all fail. Reports each failure to `onFailure`.
  */
 export function firstResponse<T>(
