@@ -1,6 +1,7 @@
 // `orion/client`: the client for Node programs, including the CLI and the terminal UI. It adds Node's HTTP transport to
 // client.ts, which browsers use directly.
 
+import type { Http } from '../lib/http.ts';
 import { nodeHttp } from '../platform/net/node-http.ts';
 import { sealSecretFor } from '../platform/pki/secrets.ts';
 import { openTunnel, type Tunnel } from '../platform/tunnels/client-tunnel.ts';
@@ -49,8 +50,8 @@ interface ReplicaOptions {
 type Terminal = Extract<TunnelRequest, { kind: 'exec' }>['terminal'];
 
 export class OrionClient extends Client {
-  constructor(options: ConnectionOptions) {
-    super(options, nodeHttp, (key, name, secret) => {
+  constructor(options: ConnectionOptions, http: Http = nodeHttp) {
+    super(options, http, (key, name, secret) => {
       const { name: _name, ...sealed } = sealSecretFor(key, name, Buffer.from(secret));
       return sealed;
     });

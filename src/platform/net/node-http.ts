@@ -5,6 +5,7 @@
 
 import { Agent, ClientRequest, type RequestOptions } from 'node:http';
 import { request as requestHttps } from 'node:https';
+import type { LookupFunction } from 'node:net';
 import { addressOfUrl } from '../../lib/address.ts';
 import { type ApiEndpoint, authorization, type Security } from '../../lib/endpoint.ts';
 import type { Http, HttpRequest, StreamResponse, TextResponse } from '../../lib/http.ts';
@@ -14,8 +15,14 @@ export interface NodeStreamResponse extends StreamResponse {
   readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
 }
 
+interface NodeRequest extends HttpRequest {
+  /** Default: `dns.lookup`. */
+  readonly lookup?: LookupFunction;
+}
+
 interface NodeHttp extends Http {
-  stream(endpoint: ApiEndpoint, request: HttpRequest): Promise<NodeStreamResponse>;
+  text(endpoint: ApiEndpoint, request: NodeRequest): Promise<TextResponse>;
+  stream(endpoint: ApiEndpoint, request: NodeRequest): Promise<NodeStreamResponse>;
 }
 
 export const nodeHttp: NodeHttp = {
@@ -33,7 +40,7 @@ export const nodeHttp: NodeHttp = {
 const utf8 = new TextDecoder();
 
 /** Plain listeners cost much less than the option `signal` and an iterator over the response. */
-function requestText(endpoint: ApiEndpoint, request: HttpRequest): Promise<TextResponse> {
+function requestText(endpoint: ApiEndpoint, request: NodeRequest): Promise<TextResponse> {
   return new Promise((resolve, reject) => {
     const { signal } = request;
     signal.throwIfAborted();
@@ -58,7 +65,7 @@ function requestText(endpoint: ApiEndpoint, request: HttpRequest): Promise<TextR
 
 function send(
   endpoint: ApiEndpoint,
-  { method = 'GET', path, headers, body }: HttpRequest,
+  { method = 'GET', path, headers, body, lookup }: NodeRequest,
   { agent, signal }: Pick<RequestOptions, 'agent' | 'signal'>,
 ): ClientRequest {
   const url = new URL(endpoint.target + path);
@@ -67,6 +74,7 @@ function send(
     method,
     host,
     port,
+    lookup,
     path: url.pathname + url.search,
     headers: { ...headers, ...authorization(endpoint) },
     signal,
@@ -91,8 +99,8 @@ class SecureAgent extends Agent {
     this.#security = security;
   }
 
-  override createConnection({ host, port }: RequestOptions): ReturnType<typeof connectSecurely> {
-    return connectSecurely(this.#security, { host: host ?? 'localhost', port: Number(port) });
+  override createConnection({ host, port, lookup }: RequestOptions): ReturnType<typeof connectSecurely> {
+    return connectSecurely(this.#security, { host: host ?? 'localhost', port: Number(port), lookup });
   }
 }
 
