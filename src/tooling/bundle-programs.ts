@@ -46,6 +46,16 @@ const entries = {
   proxy: join(dist, 'src/proxy/program.js'),
 };
 
+/**
+ * Each group is one file, with all imports that no earlier group has. By default there is a file for each set of commands that share a
+ * module: `orion get` would load 70, at about a millisecond each.
+ */
+const commandGroups = [
+  { name: 'run', test: /\/src\/cli\/run\.js$/ },
+  { name: 'command', test: /\/src\/cli\/orion-(cli|command)\.js$/ },
+  { name: 'get', test: /\/src\/cli\/commands\/inspect\/get\.js$/ },
+];
+
 /** P1. */
 const keepPlaces: Plugin = {
   name: 'places',
@@ -139,6 +149,7 @@ async function bundle(name: string, entry: string): Promise<void> {
         output: {
           entryFileNames: `${name}.js`,
           chunkFileNames: '[name]-[hash].js',
+          ...(name === 'programs' && { codeSplitting: { groups: commandGroups } }),
           comments: false,
           paths,
         },
