@@ -4,7 +4,6 @@
 import { copyFileSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { valuesOf, wordsOf } from '../src/cli/install/unit-files.ts';
 import { agentUnit, peerUnit } from '../src/cli/install/units.ts';
 import { present } from '../src/lib/assert.ts';
 import { readOr } from '../src/platform/process/proc-files.ts';
@@ -64,7 +63,11 @@ async function start(cluster: Cluster, build: string): Promise<void> {
   const services = [{ name: 'idle', runtime: 'command', path: '/', command: ['sleep', 'infinity'], ports }];
   const body = { ...cluster.manifest('idle', []), spec: { services } };
   await cluster.until('the service is applied', async () => {
-    const response = await request(`${cluster.peer(peer.id).api}/api/apply`, { method: 'POST', body, security: cluster.security });
+    const response = await request(`${cluster.peer(peer.id).api}/api/apply`, {
+      method: 'POST',
+      body,
+      security: cluster.security,
+    });
     if (response.status === 202) return true;
     throw new Error(JSON.stringify(response.body));
   });
@@ -73,20 +76,20 @@ async function start(cluster: Cluster, build: string): Promise<void> {
   await cluster.ready();
 }
 
-/** Takes Node's options and the variables from a systemd unit, except those that describe an installation. */
+/** Takes the variables of a systemd unit, except those that describe an installation. */
 function applyUnit(program: Program, path: string): void {
-  const unit = [{ path, text: readFileSync(path, 'utf8') }];
-  const variables = wordsOf(unit, 'Environment').filter((word) => !word.startsWith('ORION_'));
-  program.env = Object.fromEntries(variables.map((word) => word.split(/=(.*)/, 2)));
-  const words = valuesOf(unit, 'ExecStart').join(' ').split(' ');
-  program.nodeFlags = words.slice(1, words.findIndex((word) => word.endsWith('main.js')));
+  const lines = readFileSync(path, 'utf8').matchAll(/^Environment="?(?!ORION_)(\w+)=([^"\n]*)/gm);
+  program.env = Object.fromEntries([...lines].map((line) => line.slice(1)));
 }
 
 async function measure(cluster: Cluster, build: string): Promise<object[]> {
   const { peer, agent } = machineOf(cluster);
   const proxy = present(proxyOf(agent), 'the proxy runs');
   const leader = await cluster.leader();
-  const follower = present(cluster.peers.find((one) => one !== leader), 'a peer follows');
+  const follower = present(
+    cluster.peers.find((one) => one !== leader),
+    'a peer follows',
+  );
   const [leading, following, ofAgent, ofProxy] = await Promise.all([
     activityOf(leader.pid),
     activityOf(follower.pid),
@@ -139,8 +142,16 @@ const watchdogsOf = (pid: number): number[] =>
 const withWatchdog = (pid: number): number[] => [pid, ...watchdogsOf(pid).flatMap(treeOf)];
 
 const shareMiB = (pid: number, field: 'Pss' | 'Pss_Anon'): number =>
-  Number(new RegExp(String.raw`^${field}:\s+(\d+)`, 'm').exec(readOr(`/proc/${pid}/smaps_rollup`))?.[1] ?? 0) / 1_024;
+  Number(
+    new RegExp(String.raw`^${field}:\s+(\d+)`, 'm').exec(readOr(`/proc/${pid}/smaps_rollup`))?.[1] ?? 0,
+  ) / 1_024;
 
 /** The fields `cutime` and `cstime`, which count hundredths of a second. */
 const exitedChildrenMs = (pid: number): number =>
-  sum(readOr(`/proc/${pid}/stat`).replace(/^.*\) /, '').split(' ').slice(13, 15), Number) * 10;
+  sum(
+    readOr(`/proc/${pid}/stat`)
+      .replace(/^.*\) /, '')
+      .split(' ')
+      .slice(13, 15),
+    Number,
+  ) * 10;

@@ -40,9 +40,8 @@ export class Program {
   readonly logFile: string;
   /** The `orion` that the next `start` runs: another build takes its place in an upgrade. */
   mainFile = mainFile;
-  /** The Node that the next `start` runs, and its options. */
+  /** The Node that the next `start` runs. */
   node = process.execPath;
-  nodeFlags: readonly string[] = nodeFlags;
   /** Further variables for the next `start`. */
   env: Readonly<Record<string, string>> = {};
   readonly #prefix: readonly string[];
@@ -84,7 +83,7 @@ export class Program {
     assert(!this.running, `${this.id} is not running yet`);
     assert(existsSync(this.mainFile), 'the build stands in dist/: run `npm run build` first');
     const log = openSync(this.logFile, 'a');
-    const program = [this.node, ...this.nodeFlags, this.mainFile, ...this.args];
+    const program = [this.node, ...nodeFlags, this.mainFile, ...this.args];
     const [command = process.execPath, ...args] = [...this.#prefix, ...program];
     const child = spawn(command, args, {
       // Its agents find containers only where `prefix` says so, never those of this machine.
