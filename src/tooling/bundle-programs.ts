@@ -1,4 +1,4 @@
-// Bundles the compiled programs.ts, and all that it imports, into dist/bundle, as a step of `npm run build`. Node spends time and memory
+// Bundles the compiled CLI and daemons, and all that they import, into dist/bundle, as a step of `npm run build`. Node spends time and memory
 // on every module, and a peer has a thousand of them. The step is skipped, without loading vite, while its inputs are unchanged.
 //
 // P1. A bundled module keeps its original path in dist/ as `import.meta`, so it finds the unbundled workers and programs next to
@@ -9,7 +9,7 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { dirname, join, relative } from 'node:path';
+import { basename, dirname, join, relative } from 'node:path';
 import type { Plugin } from 'vite';
 import { stampFile } from '../platform/build.ts';
 
@@ -87,13 +87,38 @@ const markSchemasPure: Plugin = {
       .flatMap(({ init }) =>
         init && /^(Call|Object|Array|Member|New)Expression$/.test(init.type) ? [init] : [],
       );
-    return values.reduceRight(
+    const marked = values.reduceRight(
       (text, { start, end }) =>
         `${text.slice(0, start)}/* @__PURE__ */ (() => (${text.slice(start, end)}))()${text.slice(end)}`,
       code,
     );
+    return { code: marked, moduleSideEffects: false };
   },
 };
+
+/**
+ * Splits a daemon into files of a few hundred kB. V8 parses a file with four times its size in memory, which malloc never returns. A
+ * group includes the imports that no earlier group has, so the files have no cycles.
+ */
+const daemonGroups = [
+  'node_modules/zod',
+  'node_modules/yaml',
+  'node_modules/find-my-way',
+  'node_modules/fastify',
+  'node_modules',
+  'dist/src/model',
+  'dist/src/platform',
+  'dist/src/server/state',
+  'dist/src/server/peer',
+  'dist/src/server/control',
+  'dist/src/server/dispatcher',
+  'dist/src/features',
+  'dist/agent/runtimes',
+].map((directory) => ({
+  name: basename(directory),
+  test: (id: string) => id.startsWith(join(root, directory, '/')),
+  tags: ['$initial' as const],
+}));
 
 /** An `import` of a built-in module evaluates all of its lazy exports. For node:http on Node 24, that loads undici: 5 MiB and 50 ms. */
 const keepBuiltinsLazy: Plugin = {
@@ -152,6 +177,7 @@ async function bundle(name: string, entry: string): Promise<void> {
           ...(name === 'programs' && { codeSplitting: { groups: commandGroups } }),
           comments: false,
           paths,
+          ...(name !== 'programs' && { codeSplitting: { groups: daemonGroups } }),
         },
       },
     },

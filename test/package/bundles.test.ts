@@ -1,0 +1,31 @@
+// What the daemons load at their start stays in their memory (src/tooling/bundle-programs.ts).
+
+import { readFileSync } from 'node:fs';
+import { expect, test } from 'vitest';
+import { builtPath } from '../../src/platform/helper-programs.ts';
+
+/** The text of a bundle's entry and of its static imports. Throws on a cycle, in which a file may read a constant before it is set. */
+function loadedBy(name: string): string {
+  const texts = new Map<string, string>();
+  const visit = (file: string, importers: readonly string[]): void => {
+    if (importers.includes(file)) throw new Error(`import cycle: ${[...importers, file].join(', ')}`);
+    if (texts.has(file)) return;
+    const text = readFileSync(builtPath(`bundle/${file}`), 'utf8');
+    texts.set(file, text);
+    for (const [, imported = ''] of text.matchAll(/^import .*"\.\/(.+)";$/gm))
+      visit(imported, [...importers, file]);
+  };
+  visit(`${name}.js`, []);
+  return [...texts.values()].join('\n');
+}
+
+test.each(['peer', 'agent', 'proxy'])('the %s leaves the lazy exports of node:http alone', (name) => {
+  expect(loadedBy(name).match(/^import .*"(node:)?http";$/gm)).toBeNull();
+});
+
+test.each(['var alertSchema =', '// node_modules/yaml/', '// node_modules/fastify/'])(
+  'only the peer loads `%s`',
+  (text) => {
+    expect(['peer', 'agent', 'proxy'].filter((name) => loadedBy(name).includes(text))).toEqual(['peer']);
+  },
+);
