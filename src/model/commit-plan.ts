@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { limits } from '../lib/limits.ts';
 import { nameSchema } from './name-schema.ts';
 import { servicePorts } from './network/published-ports.ts';
-import { objectSchemas, type Node, type Service } from './objects.ts';
+import { type Node, type Service, serviceSchema } from './objects.ts';
 import { mayHaveEngine } from './scheduling/node.ts';
 import { sourceSchema } from './services/source-schema.ts';
 
@@ -16,7 +16,7 @@ export const clusterFactsSchema = z.object({
   /** No node runs containers. */
   lacksEngine: z.literal(true).optional(),
   /** The service with the app's name. A commit without a manifest keeps its replicas, variables and ports. */
-  service: objectSchemas.Service.optional(),
+  service: serviceSchema.optional(),
   /** Names of the settings and volumes that an earlier commit may have created. */
   settings: z.array(z.string()),
   volumes: z.array(z.string()),

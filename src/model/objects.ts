@@ -270,7 +270,7 @@ export const serviceSpecSchema = z.strictObject({
   metrics: metricsSchema.optional().describe('Where Prometheus scrapes its replicas, through the API.'),
 });
 
-const serviceSchema = z.strictObject({
+export const serviceSchema = z.strictObject({
   kind: z.literal('Service').describe('The kind of the object.'),
   metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
   spec: serviceSpecSchema.describe('The desired state.'),
