@@ -26,6 +26,10 @@ test('a character may span chunks', async () => {
   expect(await get(url)).toEqual({ status: 200, body: 'größe' });
 });
 
+test('an address without a scheme is an error', async () => {
+  await expect(get('pi-1:6060')).rejects.toThrow('must start with http://');
+});
+
 test('a truncated response is an error', async () => {
   const { url } = await fakePeer((_, response) => response.write('half', () => response.destroy()));
   await expect(get(url)).rejects.toMatchObject({ code: 'ECONNRESET' });

@@ -70,6 +70,7 @@ function send(
 ): ClientRequest {
   const url = new URL(endpoint.target + path);
   const { host, port } = addressOfUrl(endpoint.target);
+  if (host === '') throw new Error('the URL must start with http:// or https://'); // Node would call localhost
   const options: RequestOptions = {
     method,
     host,
