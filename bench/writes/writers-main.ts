@@ -1,6 +1,7 @@
 // The client process of the `writes` benchmark. It stays up between runs, so that its code and connections are warm.
 // It gets a `Store` as its argument, and replies to each `Run` message with its `Figures`.
 
+import type * as library from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import { type Figures, percentiles } from '../comparison.ts';
 import { sum } from '../cost/counters.ts';
@@ -29,7 +30,7 @@ async function connect(store: Store): Promise<(writer: number) => Put> {
     const clients: Put[] = [];
     return (writer) => (clients[store.isMultiplexed ? 0 : writer] ??= connectEtcd(url, ca));
   }
-  const { OrionClient } = (await import(store.library)) as typeof import('../../src/client/index.ts');
+  const { OrionClient } = (await import(store.library)) as typeof library;
   const client = new OrionClient({
     peers: [url],
     ca,
