@@ -29,8 +29,8 @@ export async function benchCli(rounds: number, others: readonly string[]): Promi
     const peers = machines.map((name) => hosts.box(name));
     const cluster = await startCluster(hosts, { isSecure: true, peers, nodes: peers.slice(0, 1) });
     const token = await tokenFor(cluster, 'bench');
-    const logIn = (first: string): void => {
-      const urls = [...new Set([first, ...peers.map(({ address }) => address)])].map(urlOf);
+    const logIn = (first: Box, host = first.address): void => {
+      const urls = [host, ...peers.filter((one) => one !== first).map(({ address }) => address)].map(urlOf);
       keepAccess('home', { peers: urls, credentials: { token } }, { HOME: laptop.directory });
     };
     const rows: object[] = [];
@@ -59,7 +59,7 @@ export async function benchCli(rounds: number, others: readonly string[]): Promi
     };
 
     let first = hosts.box((await cluster.leader()).id);
-    logIn(first.address);
+    logIn(first);
     await deploy(laptop);
     await measure('--help', rounds, ['--help'], () => {});
     await measure('get services', rounds, getServices, () => {});
@@ -67,12 +67,14 @@ export async function benchCli(rounds: number, others: readonly string[]): Promi
       first.mend();
       await cluster.ready();
       first = hosts.box((await cluster.leader()).id);
-      logIn(first.address);
+      logIn(first);
       first.cut();
     });
-    await measure('first peer is off', faultRounds, getServices, () => logIn(first.address));
+    await measure('first peer is off', faultRounds, getServices, () => logIn(first));
     useDnsServer(laptop, first);
-    await measure('its name gets no response', faultRounds, getServices, () => logIn(`${first.name}.test`));
+    await measure('its name gets no response', faultRounds, getServices, () =>
+      logIn(first, `${first.name}.test`),
+    );
 
     console.table(rows);
     for (const row of rows) process.stdout.write(`${JSON.stringify({ bench: 'cli', ...row })}\n`);

@@ -100,7 +100,11 @@ export async function benchPm2Start(rounds: number, others: readonly string[]): 
       for (const [name, all] of times) {
         const directory = mkdtempSync(join(root, 'round-'));
         const keeper = await (name === 'pm2' ? startPm2(directory, pm2) : startOrion(directory, name));
-        all.push(await firstStart(keeper, directory, names).finally(keeper.stop));
+        try {
+          all.push(await firstStart(keeper, directory, names));
+        } finally {
+          await keeper.stop();
+        }
       }
     }
   } finally {
