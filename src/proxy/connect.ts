@@ -3,9 +3,17 @@
 import { once } from 'node:events';
 import { connect, type Socket, type TcpNetConnectOpts } from 'node:net';
 import { proxyLimits } from '../lib/limits.ts';
+import { pooledReads } from './read-buffers.ts';
 
 export async function openPlain(place: TcpNetConnectOpts): Promise<Socket> {
   const socket = connectTo(place);
+  await within(socket, 'connect');
+  return socket;
+}
+
+/** Like `openPlain`, for a reader that recycles its chunks. */
+export async function openPooled(place: TcpNetConnectOpts): Promise<Socket> {
+  const socket: Socket = connectTo({ ...place, onread: pooledReads((chunk) => socket.push(chunk)) });
   await within(socket, 'connect');
   return socket;
 }

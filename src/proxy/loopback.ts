@@ -10,7 +10,7 @@ import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { proxyHeaderOf } from '../platform/net/proxy-protocol.ts';
 import type { Replica } from './balancer.ts';
-import { openPlain } from './connect.ts';
+import { openPlain, openPooled } from './connect.ts';
 import { type DatagramReader, type Datagrams, openDatagrams } from './datagrams.ts';
 import type { Flow } from './flow.ts';
 import type { LocalNodes } from './local-nodes.ts';
@@ -61,10 +61,10 @@ export class Loopback {
     const isOutside = this.#isOutside(replica, flow);
     let socket: Socket;
     try {
-      socket = await this.#connect('127.0.0.1', port, isOutside ? outsideSource : undefined);
+      socket = await this.#connect('127.0.0.1', port, isOutside ? outsideSource : undefined, flow);
     } catch (error) {
       const source = isOutside ? ownIpv6Address() : undefined;
-      socket = await this.#connect('::1', port, source).catch(() => {
+      socket = await this.#connect('::1', port, source, flow).catch(() => {
         throw error;
       });
       if (isOutside && source === undefined && flow.kind === 'opaque') {
@@ -96,13 +96,14 @@ export class Loopback {
     return this.#local.replica(id)?.isReady === false;
   }
 
-  #connect(host: string, port: number, localAddress: string | undefined): Promise<Socket> {
-    if (localAddress === undefined) return openPlain({ host, port });
+  #connect(host: string, port: number, localAddress: string | undefined, { kind }: Flow): Promise<Socket> {
+    const open = kind === 'requests' ? openPooled : openPlain;
+    if (localAddress === undefined) return open({ host, port });
     this.#turn = (this.#turn + 1) % sourcePorts.count;
     const localPort = sourcePorts.first + this.#turn;
-    return openPlain({ host, port, localAddress, localPort }).catch((error: NodeJS.ErrnoException) => {
+    return open({ host, port, localAddress, localPort }).catch((error: NodeJS.ErrnoException) => {
       if (error.code !== 'EADDRINUSE' && error.code !== 'EADDRNOTAVAIL') throw error;
-      return openPlain({ host, port, localAddress });
+      return open({ host, port, localAddress });
     });
   }
 

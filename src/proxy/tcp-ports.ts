@@ -9,6 +9,9 @@ import { type Opening, Ports } from './ports.ts';
 export type TakeConnection = (socket: Socket) => void;
 export type TcpPorts = Ports<TakeConnection, Server>;
 
+/** Connections that wait to be accepted. The kernel drops further ones, whose clients retry after a second. */
+const backlog = 4_096;
+
 export const tcpPorts = (onChange: () => void): TcpPorts =>
   new Ports<TakeConnection, Server>({
     protocol: 'TCP',
@@ -56,6 +59,6 @@ function open({ address, port, inherited, find, onResult }: Opening<TakeConnecti
     exclusive: true,
     ...(address !== 'any' && { host: address, ipv6Only: address === '::' }),
   };
-  server.listen(inherited ?? place);
+  server.listen(inherited ?? place, backlog);
   return server;
 }

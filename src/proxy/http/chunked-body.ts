@@ -14,28 +14,29 @@ export class ChunkedBody {
     return this.#state === 'complete';
   }
 
-  /** Passes the data in `bytes` to `onData`, and returns how many bytes belong to the body. Error messages are sentence fragments. */
-  read(bytes: Buffer, onData: (data: Buffer) => void): number {
+  /** Joins the chunks in `bytes` in place. `length`: how many bytes belong to the body. Error messages are sentence fragments. */
+  read(bytes: Buffer): { readonly data: Buffer; readonly length: number } {
+    let joined = 0;
     let at = 0;
     while (at < bytes.length && this.#state !== 'complete') {
       if (this.#state === 'data') {
         const end = Math.min(at + this.#left, bytes.length);
         this.#left -= end - at;
         if (this.#left === 0) this.#state = 'data-end';
-        onData(bytes.subarray(at, end));
+        joined += bytes.copy(bytes, joined, at, end);
         at = end;
         continue;
       }
       const end = bytes.indexOf(10, at);
       this.#line += bytes.toString('latin1', at, end < 0 ? bytes.length : end);
       if (this.#line.length > lineMax) throw new Error('a line of its chunked response is too long');
-      if (end < 0) return bytes.length;
-      at = end + 1;
+      at = end < 0 ? bytes.length : end + 1;
+      if (end < 0) break;
       const line = this.#line.endsWith('\r') ? this.#line.slice(0, -1) : this.#line;
       this.#line = '';
       this.#onLine(line);
     }
-    return at;
+    return { data: bytes.subarray(0, joined), length: at };
   }
 
   #onLine(line: string): void {

@@ -88,16 +88,16 @@ export class Exchange1 extends Exchange {
     this.#response.flushHeaders();
   }
 
-  write(data: Buffer): boolean {
+  write(data: Buffer, release?: () => void): boolean {
     this.bytesOut += data.length;
-    const socket = this.#send(data);
+    const socket = this.#send(data, release);
     // Only bytes that the kernel has not taken count. The result of Node's `write` includes the others.
     if (socket === null || socket.writableLength < httpLimits.waitingBytes) return true;
     socket.once('drain', () => this.onDrain?.());
     return false;
   }
 
-  end(data: Buffer | undefined, trailers: readonly string[]): void {
+  end(data: Buffer | undefined, trailers: readonly string[], release?: () => void): void {
     if (this.#isUploading) this.#halfCloseOnly();
     if (trailers.length > 0) {
       const pairs = trailers.flatMap((name, at) => (at % 2 === 0 ? [[name, trailers[at + 1] ?? '']] : []));
@@ -110,21 +110,21 @@ export class Exchange1 extends Exchange {
       return;
     }
     this.bytesOut += data.length;
-    if (data.length <= joinedMax && this.#hasLength) this.#endAtOnce(data);
-    else this.#response.end(data);
+    if (data.length <= joinedMax && this.#hasLength) this.#endAtOnce(data, release);
+    else this.#response.end(data, release);
   }
 
   /** Writes head and body as one string: one system call and no buffer list. */
-  #endAtOnce(data: Buffer): void {
-    this.#send(data.toString('latin1'));
+  #endAtOnce(data: Buffer, release?: () => void): void {
+    this.#send(data.toString('latin1'), release);
     this.#response.end();
   }
 
   /** Writes immediately instead of on the next tick. */
-  #send(data: Buffer | string): Socket | null {
+  #send(data: Buffer | string, onSent?: () => void): Socket | null {
     const { socket } = this.#response;
     socket?.cork();
-    this.#response.write(data, 'latin1');
+    this.#response.write(data, 'latin1', onSent);
     socket?.uncork();
     return socket;
   }

@@ -60,16 +60,16 @@ export class Exchange2 extends Exchange {
 
   flush(): void {} // it was sent already
 
-  write(data: Buffer): boolean {
+  write(data: Buffer, release?: () => void): boolean {
     this.bytesOut += data.length;
-    if (this.stream.write(data)) return true;
+    if (this.stream.write(data, release && this.#onceSent(release))) return true;
     this.stream.once('drain', () => this.onDrain?.());
     return false;
   }
 
-  end(data: Buffer | undefined): void {
+  end(data: Buffer | undefined, _trailers: readonly string[], release?: () => void): void {
     if (data !== undefined) this.bytesOut += data.length;
-    this.stream.end(data);
+    this.stream.end(data, release && this.#onceSent(release));
     if (this.body?.readableEnded === false) this.#linger();
   }
 
@@ -79,6 +79,13 @@ export class Exchange2 extends Exchange {
 
   switch(): Duplex {
     throw new Error('HTTP/2 has no Upgrade');
+  }
+
+  /** A destroyed stream cancels its writes, but the session may still be sending their frames. */
+  #onceSent(release: () => void): (error?: Error | null) => void {
+    return (error) => {
+      if (!error && !this.stream.destroyed) release();
+    };
   }
 
   /** Drains the rest of a request after an early response. curl discards a response if a reset follows at once. */

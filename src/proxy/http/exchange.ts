@@ -16,10 +16,10 @@ export interface RequestLine {
   readonly target: string;
 }
 
-/** Receives the body of a response. */
+/** Receives the body of a response. It may call `release`, once, when it no longer needs the memory of `data`. */
 export interface BodySink {
-  write(data: Buffer): boolean;
-  end(data: Buffer | undefined, trailers: readonly string[]): void;
+  write(data: Buffer, release?: () => void): boolean;
+  end(data: Buffer | undefined, trailers: readonly string[], release?: () => void): void;
 }
 
 export abstract class Exchange {

@@ -6,6 +6,7 @@
 import type { Duplex } from 'node:stream';
 import type { Backend } from '../backends.ts';
 import type { Flow } from '../flow.ts';
+import { recyclerOf } from '../read-buffers.ts';
 import { splice } from '../splice.ts';
 import type { BodySink, Exchange } from './exchange.ts';
 import type { Watched } from './in-flight.ts';
@@ -103,10 +104,11 @@ export class Forwarding extends Passage<ReplicaConnection> implements Receiver, 
 
   onBody(data: Buffer | undefined, isLast: boolean, trailers: readonly string[]): void {
     this.#activeMs = this.traffic.nowMs;
+    const release = recyclerOf(data); // C3 of replica-connection.ts
     if (isLast) {
       this.#finish();
-      this.#sink.end(data, trailers);
-    } else if (data !== undefined && !this.#sink.write(data)) {
+      this.#sink.end(data, trailers, release);
+    } else if (data !== undefined && !this.#sink.write(data, release)) {
       this.#isFull = true; // F2
       this.#connection?.pause();
     }

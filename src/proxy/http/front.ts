@@ -5,6 +5,7 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
+import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { proxyLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
@@ -15,6 +16,7 @@ import type { Observer } from '../observer.ts';
 import type { ProxySecrets } from '../secrets.ts';
 import type { NetworkTable } from '../table.ts';
 import type { TcpPorts } from '../tcp-ports.ts';
+import { AcceptPriority } from './accept-priority.ts';
 import { Certificates } from './certificates.ts';
 import { ClientConnection, type PublishedTarget } from './client-connection.ts';
 import type { Exchange } from './exchange.ts';
@@ -59,6 +61,7 @@ export class HttpFront {
   readonly #options: HttpFrontOptions;
   readonly #clients = new WeakMap<Duplex, ClientConnection>();
   readonly #connections = new InFlight<ClientConnection>();
+  readonly #priority = new AcceptPriority(systemClock);
   readonly #traffic: Traffic;
   readonly #pool: ReplicaPool;
   readonly #sessions: GrpcSessions;
@@ -87,7 +90,8 @@ export class HttpFront {
     });
     this.#trusted = new TrustedProxies(table);
     const clientOf = (socket: Duplex): ClientConnection => this.#clients.get(socket) as ClientConnection;
-    this.#requests = { observer, clientOf, pass: (exchange: Exchange) => this.#pass(router, exchange) };
+    const pass = (exchange: Exchange): void => this.#priority.schedule(() => this.#pass(router, exchange));
+    this.#requests = { observer, clientOf, pass };
     this.#requests1 = requests1(this.#requests);
     this.#secure = new SecureEntrance(certificates, (socket) =>
       this.#serve(socket, socket.alpnProtocol === 'h2'),
@@ -134,6 +138,7 @@ export class HttpFront {
 
   /** A connection to a published port or service address whose first bytes are HTTP/1 or HTTP/2: every request goes to this service. */
   take(socket: Socket, target: PublishedTarget): void {
+    this.#priority.onAccept();
     this.#sort(socket, target);
   }
 
@@ -160,6 +165,7 @@ export class HttpFront {
     if (this.#open >= proxyLimits.connectionsMax) return void socket.resetAndDestroy();
     this.#open += 1;
     socket.once('close', () => (this.#open -= 1));
+    this.#priority.onAccept();
     take(socket);
   }
 
@@ -182,6 +188,7 @@ export class HttpFront {
 
   /** An exception aborts one request, not the whole proxy. */
   #pass(router: Router, exchange: Exchange): void {
+    if (exchange.isClosed) return;
     try {
       exchange.requester = this.#trusted.requesterOf(exchange);
       if (this.tracePercent !== undefined)

@@ -2,6 +2,7 @@
 //
 // C1. Unexpected bytes close the connection: they would be mistaken for the next response.
 // C2. A connection returns to its pool only when both request and response have ended.
+// C3. Each read gives the receiver at most one piece of the body, so it can recycle the memory of that read.
 
 import type { Duplex } from 'node:stream';
 import { deferWriteErrors } from '../early-response.ts';
@@ -123,7 +124,8 @@ export class ReplicaConnection {
       }
       case 'chunked': {
         const chunks = this.#chunks as ChunkedBody;
-        const length = chunks.read(bytes, (data) => this.#receiver?.onBody(data, false, none));
+        const { data, length } = chunks.read(bytes); // C3
+        if (data.length > 0) this.#receiver?.onBody(data, false, none);
         if (!chunks.isComplete) return undefined;
         if (length < bytes.length) this.#keptMs = 0; // C1
         return this.#complete(undefined, chunks.trailers);

@@ -7,6 +7,7 @@ import { onTestFinished } from 'vitest';
 import type { NetworkRowOf, NetworkRows } from '../../../src/model/network/network-rows.ts';
 import type { RouteSpec } from '../../../src/model/network/route-schema.ts';
 import type { Backend, Backends, Wanted } from '../../../src/proxy/backends.ts';
+import { openPooled } from '../../../src/proxy/connect.ts';
 import { HttpFront } from '../../../src/proxy/http/front.ts';
 import type { Answered } from '../../../src/proxy/observer.ts';
 import { NetworkTable } from '../../../src/proxy/table.ts';
@@ -38,11 +39,7 @@ class TestBackends implements Backends {
   async open({ id }: Backend, name: string | undefined): Promise<net.Socket> {
     this.asked.add(name);
     const port = this.replicas.get(id)?.port ?? 0;
-    const socket = net.connect({ port, host: '127.0.0.1', noDelay: true, allowHalfOpen: true });
-    await new Promise<void>((resolve, reject) => {
-      socket.once('connect', resolve);
-      socket.once('error', reject);
-    });
+    const socket = await openPooled({ port, host: '127.0.0.1' });
     this.opened += 1;
     return socket;
   }
