@@ -4,15 +4,18 @@ import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Workload } from '../../src/model/objects.ts';
+import { isWithin } from '../../src/model/security/privileges.ts';
 import { writeDurably } from '../../src/platform/fs/durable-file.ts';
 import { makeDirectory } from '../files.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
+
+const ownMountInfo = (): string => (hasProc ? fs.readFileSync('/proc/self/mountinfo', 'utf8') : '');
 
 /** `directory`: the agent's. Returns why the replica cannot start. Throws if a source is missing, or the disk is full. */
 export function findUnmounted(
   directory: string,
   { mounts = [] }: Pick<Workload, 'mounts'>,
-  readMountInfo = (): string => (hasProc ? fs.readFileSync('/proc/self/mountinfo', 'utf8') : ''),
+  readMountInfo = ownMountInfo,
 ): string | undefined {
   const writable = mounts.filter(({ readOnly }) => readOnly !== true);
   if (writable.length === 0) return undefined;
@@ -29,6 +32,13 @@ export function findUnmounted(
   }
   return undefined;
 }
+
+/** The innermost mount point above `path`. It does not follow symbolic links, so a file system that hangs cannot block it. */
+export const mountPointOf = (path: string): string =>
+  [...mountPointsIn(ownMountInfo())].reduce(
+    (inner, point) => (point.length > inner.length && isWithin(path, [point]) ? point : inner),
+    '/',
+  );
 
 /** The fifth field of each line, in which the kernel escapes spaces in octal. */
 const mountPointsIn = (mountInfo: string): ReadonlySet<string> =>

@@ -6,7 +6,7 @@ import { ContainerRuntime } from './containers/container-runtime.ts';
 import { InterpretedEntries } from './entries.ts';
 import { ProcessRuntime } from './process/process-runtime.ts';
 import type { Runtime, RuntimeOptions } from './runtime.ts';
-import { sites } from './static/sites.ts';
+import { StaticRuntime } from './static/static-runtime.ts';
 import { wasmEntries } from './wasm/entries.ts';
 
 export type Runtimes = Readonly<Record<RuntimeName, Runtime>>;
@@ -18,7 +18,7 @@ export function createRuntimes(options: RuntimeOptions): Runtimes & { readonly c
     bun: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'bun')),
     deno: new ProcessRuntime(options, new InterpretedEntries(interpreters, 'deno', ['run', '-A'])),
     command: new ProcessRuntime(options),
-    static: new ProcessRuntime(options, sites),
+    static: new StaticRuntime(options),
     container: new ContainerRuntime(options, engineSockets),
     wasm: new ProcessRuntime(options, wasmEntries),
   };

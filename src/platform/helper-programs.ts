@@ -26,6 +26,7 @@ export const helperPrograms = {
   secretMasker: 'agent/secrets/masker-main.js',
   secretOpener: 'agent/secrets/opener-main.js',
   sentRecorder: 'agent/runtimes/process/sent-recorder.cjs',
+  staticHost: 'agent/runtimes/static/host-main.js',
   staticSite: 'agent/runtimes/static/main.js',
   terminal: 'agent/tunnels/terminal-main.js',
   typescriptLoader: 'agent/runtimes/typescript/loader.js',

@@ -393,3 +393,17 @@ describe.skipIf(!canRun)('--run-as', () => {
     await expect(splitAgent(leader, { dataDir: parent })).rejects.toThrow('contains other files');
   });
 });
+
+test.runIf(canRun)('a static site serves only what the user can read', async () => {
+  const [leader, path] = [await leaderWithHooks(), directoryOfNobody()];
+  fs.writeFileSync(join(path, 'public'), '');
+  fs.writeFileSync(join(path, 'private'), '', { mode: 0o600 });
+  const dataDir = await splitAgent(leader);
+  const { command: _command, ...workload } = script('', { path, ports: [{ name: 'http' }] });
+  leader.desire(assigned('a', { ...workload, runtime: 'static' }));
+  const { ports } = await leader.status('a', { ready: true });
+  const statusOf = async (file: string): Promise<number> =>
+    (await fetch(`http://127.0.0.1:${ports['http']}/${file}`)).status;
+  expect([await statusOf('public'), await statusOf('private')]).toEqual([200, 500]);
+  await logged(dataDir, 'a', "private'");
+});

@@ -38,10 +38,12 @@ export function usageOf(mark: number, leader: ProcessIdentity): Used | undefined
     current = readAll();
     setImmediate(() => (current = undefined));
   }
-  const used = current.get(String(mark));
-  if (used !== undefined) return used;
-  const one = readUsage(String(leader.pid));
-  return one?.startTime === leader.startTime ? one : undefined;
+  return current.get(String(mark)) ?? usageOfOne(leader);
+}
+
+export function usageOfOne({ pid, startTime }: ProcessIdentity): Used | undefined {
+  const used = readUsage(String(pid));
+  return used?.startTime === startTime ? used : undefined;
 }
 
 /**
