@@ -23,6 +23,7 @@ import { benchPurge } from './purge.ts';
 import { benchPush } from './push.ts';
 import { benchReads } from './reads.ts';
 import { benchScheduler } from './scheduler.ts';
+import { benchSites } from './sites.ts';
 import { benchStartUp } from './start-up.ts';
 import { benchSteady } from './steady.ts';
 import { stealMeter } from './steal.ts';
@@ -78,7 +79,10 @@ const benches: Readonly<
     usage: 'pm2-start [ROUNDS] [BUILD...]',
     run: () => benchPm2Start(count(5), process.argv.slice(4)),
   },
-  proxy: { usage: 'proxy [ROUNDS] [SECONDS]', run: () => benchProxy(count(3), count(5, 4)) },
+  proxy: {
+    usage: 'proxy [ROUNDS] [SECONDS] [PROXY OR DIST...]',
+    run: () => benchProxy(count(3), count(5, 4), process.argv.slice(5)),
+  },
   purge: { usage: 'purge [ROUNDS] [MAIN.JS...]', run: () => benchPurge(count(3), process.argv.slice(4)) },
   push: { usage: 'push [PAIRS] [FILES]', run: () => benchPush(count(10), count(200, 4)) },
   reads: { usage: 'reads', run: benchReads },
@@ -86,6 +90,7 @@ const benches: Readonly<
     usage: 'scheduler [RUNS] [NODES]',
     run: () => benchScheduler(count(5), process.argv[4] === undefined ? [10, 100, 1_000] : [count(0, 4)]),
   },
+  sites: { usage: 'sites [SITES] [MAIN.JS...]', run: () => benchSites(count(10), process.argv.slice(4)) },
   'start-up': {
     usage: 'start-up [OBJECTS] [MAIN.JS...]',
     run: () => benchStartUp(count(100_000), process.argv.slice(4)),

@@ -5,8 +5,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { builtPath } from '../src/platform/helper-programs.ts';
 import { proxyNodeFlags } from '../src/protocol/agent/proxy-link.ts';
+import { freePorts } from '../test/e2e/ports.ts';
 import { selfSigned } from '../test/proxy/http/self-signed.ts';
 import { killChild, startChild } from './child.ts';
 import type { ProxyTargetOptions } from './proxy-target.ts';
@@ -31,8 +32,6 @@ function start(file: string, args: readonly string[], input = ''): number {
 export async function stopProxies(): Promise<void> {
   for (const child of children) await killChild(child);
 }
-
-const targetFile = fileURLToPath(new URL('./proxy-target.js', import.meta.url));
 
 const directory = mkdtempSync(join(tmpdir(), 'orion-bench-proxy-'));
 process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
@@ -59,14 +58,15 @@ http { ${nginxPaths} access_log off; sendfile on; tcp_nodelay on; keepalive_requ
   await accepts(port);
 }
 
-/** `ports`: two for each of the four. */
-export async function startProxies(replica: number, ports: readonly number[]): Promise<ProxyTarget[]> {
+/** Each of `names` is a known proxy, or the dist directory of another build. */
+export async function startProxies(replica: number, names: readonly string[]): Promise<ProxyTarget[]> {
   const { chain, privateKey } = selfSigned('localhost');
   const key = file('key.pem', privateKey);
   const cert = file('cert.pem', chain);
   const targets: ProxyTarget[] = [];
-  for (const [at, [name, begin]] of Object.entries({ orion, nginx, haproxy, caddy }).entries()) {
-    const [http = 0, https = 0] = ports.slice(at * 2);
+  for (const name of names) {
+    const begin = known[name] ?? onNode(join(name, 'bench/proxy-target.js'));
+    const [http = 0, https = 0] = await freePorts(2);
     const pid = begin({ http, https, replica, cert, key });
     await accepts(http);
     await accepts(https);
@@ -84,11 +84,21 @@ interface Setup {
   readonly key: string;
 }
 
-function orion({ http, https, replica, cert, key }: Setup): number {
-  const read = (path: string): string => execFileSync('cat', [path], { encoding: 'utf8' });
-  const options: ProxyTargetOptions = { http, https, replica, chain: read(cert), privateKey: read(key) };
-  return start(process.execPath, [...proxyNodeFlags, targetFile], JSON.stringify(options));
-}
+const onNode =
+  (targetFile: string) =>
+  ({ http, https, replica, cert, key }: Setup): number => {
+    const read = (path: string): string => execFileSync('cat', [path], { encoding: 'utf8' });
+    const options: ProxyTargetOptions = { http, https, replica, chain: read(cert), privateKey: read(key) };
+    return start(process.execPath, [...proxyNodeFlags, targetFile], JSON.stringify(options));
+  };
+
+const known: Readonly<Record<string, (setup: Setup) => number>> = {
+  orion: onNode(builtPath('bench/proxy-target.js')),
+  undici: onNode(builtPath('bench/undici-target.js')),
+  nginx,
+  haproxy,
+  caddy,
+};
 
 function nginx({ http, https, replica, cert, key }: Setup): number {
   const text = `${nginxHead.replace('PID', 'proxy.pid')}

@@ -1,4 +1,4 @@
-// Requests through orion's proxy, nginx, HAProxy and Caddy, measured in turn, so that ratios are of one machine at one moment.
+// Requests through orion's proxy and others (proxies.ts), measured in turn, so that ratios are of one machine at one moment.
 // Needs Debian's packages nginx-light, haproxy, caddy and wrk.
 
 import { readFileSync } from 'node:fs';
@@ -19,29 +19,34 @@ interface Measured {
   readonly p99Ms: number;
   /** Processor time of the proxy. */
   readonly cpuMicroseconds: number;
+  /** For each request. */
+  readonly pageFaults: number;
 }
 
 type Row = Scenario & Measured & { readonly target: string; readonly memoryMiB: number };
 
 const scenarios: readonly Scenario[] = [false, true].flatMap((isSecure) =>
   (['/small', '/large'] as const).flatMap((path) =>
-    [1, 64, 512].map((connections) => ({ connections, path, isSecure })),
+    [64, 512].map((connections) => ({ connections, path, isSecure })),
   ),
 );
 
 /** `rounds`: runs of each proxy in each scenario. */
-export async function benchProxy(rounds: number, seconds: number): Promise<void> {
+export async function benchProxy(rounds: number, seconds: number, others: readonly string[]): Promise<void> {
   try {
-    await compare(rounds, seconds);
+    await compare(rounds, seconds, [
+      'orion',
+      ...(others.length > 0 ? others : ['caddy', 'nginx', 'haproxy', 'undici']),
+    ]);
   } finally {
     await stopProxies();
   }
 }
 
-async function compare(rounds: number, seconds: number): Promise<void> {
-  const [replica = 0, ...ports] = await freePorts(9);
+async function compare(rounds: number, seconds: number, names: readonly string[]): Promise<void> {
+  const [replica = 0] = await freePorts(1);
   await startReplica(replica);
-  const targets = await startProxies(replica, ports);
+  const targets = await startProxies(replica, names);
   for (const target of targets) for (const isSecure of [false, true]) await warmUp(target, isSecure);
   const rows: Row[] = [];
   for (const scenario of scenarios) {
@@ -57,6 +62,7 @@ async function compare(rounds: number, seconds: number): Promise<void> {
         requestsPerSecond: of('requestsPerSecond'),
         p99Ms: of('p99Ms'),
         cpuMicroseconds: of('cpuMicroseconds'),
+        pageFaults: of('pageFaults'),
         memoryMiB: memoryOf(target.pid),
       };
       rows.push(row);
@@ -73,6 +79,7 @@ async function compare(rounds: number, seconds: number): Promise<void> {
         { title: 'REQUESTS/S', cell: (row) => String(row.requestsPerSecond) },
         { title: 'P99 MS', cell: (row) => String(row.p99Ms) },
         { title: 'CPU µS/REQUEST', cell: (row) => String(row.cpuMicroseconds) },
+        { title: 'FAULTS/REQUEST', cell: (row) => String(row.pageFaults) },
         { title: 'MEMORY MIB', cell: (row) => String(row.memoryMiB) },
       ],
       rows,
@@ -94,10 +101,23 @@ async function measure(
   { connections, path, isSecure }: Scenario,
   seconds: number,
 ): Promise<Measured> {
-  const before = cpuMsOf(pid);
+  const before = countersOf(pid);
   const url = isSecure ? `https://localhost:${https}${path}` : `http://localhost:${http}${path}`;
-  const args = ['-t', '1', '-c', String(connections), '-d', `${seconds}s`, '--latency', url];
-  const output = await outputFor(startChild('wrk', args), '');
+  const args = [
+    '-t',
+    '1',
+    '-c',
+    String(connections),
+    '-d',
+    `${seconds}s`,
+    '--timeout',
+    '60s',
+    '--latency',
+    url,
+  ];
+  // With OpenSSL's defaults, the key exchange is the same on every machine.
+  const output = await outputFor(startChild('env', ['OPENSSL_CONF=/dev/null', 'wrk', ...args]), '');
+  const after = countersOf(pid);
   const count = Number(/(\d+) requests in/.exec(output)?.[1]);
   if (count === 0) throw new Error(`${url} served no requests in ${seconds} s: try more seconds`);
   if (/Non-2xx|(?:connect|read|write) [1-9]/.test(output)) throw new Error(output);
@@ -106,16 +126,17 @@ async function measure(
   return {
     requestsPerSecond: Math.round(count / seconds),
     p99Ms: Number((Number(value) * toMs).toFixed(2)),
-    cpuMicroseconds: Number((((cpuMsOf(pid) - before) * 1_000) / count).toFixed(1)),
+    cpuMicroseconds: Number((((after.cpuMs - before.cpuMs) * 1_000) / count).toFixed(1)),
+    pageFaults: Number(((after.pageFaults - before.pageFaults) / count).toFixed(1)),
   };
 }
 
 /** Of all its threads, in user and kernel. */
-function cpuMsOf(pid: number): number {
+function countersOf(pid: number): { readonly cpuMs: number; readonly pageFaults: number } {
   const fields = readFileSync(`/proc/${pid}/stat`, 'utf8')
     .replace(/^.*\) /, '')
     .split(' ');
-  return (Number(fields[11]) + Number(fields[12])) * 10;
+  return { cpuMs: (Number(fields[11]) + Number(fields[12])) * 10, pageFaults: Number(fields[7]) };
 }
 
 const memoryOf = (pid: number): number =>
