@@ -82,8 +82,9 @@ test('sites without limits share a process, and fail one by one', async () => {
 test('a site restarts when its host dies', async () => {
   const leader = await leaderOf(site('a'));
   const { dataDir } = await agentFor(leader);
-  process.kill((await serving(leader, 'a')).server, 'SIGKILL');
-  await serving(leader, 'a', 1);
+  const { server } = await serving(leader, 'a');
+  process.kill(server, 'SIGKILL');
+  expect((await serving(leader, 'a', 1)).server).not.toBe(server);
   await logged(dataDir, 'a', 'the process that serves static sites has exited');
 });
 
