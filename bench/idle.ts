@@ -77,7 +77,7 @@ async function start(cluster: Cluster, build: string): Promise<void> {
 }
 
 /** Takes the variables of a systemd unit, except those that describe an installation. */
-function applyUnit(program: Program, path: string): void {
+export function applyUnit(program: Program, path: string): void {
   const lines = readFileSync(path, 'utf8').matchAll(/^Environment="?(?!ORION_)(\w+)=([^"\n]*)/gm);
   program.env = Object.fromEntries([...lines].map((line) => line.slice(1)));
 }

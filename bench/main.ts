@@ -71,7 +71,7 @@ const benches: Readonly<
   models: { usage: 'models [PAIRS]', run: () => benchModels(count(200)) },
   outages: { usage: 'outages [ROUNDS]', run: () => benchOutages(count(3)) },
   plug: {
-    usage: 'plug [SECONDS] [MAIN.JS OF ANOTHER BUILD]',
+    usage: 'plug [SECONDS] [DIRECTORY OF ANOTHER BUILD]',
     run: () => benchPlug(count(300), process.argv[4]),
   },
   pm2: { usage: 'pm2 [SERVICES] [RESTARTS]', run: () => benchPm2(count(50), count(20, 4)) },

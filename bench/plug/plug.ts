@@ -16,7 +16,8 @@ import type { Fleet } from './fleet.ts';
 import { startOrion } from './orion.ts';
 import { startSwarm } from './swarm.ts';
 
-const idleMs = 40_000;
+/** V8 may take this long to shrink its heap. */
+const idleMs = 100_000;
 const requestEveryMs = 50;
 
 interface Row {
@@ -27,11 +28,11 @@ interface Row {
   readonly leader: readonly number[];
 }
 
-/** Each system loses a follower and the leader in turn, for `seconds`. `otherMain`: main.js of another build. */
-export async function benchPlug(seconds: number, otherMain: string | undefined): Promise<void> {
+/** Each system loses a follower and the leader in turn, for `seconds`. `otherBuild`: the directory of another build. */
+export async function benchPlug(seconds: number, otherBuild: string | undefined): Promise<void> {
   if (!canHost) return;
   const systems = new Map<string, (hosts: Hosts) => Promise<Fleet>>([['orion', startOrion]]);
-  if (otherMain !== undefined) systems.set('other build', (hosts) => startOrion(hosts, otherMain));
+  if (otherBuild !== undefined) systems.set('other build', (hosts) => startOrion(hosts, otherBuild));
   if (spawnSync('dockerd', ['--version']).status === 0) systems.set('Swarm', startSwarm);
   else process.stderr.write('dockerd is not installed: skipping Swarm\n');
   const rows = await Promise.all([...systems].map(([name, start]) => measureSystem(name, start, seconds)));

@@ -15,8 +15,8 @@ const ports = [6060, 7060];
 interface Layout {
   readonly name?: string;
   readonly isSecure?: boolean;
-  /** Of another build. */
-  readonly mainFile?: string | undefined;
+  /** Called before the programs start. */
+  readonly prepare?: (cluster: Cluster) => void;
   /** The boxes with a peer, and those with an agent. Default: all. */
   readonly peers?: readonly Box[];
   readonly nodes?: readonly Box[];
@@ -57,7 +57,7 @@ export async function startCluster(hosts: Hosts, layout: Layout = {}): Promise<C
     box.install(peer);
     Object.assign(peer, { api: await box.reach(peer.api) });
   }
-  for (const program of [...peers, ...cluster.agents]) program.mainFile = layout.mainFile ?? program.mainFile;
+  layout.prepare?.(cluster);
   await cluster.startAll();
   return cluster;
 }
