@@ -2,8 +2,8 @@
 
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** `VmRSS`: resident now. `RssAnon`: the part of it that no other process shares. `VmHWM`: the most that was ever resident. */
-export function memoryMiB(pid: number, field: 'VmRSS' | 'RssAnon' | 'VmHWM' = 'VmRSS'): number {
+/** `VmRSS`: resident now. `VmHWM`: the most that was ever resident. */
+export function memoryMiB(pid: number, field: 'VmRSS' | 'VmHWM' = 'VmRSS'): number {
   const status = readFileSync(`/proc/${pid}/status`, 'utf8');
   return Number(new RegExp(String.raw`^${field}:\s+(\d+)`, 'm').exec(status)?.[1]) / 1_024;
 }
