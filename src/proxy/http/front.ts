@@ -5,7 +5,6 @@ import type { Server } from 'node:http';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import { systemClock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { proxyLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
@@ -61,7 +60,7 @@ export class HttpFront {
   readonly #options: HttpFrontOptions;
   readonly #clients = new WeakMap<Duplex, ClientConnection>();
   readonly #connections = new InFlight<ClientConnection>();
-  readonly #priority = new AcceptPriority(systemClock);
+  readonly #priority = new AcceptPriority();
   readonly #traffic: Traffic;
   readonly #pool: ReplicaPool;
   readonly #sessions: GrpcSessions;

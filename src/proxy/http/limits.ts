@@ -25,8 +25,8 @@ export const httpLimits = {
   halfClosedMs: 2_000,
   /** How long to drain a request after an early response. Closing at once could discard the response. */
   lingerMs: 5_000,
-  /** How long requests give way to a burst of new connections. */
-  acceptBurstMs: 50,
+  /** Turns of the event loop for which requests give way to new connections. One busy turn could use up a limit in time. */
+  acceptTurnsMax: 128,
   /** Pipelined HTTP/1 requests; the next closes the connection. */
   queuedMax: 1_024,
   /** Concurrent requests per HTTP/2 connection. */

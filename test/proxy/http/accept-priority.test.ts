@@ -6,7 +6,7 @@ import { AcceptPriority } from '../../../src/proxy/http/accept-priority.ts';
 import { httpLimits } from '../../../src/proxy/http/limits.ts';
 
 test('requests start in order after the first turn without a new connection', async () => {
-  const priority = new AcceptPriority({ monotonicMs: () => 0 });
+  const priority = new AcceptPriority();
   const started: number[] = [];
   for (const request of [1, 2, 3]) {
     priority.onAccept();
@@ -20,12 +20,11 @@ test('requests start in order after the first turn without a new connection', as
 });
 
 test('a flood of connections cannot starve requests', async () => {
-  let nowMs = 0;
-  const priority = new AcceptPriority({ monotonicMs: () => nowMs });
+  const priority = new AcceptPriority();
   const start = vi.fn<() => void>();
   priority.onAccept();
   priority.schedule(start);
-  for (; nowMs <= httpLimits.acceptBurstMs; nowMs += 1) {
+  for (let turns = 0; turns < httpLimits.acceptTurnsMax; turns += 1) {
     priority.onAccept();
     await turn();
   }
