@@ -19,7 +19,7 @@ export interface Outcome extends Result {
 }
 
 /** These only stop a suite that hangs. Background suites get little CPU time until the others have finished. */
-const limits = { foreground: '30m', background: '75m' };
+const limits = { foreground: '45m', background: '180m' };
 
 /**
  * Resolves with the exit status, or the name of a signal. timeout(1) signals the command's whole process group. It

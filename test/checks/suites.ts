@@ -87,6 +87,33 @@ export const suites: readonly Suite[] = [
     slotsMax,
   ),
 
+  program(
+    'upgrade',
+    [
+      'src/model/',
+      'src/protocol/',
+      'src/server/state/',
+      'src/server/transport/',
+      ...storage,
+      'src/platform/helper-programs.ts',
+      'agent/replicas/',
+      'agent/session/',
+      'test/released/',
+      'test/upgrade/',
+    ],
+    'upgrade/main.js --pairs 0',
+    slotsMax, // beside other suites, an agent may need over 10 s to restart, and loses its replicas
+  ),
+  {
+    // It takes no slot: the other suites are its load.
+    ...program(
+      'soak',
+      'never',
+      'hosts/soak-main.js --minutes ${SOAK_MINUTES:-60} --seed $ORION_TEST_SEED',
+      0,
+    ),
+    timeout: '75m',
+  },
   tests(
     'apps',
     [
@@ -130,22 +157,6 @@ export const suites: readonly Suite[] = [
     ),
     usesRegistry: true,
   },
-  program(
-    'upgrade',
-    [
-      'src/model/',
-      'src/protocol/',
-      'src/server/state/',
-      'src/server/transport/',
-      ...storage,
-      'src/platform/helper-programs.ts',
-      'agent/replicas/',
-      'agent/session/',
-      'test/released/',
-      'test/upgrade/',
-    ],
-    'upgrade/main.js --pairs 0',
-  ),
   tests(
     'recovery',
     [...consensus, ...storage, 'src/server/offline/', 'src/server/main.ts', 'src/platform/logging/'],
@@ -302,15 +313,6 @@ export const suites: readonly Suite[] = [
     ...program('getting-started', 'never', 'machines/main.js getting-started', slotsMax),
     prepare: 'test/machines/machines.sh build',
     usesRegistry: true,
-  },
-  {
-    ...program(
-      'soak',
-      'never',
-      'hosts/soak-main.js --minutes ${SOAK_MINUTES:-60} --seed $ORION_TEST_SEED',
-      slotsMax,
-    ),
-    timeout: '75m',
   },
 
   search('mutants-whole-1', 'never', 'sim/gate-main.js --only whole: --shard 1/2'),

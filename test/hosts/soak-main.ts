@@ -3,15 +3,14 @@
 // at the end proves that early failover was active.
 
 import { deepStrictEqual } from 'node:assert/strict';
-import { availableParallelism } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
-import { Worker } from 'node:worker_threads';
 import { assert, present } from '../../src/lib/assert.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import type { Box } from './box.ts';
+import { withBusyCores } from './busy-cores.ts';
 import { startCluster } from './cluster.ts';
 import { deployWeb, untilSurveyed, untilUnreachable } from './failover.ts';
 import { Hosts } from './hosts.ts';
@@ -66,12 +65,8 @@ async function soak(hosts: Hosts, cluster: Cluster, minutes: number, prng: Prng)
   const pick = <T>(all: readonly T[]): T => present(all[prng.int({ from: 0, to: all.length })], 'in range');
   const placement = await placementOf(cluster);
   for (const box of hosts.boxes) box.inside.do('nft', lossRules);
-  const spinners = Array.from(
-    { length: availableParallelism() },
-    () => new Worker('for (;;);', { eval: true }),
-  );
   const endMs = performance.now() + minutes * 60_000;
-  try {
+  const percent = await withBusyCores(async () => {
     for (let count = 1; performance.now() < endMs; count += 1) {
       const [box, [what, strike]] = [pick(hosts.boxes), pick(Object.entries(pauses))];
       process.stdout.write(`${new Date().toISOString()} pause ${count}: ${what} of ${box.name}\n`);
@@ -79,9 +74,8 @@ async function soak(hosts: Hosts, cluster: Cluster, minutes: number, prng: Prng)
       await sleep(prng.int(betweenPausesMs));
       deepStrictEqual(await placementOf(cluster), placement, `a replica has moved\n${cluster.logs()}`);
     }
-  } finally {
-    await Promise.all(spinners.map((spinner) => spinner.terminate()));
-  }
+  });
+  process.stdout.write(`the cores were ${percent} % busy\n`);
   for (const box of hosts.boxes) box.inside.do('nft', 'delete table netdev soak');
 }
 

@@ -210,7 +210,13 @@ class Upgrade {
     for (const program of box) {
       await program.kill(signal);
       program.mainFile = mainFile;
+      const logged = program.log().length;
       program.start();
+      // Its node still counts as ready for some seconds.
+      if (this.#cluster.agents.includes(program))
+        await this.#cluster.until(`${program.id} is back`, () =>
+          program.log().includes('session opened', logged),
+        );
       await this.#cluster.ready();
     }
   }
