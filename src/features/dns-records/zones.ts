@@ -26,7 +26,7 @@ export type Leading = Pick<LinkOptions, 'mayWrite' | 'signal'>;
 
 export class DnsZones {
   readonly #options: DnsZonesOptions;
-  #read: { readonly text: string; readonly zones: readonly DnsZone[] } = { text: '', zones: [] };
+  #read: { readonly text: string; readonly zones: readonly DnsZone[] } = { text: '[]', zones: [] };
 
   constructor(options: DnsZonesOptions) {
     this.#options = options;

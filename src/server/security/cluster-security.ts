@@ -22,6 +22,8 @@ interface Opened {
   readonly cluster: SecurityRow;
   readonly credentials: Credentials;
   readonly secrets: readonly OpenSecret[];
+  /** Decrypted at its first use. */
+  signer?: Signer | undefined;
 }
 
 export class ClusterSecurity {
@@ -64,10 +66,11 @@ export class ClusterSecurity {
 
   /** The current signing CA; undefined while this peer lacks the current secret. */
   get signer(): Signer | undefined {
-    const { cluster } = this.#options.view.security;
     const secret = this.secrets.at(-1);
-    if (cluster === undefined || secret === undefined) return undefined;
-    return secret.generation === cluster.secrets.at(-1)?.generation ? openSigner(secret, cluster) : undefined;
+    if (this.#opened === undefined || secret === undefined) return undefined;
+    const { cluster } = this.#opened;
+    if (secret.generation !== cluster.secrets.at(-1)?.generation) return undefined;
+    return (this.#opened.signer ??= openSigner(secret, cluster));
   }
 }
 
