@@ -33,6 +33,8 @@ const scenarios: readonly Scenario[] = [false, true].flatMap((isSecure) =>
 
 /** `rounds`: runs of each proxy in each scenario. */
 export async function benchProxy(rounds: number, seconds: number, others: readonly string[]): Promise<void> {
+  // Caddy does not read this file. A slow key exchange in it, such as P-384, would only apply to the others.
+  process.env['OPENSSL_CONF'] = '/dev/null';
   try {
     await compare(rounds, seconds, [
       'orion',
@@ -115,8 +117,7 @@ async function measure(
     '--latency',
     url,
   ];
-  // With OpenSSL's defaults, the key exchange is the same on every machine.
-  const output = await outputFor(startChild('env', ['OPENSSL_CONF=/dev/null', 'wrk', ...args]), '');
+  const output = await outputFor(startChild('wrk', args), '');
   const after = countersOf(pid);
   const count = Number(/(\d+) requests in/.exec(output)?.[1]);
   if (count === 0) throw new Error(`${url} served no requests in ${seconds} s: try more seconds`);
