@@ -21,13 +21,12 @@
     try {
       const file = openSync(path, 'r+'); // Opened now, since the program may drop its privileges.
       const lags = [0];
-      const nowMs = () => process.uptime() * 1_000; // Loading `performance` would delay the program's start.
-      let last = nowMs();
+      let last = process.uptime(); // Loading `performance` would delay the program's start.
       let told = -1;
       let left = 0;
       const look = () => {
-        const now = nowMs();
-        lags.push(now - last - periodMs);
+        const now = process.uptime();
+        lags.push((now - last) * 1_000 - periodMs);
         last = now;
         if (lags.length > lagsMax) lags.shift();
         const longest = Math.max(0, Math.round(Math.max(...lags)));
