@@ -14,11 +14,11 @@ export interface FuzzRequest {
 /** Names of what is there, or may be by now. No peer's: a fuzz test that removes its cluster finds nothing more. */
 const names = ['a', 'b', 'motd', 'node-1', 'absent'];
 
-/** Afterwards nobody could ask without a token. */
-const lock = '/api/security/lock';
+/** After a lock, every request needs a token. A paused leader does not respond, by design. */
+const excluded = new Set(['/api/security/lock', '/api/cluster/pause']);
 
 export function requestOf(document: OpenApiDocument): fc.Arbitrary<FuzzRequest> {
-  const paths = Object.entries(document.paths).filter(([path]) => path !== lock);
+  const paths = Object.entries(document.paths).filter(([path]) => !excluded.has(path));
   const operations = paths.flatMap(([path, methods]) =>
     Object.entries(methods).map(([method, operation]) => ofOperation(document, { method, path, operation })),
   );

@@ -17,6 +17,8 @@ const requestsMax = 6;
 const bytesMax = 16;
 /** How long bytes on a connection wait for an answer, in milliseconds. */
 const patienceMs = 150;
+/** A failure that depends on the cluster's state could otherwise shrink until the suite times out, without a report. */
+const shrinksMax = 100;
 
 export interface FuzzReport {
   readonly requests: number;
@@ -56,7 +58,7 @@ export async function runFuzz(options: {
 }
 
 const some = <T>(one: fc.Arbitrary<T>, maxLength: number): fc.Arbitrary<T[]> =>
-  fc.array(one, { minLength: 1, maxLength });
+  fc.limitShrink(fc.array(one, { minLength: 1, maxLength }), shrinksMax);
 
 class Fuzz {
   readonly #apis: readonly string[];
