@@ -167,6 +167,19 @@ test.skipIf(!canMount('xfs'))('many new files are sent before the pause, not clo
   expect(differences(volume.data, holder.dataOf(volume))).toEqual([]);
 });
 
+test.skipIf(!canMount('xfs'))(
+  'an ACL is set and removed without a warning on XFS, which lists it twice',
+  async () => {
+    const rig = new Rig(mountDisk('xfs').path);
+    const [volume, holder] = [rig.volume('db', { 'a/file': 'text' }), await rig.holder()];
+    for (const args of [['-m', 'u:1234:rw,d:g:77:rx'], ['-b']]) {
+      execFileSync('setfacl', [...args, join(volume.data, 'a')]);
+      expect((await rig.push([volume], [holder])).warnings).toEqual([]);
+      expect(differences(volume.data, holder.dataOf(volume))).toEqual([]);
+    }
+  },
+);
+
 describe.skipIf(!canMount('btrfs'))('on btrfs', () => {
   test('a nested subvolume is copied with reflinks, and a file without copy-on-write with a spool', async () => {
     const rig = new Rig(mountDisk('btrfs').path);

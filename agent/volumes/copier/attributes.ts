@@ -10,6 +10,8 @@ import type { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
 const copiedNames = String.raw`^(user\.|trusted\.|system\.posix_acl_|security\.capability$)`;
+/** XFS lists each ACL a second time, in its own format. */
+const aclAlias = /^trusted\.SGI_ACL_(FILE|DEFAULT)=/;
 
 interface Opened {
   readonly entry: Entry;
@@ -95,7 +97,9 @@ async function query(files: readonly Opened[]): Promise<boolean> {
   // Errors mean that an attribute has vanished meanwhile, or that the file system has none.
   for (const section of result.output.split('\n\n')) {
     const [title = '', ...lines] = section.split('\n');
-    files[Number(/\d+$/.exec(title)?.[0]) - 3]?.lines.push(...lines.sort());
+    files[Number(/\d+$/.exec(title)?.[0]) - 3]?.lines.push(
+      ...lines.filter((line) => !aclAlias.test(line)).sort(),
+    );
   }
   return true;
 }
