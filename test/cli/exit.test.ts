@@ -3,6 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { afterEach, expect, test } from 'vitest';
 import { exitCodeOf } from '../../src/cli/exit.ts';
 import { OrionError, type ErrorCode } from '../../src/lib/errors.ts';
+import { version } from '../../src/model/version.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { orion } from './terminal.ts';
 
@@ -144,7 +145,7 @@ test('every problem that the API names is told, with its place', async () => {
 });
 
 test('--version and --help answer on standard output', async () => {
-  expect(await orion(['--version'])).toEqual({ exitCode: 0, stdout: '0.3.0\n', stderr: '' });
+  expect(await orion(['--version'])).toEqual({ exitCode: 0, stdout: `${version}\n`, stderr: '' });
   const help = await orion(['--help']);
   expect(help.exitCode).toBe(0);
   expect(help.stdout).toContain('orion apply');

@@ -5,6 +5,7 @@ import { PassThrough } from 'node:stream';
 import { afterEach, expect, test } from 'vitest';
 import { paintFor } from '../../src/cli/output/colour.ts';
 import { renderTable } from '../../src/cli/output/table.ts';
+import { version as ownVersion } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { service, setting } from './objects.ts';
@@ -28,7 +29,7 @@ const peers = (...versions: (string | null)[]): Canned => ({
   body: { peers: versions.map((version, i) => ({ id: `pi-${i}`, api: '', version })) },
 });
 
-const own = buildOf('0.3.0');
+const own = buildOf(ownVersion);
 
 test.each([
   [[own, own, null], ''],
