@@ -1,8 +1,9 @@
 // Tests run in a random order, so none may depend on another. The steps of a journey are the one exception.
 
-import { describe, test, type TestContext } from 'vitest';
+import { beforeEach, describe, test, type TestAPI } from 'vitest';
 
-export type Step = (title: string, run: (context: TestContext) => Promise<void> | void) => void;
+/** Declares a step as `test` declares a test, also with `each`, `for`, `skipIf` and a timeout. */
+export type Step = TestAPI;
 
 /**
  * Declares steps that run in order, each on what the earlier ones left. Once a step has failed, the rest are skipped:
@@ -15,12 +16,10 @@ export function journey(
 ): void {
   describe(title, { ...options, shuffle: false }, () => {
     let hasFailed = false;
-    declare((stepTitle, run) =>
-      test(stepTitle, async (context) => {
-        context.skip(hasFailed, 'an earlier step failed');
-        context.onTestFailed(() => void (hasFailed = true));
-        await run(context);
-      }),
-    );
+    beforeEach(({ skip, onTestFailed }) => {
+      skip(hasFailed, 'an earlier step failed');
+      onTestFailed(() => void (hasFailed = true));
+    });
+    declare(test);
   });
 }
