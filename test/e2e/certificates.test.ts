@@ -12,6 +12,7 @@ import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
 import { hasKnot, Knot } from '../certificates/knot.ts';
 import { hasPebble, Pebble, serverCertificate } from '../certificates/pebble.ts';
 import { orion } from '../cli/terminal.ts';
+import { journey } from '../journey.ts';
 import type { Cluster } from './cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';
 import { freePorts } from './ports.ts';
@@ -76,44 +77,46 @@ async function curl(host: string, authority: string): Promise<string> {
   return stdout;
 }
 
-test.skipIf(!hasPebble)(
-  'a public authority signs for hosts of routes, by http-01 and by tls-alpn-01',
-  async () => {
-    const { directory, ca } = pebble as Pebble;
-    for (const challenge of ['http-01', 'tls-alpn-01'] as const) {
-      await client.putSetting(
-        'orion-acme',
-        JSON.stringify({ email: 'me@example.org', directory, ca, challenge }),
-      );
-      const host = `${challenge}.example.org`;
-      await apply([host]);
-      const { spec, status } = await issued(nameOfRoute({ host, path: '/' }));
-      expect(spec).toEqual({ hosts: [host], issuer: 'acme' });
-      expect(status.challenges).toBeUndefined();
-      const root = await (pebble as Pebble).root();
-      expect(await cluster.until('the proxy serves it', () => curl(host, root))).toBe(`${host}:${https}`);
-    }
-  },
-);
+journey('a public CA, first without a DNS zone and then with one', (step) => {
+  step.skipIf(!hasPebble)(
+    'a public authority signs for hosts of routes, by http-01 and by tls-alpn-01',
+    async () => {
+      const { directory, ca } = pebble as Pebble;
+      for (const challenge of ['http-01', 'tls-alpn-01'] as const) {
+        await client.putSetting(
+          'orion-acme',
+          JSON.stringify({ email: 'me@example.org', directory, ca, challenge }),
+        );
+        const host = `${challenge}.example.org`;
+        await apply([host]);
+        const { spec, status } = await issued(nameOfRoute({ host, path: '/' }));
+        expect(spec).toEqual({ hosts: [host], issuer: 'acme' });
+        expect(status.challenges).toBeUndefined();
+        const root = await (pebble as Pebble).root();
+        expect(await cluster.until('the proxy serves it', () => curl(host, root))).toBe(`${host}:${https}`);
+      }
+    },
+  );
 
-test.skipIf(!hasPebble || !hasKnot)('a name with * gets its certificate by a record in DNS', async () => {
-  const { directory, ca } = pebble as Pebble;
-  const { url, texts } = knot as Knot;
-  await client.putSetting('orion-acme', JSON.stringify({ directory, ca, dnsSeconds: 0 }));
-  const zone = { zone: 'example.org', provider: 'webhook', options: { url } };
-  await client.putSetting('orion-dns', JSON.stringify([zone]));
-  await apply(['*.example.org']);
-  await issued('wildcard-example-org');
-  const root = await (pebble as Pebble).root();
-  const host = 'any.example.org';
-  expect(await cluster.until('the proxy serves it', () => curl(host, root))).toBe(`${host}:${https}`);
-  expect(texts).toHaveLength(1);
-  const name = '_acme-challenge.example.org';
-  const left = await fetch(url, {
-    method: 'POST',
-    body: JSON.stringify({ action: 'list', name, type: 'TXT' }),
+  step.skipIf(!hasPebble || !hasKnot)('a name with * gets its certificate by a record in DNS', async () => {
+    const { directory, ca } = pebble as Pebble;
+    const { url, texts } = knot as Knot;
+    await client.putSetting('orion-acme', JSON.stringify({ directory, ca, dnsSeconds: 0 }));
+    const zone = { zone: 'example.org', provider: 'webhook', options: { url } };
+    await client.putSetting('orion-dns', JSON.stringify([zone]));
+    await apply(['*.example.org']);
+    await issued('wildcard-example-org');
+    const root = await (pebble as Pebble).root();
+    const host = 'any.example.org';
+    expect(await cluster.until('the proxy serves it', () => curl(host, root))).toBe(`${host}:${https}`);
+    expect(texts).toHaveLength(1);
+    const name = '_acme-challenge.example.org';
+    const left = await fetch(url, {
+      method: 'POST',
+      body: JSON.stringify({ action: 'list', name, type: 'TXT' }),
+    });
+    expect(await left.json()).toEqual({ records: [] });
   });
-  expect(await left.json()).toEqual({ records: [] });
 });
 
 test('the authority of the cluster signs for local names', async () => {

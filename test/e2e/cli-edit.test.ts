@@ -2,7 +2,7 @@
 
 import { chmodSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { parse } from 'yaml';
 import type { Service } from '../../src/model/objects.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
@@ -18,6 +18,8 @@ beforeAll(async () => {
   vi.stubEnv('TMPDIR', cluster.directory); // Texts that are kept go with the cluster.
   await shell.run('apply', '-f', shell.manifest('shop', { web: { replicas: 2 } }));
 });
+beforeEach(async () => void (await shell.json('scale', 'web', '2')));
+
 afterAll(async () => {
   vi.unstubAllEnvs();
   await cluster.stop();
@@ -65,12 +67,12 @@ test('edit brings back what is not valid, each problem above its line, until it 
   const outcome = await edit(
     editor(
       'clumsy',
-      `writeFileSync(file, text.includes('Refused') ? text.replace('replicas: -5', 'replicas: 2') : text.replace('replicas: 1', 'replicas: -5'));`,
+      `writeFileSync(file, text.includes('Refused') ? text.replace('replicas: -5', 'replicas: 1') : text.replace('replicas: 2', 'replicas: -5'));`,
     ),
   );
   expect(outcome).toMatchObject({ exitCode: 0, stdout: 'service/web updated\n' });
   expect(outcome.seen[1]).toMatch(/\n#: spec\.services\[0\]\.replicas: .*\n +replicas: -5\n/);
-  expect(await replicas()).toBe(2);
+  expect(await replicas()).toBe(1);
 });
 
 test('edit that is given up keeps the text, and nothing is changed', async () => {
@@ -97,7 +99,7 @@ writeFileSync(file, text.replace('replicas: 2', 'replicas: 9'));`;
 test('edit is not held up by what changes without anybody asking for another spec', async () => {
   const restarting = `import { execFileSync } from 'node:child_process';
 execFileSync(process.execPath, ['${mainFile}', 'restart', 'web', '--peers', '${cluster.peerUrls()[0]}']);
-writeFileSync(file, text.replace('replicas: 3', 'replicas: 2'));`;
+writeFileSync(file, text.replace('replicas: 2', 'replicas: 1'));`;
   const before = await shell.json<Service>('get', 'service', 'web');
   const { exitCode, stdout } = await edit(editor('patient', restarting), '-o', 'json');
   expect([exitCode, JSON.parse(stdout)]).toMatchObject([
@@ -105,7 +107,7 @@ writeFileSync(file, text.replace('replicas: 3', 'replicas: 2'));`;
     { status: 'accepted', changes: [{ action: 'updated' }] },
   ]);
   const after = await shell.json<Service>('get', 'service', 'web');
-  expect([after.spec.replicas, after.status.revision]).toEqual([2, before.status.revision + 1]);
+  expect([after.spec.replicas, after.status.revision]).toEqual([1, before.status.revision + 1]);
 });
 
 test('edit changes nothing when the file is left as it is, and without an editor says so', async () => {

@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import type { Job } from '../../src/model/objects.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { Cluster } from './cluster.ts';
@@ -74,6 +74,7 @@ test('an exported job is unchanged when it is applied', async () => {
 });
 
 test('why names what a waiting run lacks, and run -f ends when its job is deleted', async () => {
+  onTestFinished(async () => void (await typed('apply -f -', manifest)));
   const followed = typed('run picky -f');
   await shows('why job/picky', /picky-1 fits no node.*node-1 +labels: lacks disk=tape/s);
   expect(await output('delete job picky')).toBe('job/picky deleted\n');

@@ -11,6 +11,7 @@ import type { AuditResponse } from '../../src/protocol/api/operations.ts';
 import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { Contract } from '../contract/contract.ts';
 import { commitFiles } from '../git/commit-files.ts';
+import { journey } from '../journey.ts';
 import { Cluster } from './cluster.ts';
 import { Shell } from './shell.ts';
 
@@ -77,8 +78,8 @@ const follow = (every: string): Promise<Repository> =>
 
 const untilState = (id: string, state: string): Promise<unknown> =>
   cluster.until(`${id} is ${state}`, async () => {
-    const [shop] = await cluster.list<Repository>('repositories');
-    return shop?.status.deployments.some((one) => one.commit.id === id && one.state === state);
+    const { body: shop } = await cluster.get<Repository>('/api/repositories/shop');
+    return shop.status.deployments.some((one) => one.commit.id === id && one.state === state);
   });
 
 async function served(): Promise<string> {
@@ -119,79 +120,84 @@ test.each([
   expect(stderr).not.toContain('hunter2');
 });
 
-test('sync deploys the default branch, and a webhook to a follower its next commit', async () => {
-  const first = commit('First');
-  await follow('1h');
-  await shell.json('git', 'sync', 'shop');
-  expect(await served()).toBe(first);
+journey('a repository is followed until it is removed', (step) => {
+  step('sync deploys the default branch, and a webhook to a follower its next commit', async () => {
+    const first = commit('First');
+    await follow('1h');
+    await shell.json('git', 'sync', 'shop');
+    expect(await served()).toBe(first);
 
-  const second = commit('Second');
-  const contract = new Contract(
-    (await cluster.get<OpenApiDocument>('/api/openapi.json')).body,
-    (tag) => tag === 'hooks',
-  );
-  const { api } = (await cluster.followers())[0]!;
-  const headers = { host: 'orion.example', 'content-type': 'application/x-www-form-urlencoded' };
-  const event = { headers, body: `payload=${'x'.repeat(2_000_000)}` };
-  await contract.expect(api, 'post /hooks/git/{name}', '404 NOT_FOUND');
-  await contract.expect(api, 'post /hooks/git/{name}', '202', { ...event, path: { name: 'shop' } });
-  expect(contract.failures).toEqual([]);
-  await untilState(second, 'deployed');
-  expect(await served()).toBe(second);
-});
+    const second = commit('Second');
+    const contract = new Contract(
+      (await cluster.get<OpenApiDocument>('/api/openapi.json')).body,
+      (tag) => tag === 'hooks',
+    );
+    const { api } = (await cluster.followers())[0]!;
+    const headers = { host: 'orion.example', 'content-type': 'application/x-www-form-urlencoded' };
+    const event = { headers, body: `payload=${'x'.repeat(2_000_000)}` };
+    await contract.expect(api, 'post /hooks/git/{name}', '404 NOT_FOUND');
+    await contract.expect(api, 'post /hooks/git/{name}', '202', { ...event, path: { name: 'shop' } });
+    expect(contract.failures).toEqual([]);
+    await untilState(second, 'deployed');
+    expect(await served()).toBe(second);
+  });
 
-test('every peer shows an unreachable server, which changes no row', async () => {
-  const before = await follow('2s');
-  isReachable = false;
-  expect(await failedSync()).toContain('cannot sync repository/shop');
-  for (const { api } of cluster.peers) {
-    const shown = await cluster.until('the error is shown', async () => {
-      const shop = (await (await fetch(`${api}/api/repositories/shop`)).json()) as Partial<Repository>;
-      return shop.status?.poll?.error !== undefined && shop;
-    });
-    expect(shown.metadata).toEqual(before.metadata);
-  }
-  isReachable = true;
-});
+  step('every peer shows an unreachable server, which changes no row', async () => {
+    const before = await follow('2s');
+    isReachable = false;
+    expect(await failedSync()).toContain('cannot sync repository/shop');
+    for (const { api } of cluster.peers) {
+      const shown = await cluster.until('the error is shown', async () => {
+        const shop = (await (await fetch(`${api}/api/repositories/shop`)).json()) as Partial<Repository>;
+        return shop.status?.poll?.error !== undefined && shop;
+      });
+      expect(shown.metadata).toEqual(before.metadata);
+    }
+    isReachable = true;
+  });
 
-test('a deployment and its sync outlast the leader, and the commit is applied once', async () => {
-  const gate = join(cluster.directory, 'gate');
-  const id = commit('Slow', `require('node:fs').existsSync('${gate}')`);
-  await untilState(id, 'deploying');
-  const synced = shell.run('git', 'sync', 'shop');
-  const leader = await cluster.leader();
-  await leader.kill();
-  writeFileSync(gate, '');
-  expect(await synced).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(id.slice(0, 7)) });
-  expect(await served()).toBe(id);
-  const { items } = (await cluster.get<AuditResponse>('/api/audit')).body;
-  expect(items.filter(({ path, code }) => path.endsWith(id) && code === 'OK')).toMatchObject([
-    { actor: 'git/shop' },
-  ]);
-  leader.start();
-  await cluster.ready();
-});
+  step('a deployment and its sync outlast the leader, and the commit is applied once', async () => {
+    const gate = join(cluster.directory, 'gate');
+    const id = commit('Slow', `require('node:fs').existsSync('${gate}')`);
+    await untilState(id, 'deploying');
+    const synced = shell.run('git', 'sync', 'shop');
+    const leader = await cluster.leader();
+    await leader.kill();
+    writeFileSync(gate, '');
+    expect(await synced).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(id.slice(0, 7)) });
+    expect(await served()).toBe(id);
+    const { items } = (await cluster.get<AuditResponse>('/api/audit')).body;
+    expect(items.filter(({ path, code }) => path.endsWith(id) && code === 'OK')).toMatchObject([
+      { actor: 'git/shop' },
+    ]);
+    leader.start();
+    await cluster.ready();
+  });
 
-test('a commit that crashes and an empty tree fail, and the last good commit keeps serving', async () => {
-  const good = git('rev-parse', 'HEAD');
-  commit('Broken', ')');
-  expect(await failedSync()).toMatch(/service\/web: .*SyntaxError/s);
-  git('rm', '-r', '.');
-  git('commit', '-m', 'Empty');
-  expect(await failedSync()).toContain('no directory app');
-  await cluster.until('the good commit serves', async () => (await served().catch(String)) === good);
-});
+  step('a commit that crashes and an empty tree fail, and the last good commit keeps serving', async () => {
+    const good = git('rev-parse', 'HEAD');
+    commit('Broken', ')');
+    expect(await failedSync()).toMatch(/service\/web: .*SyntaxError/s);
+    git('rm', '-r', '.');
+    git('commit', '-m', 'Empty');
+    expect(await failedSync()).toContain('no directory app');
+    await cluster.until('the good commit serves', async () => (await served().catch(String)) === good);
+  });
 
-test('pause holds a commit back, and rm leaves the service running', async () => {
-  await shell.json('git', 'pause', 'shop');
-  const id = commit('Fixed');
-  expect((await shell.run('git', 'sync', 'shop')).stderr).toContain('orion git resume shop');
-  expect((await shell.run('git', 'ls')).stdout).toMatch(/shop .* trunk .* paused/);
-  await shell.json('git', 'resume', 'shop');
-  await untilState(id, 'deployed');
-  await shell.json('git', 'rm', 'shop');
-  expect(await cluster.list<Service>('services')).toMatchObject([{ metadata: { owner: 'shop' } }]);
-  expect(await served()).toBe(id);
+  step('pause holds a commit back, and rm leaves the service running', async () => {
+    await shell.json('git', 'pause', 'shop');
+    const id = commit('Fixed');
+    expect((await shell.run('git', 'sync', 'shop')).stderr).toContain('orion git resume shop');
+    expect((await shell.run('git', 'ls')).stdout).toMatch(/shop .* trunk .* paused/);
+    await shell.json('git', 'resume', 'shop');
+    await untilState(id, 'deployed');
+    await shell.json('git', 'rm', 'shop');
+    const services = await cluster.list<Service>('services');
+    expect(services.filter(({ metadata }) => metadata.owner !== 'stack')).toMatchObject([
+      { metadata: { owner: 'shop' } },
+    ]);
+    expect(await served()).toBe(id);
+  });
 });
 
 test('--env fills the variables of a Compose file, and a later follow keeps them', async () => {

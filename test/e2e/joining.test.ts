@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import { type Founded, foundCluster } from '../../src/platform/pki/bootstrap.ts';
@@ -14,6 +14,7 @@ import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { joinCluster } from '../../src/platform/pki/joining.ts';
 import { ownAddresses } from '../../src/platform/pki/own-addresses.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
+import { journey } from '../journey.ts';
 import { makeAgent } from './agent.ts';
 import { Cluster } from './cluster.ts';
 import { removeTestDirectory } from './leftovers.ts';
@@ -95,71 +96,76 @@ const voters = async (): Promise<readonly string[]> =>
 const readyNodes = async (): Promise<number> =>
   (await client.list('nodes')).items.filter(({ status }) => status.state === 'ready').length;
 
-test('three boxes become three voters, each with a node', async () => {
-  const [first] = cluster.peers;
-  const urls = [first?.api ?? ''];
-  const second = await makeBox('pi-2', urls);
-  token = await joinMachine(second, token);
-  await cluster.until('the second box is a learner', async () => {
-    const { peers } = await client.cluster();
-    return peers.some(({ id, role }) => id === 'pi-2' && role === 'learner');
-  });
-  expect(await voters()).toEqual(['pi-1']);
-  token = await joinMachine(await makeBox('pi-3', urls), token);
-  await cluster.until('three peers vote', async () => (await voters()).length === 3);
-  await cluster.until('three nodes are ready', async () => (await readyNodes()) === 3);
-  const { mode, machines } = await client.security();
-  expect(mode).toBe('locked');
-  expect(machines).toHaveLength(6);
-  expect(machines.every(({ renewed }) => renewed)).toBe(true);
-});
-
-test('a box that lost its disks comes back under its name', async () => {
-  const peer = cluster.peers[2];
-  const agent = cluster.agents[2];
-  if (peer === undefined || agent === undefined) throw new Error('there are three boxes');
-  const box = { name: 'pi-3', peer, agent };
-  await Promise.all([peer.kill(), agent.kill()]);
-  for (const { dataDir } of [peer, agent]) rmSync(dataDir, { recursive: true });
-  const { token: invitation } = await client.invite({ role: 'peer' });
-  // Refused while the box may be there.
-  await cluster.until('it joins again', async () => (await joinMachine(box, invitation)) !== '');
-  await cluster.until('three peers vote again', async () => {
-    const { peers } = await client.cluster();
-    return peers.length === 3 && peers.every(({ voter, lastContactMs }) => voter && lastContactMs !== null);
-  });
-  await cluster.until('its node is ready again', async () => (await readyNodes()) === 3);
-});
-
-test('the recovery key brings the cluster back from a backup, with the access tokens of before', async () => {
-  const backupFile = join(directory, 'home.backup');
-  await pipeline(client.backup(), createWriteStream(backupFile));
-  await Promise.all([...cluster.peers, ...cluster.agents].map((one) => one.kill()));
-  const keyFile = join(directory, 'recovery-key');
-  writeFileSync(keyFile, recoveryKey);
-  const first = present(cluster.peers[0], 'there is a first box');
-  const dataDir = join(directory, 'restored');
-  const place = ['--config', cluster.configFile, '--id', first.id, '--data-dir', dataDir];
-  const restore = (...more: string[]): Promise<unknown> =>
-    promisify(execFile)(process.execPath, [mainFile, 'restore', backupFile, ...place, ...more], {
-      env: { HOME: directory },
+journey('a cluster grows, loses disks and is restored', (step) => {
+  step('three boxes become three voters, each with a node', async () => {
+    const [first] = cluster.peers;
+    const urls = [first?.api ?? ''];
+    const second = await makeBox('pi-2', urls);
+    token = await joinMachine(second, token);
+    await cluster.until('the second box is a learner', async () => {
+      const { peers } = await client.cluster();
+      return peers.some(({ id, role }) => id === 'pi-2' && role === 'learner');
     });
-  await expect(restore()).rejects.toThrow('--key');
-  await restore('--key', keyFile);
-  const logFile = join(directory, 'logs', 'restored.log');
-  const restored = new Program({ id: 'restored', args: ['peer', 'start', ...place], dataDir, logFile });
-  cluster.peers.push(Object.assign(restored, { api: first.api, raft: first.raft }));
-  restored.start();
-  const { machines } = await cluster.until('the restored peer serves', async () => {
-    const security = await client.security();
-    // Those that are no members any more have to join again.
-    return security.machines.filter(({ role }) => role === 'peer').length === 1 && security;
+    expect(await voters()).toEqual(['pi-1']);
+    token = await joinMachine(await makeBox('pi-3', urls), token);
+    await cluster.until('three peers vote', async () => (await voters()).length === 3);
+    await cluster.until('three nodes are ready', async () => (await readyNodes()) === 3);
+    const { mode, machines } = await client.security();
+    expect(mode).toBe('locked');
+    expect(machines).toHaveLength(6);
+    expect(machines.every(({ renewed }) => renewed)).toBe(true);
   });
-  expect(machines.filter(({ role }) => role === 'agent')).toHaveLength(3);
-  expect((await client.invite({ role: 'peer' })).token).not.toBe('');
-  const own = await promisify(execFile)(process.execPath, [mainFile, 'whoami'], {
-    env: { HOME: directory },
-    cwd: directory,
+
+  step('a box that lost its disks comes back under its name', async () => {
+    const peer = cluster.peers[2];
+    const agent = cluster.agents[2];
+    if (peer === undefined || agent === undefined) throw new Error('there are three boxes');
+    const box = { name: 'pi-3', peer, agent };
+    await Promise.all([peer.kill(), agent.kill()]);
+    for (const { dataDir } of [peer, agent]) rmSync(dataDir, { recursive: true });
+    const { token: invitation } = await client.invite({ role: 'peer' });
+    // Refused while the box may be there.
+    await cluster.until('it joins again', async () => (await joinMachine(box, invitation)) !== '');
+    await cluster.until('three peers vote again', async () => {
+      const { peers } = await client.cluster();
+      return peers.length === 3 && peers.every(({ voter, lastContactMs }) => voter && lastContactMs !== null);
+    });
+    await cluster.until('its node is ready again', async () => (await readyNodes()) === 3);
   });
-  expect(own.stdout).toMatch(/restore-.*admin/s);
+
+  step(
+    'the recovery key brings the cluster back from a backup, with the access tokens of before',
+    async () => {
+      const backupFile = join(directory, 'home.backup');
+      await pipeline(client.backup(), createWriteStream(backupFile));
+      await Promise.all([...cluster.peers, ...cluster.agents].map((one) => one.kill()));
+      const keyFile = join(directory, 'recovery-key');
+      writeFileSync(keyFile, recoveryKey);
+      const first = present(cluster.peers[0], 'there is a first box');
+      const dataDir = join(directory, 'restored');
+      const place = ['--config', cluster.configFile, '--id', first.id, '--data-dir', dataDir];
+      const restore = (...more: string[]): Promise<unknown> =>
+        promisify(execFile)(process.execPath, [mainFile, 'restore', backupFile, ...place, ...more], {
+          env: { HOME: directory },
+        });
+      await expect(restore()).rejects.toThrow('--key');
+      await restore('--key', keyFile);
+      const logFile = join(directory, 'logs', 'restored.log');
+      const restored = new Program({ id: 'restored', args: ['peer', 'start', ...place], dataDir, logFile });
+      cluster.peers.push(Object.assign(restored, { api: first.api, raft: first.raft }));
+      restored.start();
+      const { machines } = await cluster.until('the restored peer serves', async () => {
+        const security = await client.security();
+        // Those that are no members any more have to join again.
+        return security.machines.filter(({ role }) => role === 'peer').length === 1 && security;
+      });
+      expect(machines.filter(({ role }) => role === 'agent')).toHaveLength(3);
+      expect((await client.invite({ role: 'peer' })).token).not.toBe('');
+      const own = await promisify(execFile)(process.execPath, [mainFile, 'whoami'], {
+        env: { HOME: directory },
+        cwd: directory,
+      });
+      expect(own.stdout).toMatch(/restore-.*admin/s);
+    },
+  );
 });

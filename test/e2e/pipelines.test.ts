@@ -166,7 +166,12 @@ test('an output that is written while the agent and the leader are dead reaches 
   await client.runJob('slow');
   await reaches('slow-1', 'running');
   await agent.kill();
-  await (await cluster.leader()).kill();
+  const leader = await cluster.leader();
+  await leader.kill();
+  onTestFinished(() => {
+    leader.start();
+    return cluster.ready();
+  });
   writeFileSync(gate, '');
   await cluster.until('it has written', () => !existsSync(gate));
   agent.start();

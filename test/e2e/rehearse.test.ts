@@ -1,6 +1,6 @@
 // `orion rehearse` and its pause, in a locked cluster of real processes.
 
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, onTestFinished, test } from 'vitest';
 import { trackEffects } from '../../src/cli/commands/cluster/rehearsal/effects.ts';
 import { dispensableLeader, type FaultReport } from '../../src/cli/commands/cluster/rehearsal/rehearsal.ts';
 import { OrionClient } from '../../src/client/index.ts';
@@ -21,13 +21,16 @@ beforeAll(async () => {
   client = new OrionClient({ peers: cluster.peerUrls(), ca, token, deadlineMs: 60_000 });
   const manifest = cluster.manifest('shop', [{ name: 'web', script: 'setInterval(() => {}, 1000);' }]);
   await client.apply(JSON.stringify(manifest), { format: 'json' });
+});
+
+beforeEach(async () => {
   await cluster.untilRuns('web', 1);
+  await cluster.until('the cluster is fit', () => dispensableLeader(client));
 });
 
 afterAll(() => cluster.stop());
 
 test('a rehearsal replaces the leader twice, reports both faults and leaves nothing behind', async () => {
-  await cluster.until('the cluster is fit', () => dispensableLeader(client));
   const { term } = await client.cluster();
   const { stdout, stderr } = await orion(
     ['rehearse', '--yes', '-o', 'json', '--peers', cluster.peerUrls().join()],
@@ -52,6 +55,7 @@ test('a replica that died is reported, although it runs again', async () => {
     (await cluster.running('web')).some(({ status }) => status.restarts > 0),
   );
   const { metadata } = await client.putSetting('end', '');
+  onTestFinished(() => client.delete('settings', 'end'));
   expect(await effectsUntil(metadata.resourceVersion)).toContain(
     `replica 0 of web on ${replica!.spec.node} restarted`,
   );
@@ -64,6 +68,6 @@ test.each([0, 1.5, 11])('the leader refuses a pause of %d s', async (seconds) =>
 test('the successor of a paused leader refuses to pause', async () => {
   const paused = await cluster.leader();
   paused.pause();
+  onTestFinished(() => paused.resume());
   await expect(client.pauseLeader(1)).rejects.toMatchObject({ code: 'QUORUM_AT_RISK' });
-  paused.resume();
 });

@@ -15,6 +15,7 @@ import { prepareInstaller } from '../../src/cli/install/install-line.ts';
 import { readReleaseFile, uploadRelease } from '../../src/cli/install/release-files.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { readBackup } from '../../src/protocol/backup.ts';
+import { journey } from '../journey.ts';
 import type { Cluster } from './cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';
 import { mainFile } from './program.ts';
@@ -103,83 +104,87 @@ test('anything but an intact release tarball is refused with the reason', async 
   await expect(readReleaseFile(directory)).rejects.toThrow('cannot be read');
 });
 
-test('without a release for the machine, the command and the line say how to upload one', async () => {
-  await uploadRelease(client, release({ build: '9.0.0' }).file);
-  expect((await orion('cluster invite --install')).stderr).toContain('orion release upload FILE');
-  const { file } = release({ arch: process.arch === 'x64' ? 'arm64' : 'x64' });
-  expect((await orion(`release upload ${file}`)).stdout).toMatch(/^release\/\S+ uploaded$/);
-  expect(await shell(await installLine(), { HOME: scratch() })).toMatchObject({
-    isOk: false,
-    stderr: expect.stringMatching(`orion release upload orion-.*-${process.arch}.tar.gz`),
+journey('releases are uploaded, installed and dropped', (step) => {
+  step('without a release for the machine, the command and the line say how to upload one', async () => {
+    await uploadRelease(client, release({ build: '9.0.0' }).file);
+    expect((await orion('cluster invite --install')).stderr).toContain('orion release upload FILE');
+    const { file } = release({ arch: process.arch === 'x64' ? 'arm64' : 'x64' });
+    expect((await orion(`release upload ${file}`)).stdout).toMatch(/^release\/\S+ uploaded$/);
+    expect(await shell(await installLine(), { HOME: scratch() })).toMatchObject({
+      isOk: false,
+      stderr: expect.stringMatching(`orion release upload orion-.*-${process.arch}.tar.gz`),
+    });
   });
-});
 
-test('a release uploads itself; its line ignores proxies, takes flags, and can be repeated', async () => {
-  const { command } = await prepareInstaller(client, join(release().directory, 'dist/src/main.js'));
-  const env = { HOME: scratch(), https_proxy: api }; // A peer is no proxy.
-  const line = `${command} T0KEN --foreground`;
-  const joined = { isOk: true, stdout: 'cluster join T0KEN --foreground' };
-  expect(await shell(line, env)).toEqual({ ...joined, stderr: expect.stringContaining('downloading') });
-  expect(await shell(line, env)).toEqual({ ...joined, stderr: expect.not.stringContaining('downloading') });
-});
-
-test.each(['script', 'tarball'])('a changed %s never runs, and the token is not sent', async (changed) => {
-  const script = `${changed === 'script' ? 'touch ~/ran\n' : ''}${await client.installScript()}`;
-  const tarball = fs.readFileSync(release().file);
-  let received = '';
-  const server = createServer(({ url }, response) => response.end(url === '/api/install' ? script : tarball));
-  server.on('connection', (socket) => socket.on('data', (data) => (received += data.toString())));
-  await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close());
-  const line = (await installLine()).replace(
-    /https:\/\/[^/]+/,
-    `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
-  );
-  const home = scratch();
-  expect(await shell(line, { HOME: home })).toMatchObject({
-    isOk: false,
-    stderr: expect.stringContaining('wrong digest'),
+  step('a release uploads itself; its line ignores proxies, takes flags, and can be repeated', async () => {
+    const { command } = await prepareInstaller(client, join(release().directory, 'dist/src/main.js'));
+    const env = { HOME: scratch(), https_proxy: api }; // A peer is no proxy.
+    const line = `${command} T0KEN --foreground`;
+    const joined = { isOk: true, stdout: 'cluster join T0KEN --foreground' };
+    expect(await shell(line, env)).toEqual({ ...joined, stderr: expect.stringContaining('downloading') });
+    expect(await shell(line, env)).toEqual({ ...joined, stderr: expect.not.stringContaining('downloading') });
   });
-  expect(fs.readdirSync(home, { recursive: true }).filter((name) => name !== '.cache')).toEqual([]);
-  expect(received.match(/^GET/gm)).toHaveLength(changed === 'script' ? 1 : 2);
-  expect(received).not.toContain(line.split(' ').at(-1));
-});
 
-test('a client without a token gets only releases, and only a few at once', async () => {
-  // Larger than the buffers of a connection.
-  const { metadata, spec } = await uploadRelease(
-    client,
-    release({ build: '9.0.0', ballastBytes: 24e6 }).file,
-  );
-  const path = `/api/install/${metadata.name}`;
-  expect((await download(`/api/install/${spec.digest}`)).statusCode).toBe(404);
-  expect((await download(`/api/archives/${spec.digest}/content`)).statusCode).toBe(401);
-  const responses = [await download(path), await download(path), await download(path)];
-  expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200, 503]);
-  responses[0]!.destroy();
-  await cluster.until('a slot is free', async () => (await download(path)).statusCode === 200);
-  await orion(`delete release ${metadata.name}`);
-  expect((await download(path)).statusCode).toBe(404);
-});
+  step.each(['script', 'tarball'])('a changed %s never runs, and the token is not sent', async (changed) => {
+    const script = `${changed === 'script' ? 'touch ~/ran\n' : ''}${await client.installScript()}`;
+    const tarball = fs.readFileSync(release().file);
+    let received = '';
+    const server = createServer(({ url }, response) =>
+      response.end(url === '/api/install' ? script : tarball),
+    );
+    server.on('connection', (socket) => socket.on('data', (data) => (received += data.toString())));
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    onTestFinished(() => void server.close());
+    const line = (await installLine()).replace(
+      /https:\/\/[^/]+/,
+      `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    );
+    const home = scratch();
+    expect(await shell(line, { HOME: home })).toMatchObject({
+      isOk: false,
+      stderr: expect.stringContaining('wrong digest'),
+    });
+    expect(fs.readdirSync(home, { recursive: true }).filter((name) => name !== '.cache')).toEqual([]);
+    expect(received.match(/^GET/gm)).toHaveLength(changed === 'script' ? 1 : 2);
+    expect(received).not.toContain(line.split(' ').at(-1));
+  });
 
-test('the newest builds and the running one are kept, but neither backed up nor restored', async () => {
-  for (const build of ['4.0.0', '3.0.0', '2.0.0', '1.0.0'])
-    await uploadRelease(client, release({ build }).file);
-  const { items } = await client.listAll('releases');
-  expect(items.map(({ spec }) => spec.build)).toEqual([running, running, '1.0.0', '2.0.0', '3.0.0']);
-  const file = join(scratch(), 'backup');
-  await orion(`backup ${file}`);
-  const parts = new Set<string>();
-  for await (const { kind } of readBackup(fs.createReadStream(file))) parts.add(kind);
-  expect([...parts]).toEqual(['header', 'chunk', 'end']);
+  step('a client without a token gets only releases, and only a few at once', async () => {
+    // Larger than the buffers of a connection.
+    const { metadata, spec } = await uploadRelease(
+      client,
+      release({ build: '9.0.0', ballastBytes: 24e6 }).file,
+    );
+    const path = `/api/install/${metadata.name}`;
+    expect((await download(`/api/install/${spec.digest}`)).statusCode).toBe(404);
+    expect((await download(`/api/archives/${spec.digest}/content`)).statusCode).toBe(401);
+    const responses = [await download(path), await download(path), await download(path)];
+    expect(responses.map(({ statusCode }) => statusCode)).toEqual([200, 200, 503]);
+    responses[0]!.destroy();
+    await cluster.until('a slot is free', async () => (await download(path)).statusCode === 200);
+    await orion(`delete release ${metadata.name}`);
+    expect((await download(path)).statusCode).toBe(404);
+  });
 
-  const peer = cluster.peers[0]!;
-  await peer.kill();
-  fs.rmSync(peer.dataDir, { recursive: true });
-  fs.writeFileSync(`${file}.key`, recoveryKey);
-  const place = `--config ${cluster.configFile} --id ${peer.id} --data-dir ${peer.dataDir}`;
-  expect(await orion(`restore ${file} --key ${file}.key ${place}`)).toMatchObject({ isOk: true });
-  peer.start();
-  await cluster.until('the restored peer responds', async () => (await orion('get releases')).isOk);
-  expect(await orion('get releases -o name')).toMatchObject({ isOk: true, stdout: '' });
+  step('the newest builds and the running one are kept, but neither backed up nor restored', async () => {
+    for (const build of ['4.0.0', '3.0.0', '2.0.0', '1.0.0'])
+      await uploadRelease(client, release({ build }).file);
+    const { items } = await client.listAll('releases');
+    expect(items.map(({ spec }) => spec.build)).toEqual([running, running, '1.0.0', '2.0.0', '3.0.0']);
+    const file = join(scratch(), 'backup');
+    await orion(`backup ${file}`);
+    const parts = new Set<string>();
+    for await (const { kind } of readBackup(fs.createReadStream(file))) parts.add(kind);
+    expect([...parts]).toEqual(['header', 'chunk', 'end']);
+
+    const peer = cluster.peers[0]!;
+    await peer.kill();
+    fs.rmSync(peer.dataDir, { recursive: true });
+    fs.writeFileSync(`${file}.key`, recoveryKey);
+    const place = `--config ${cluster.configFile} --id ${peer.id} --data-dir ${peer.dataDir}`;
+    expect(await orion(`restore ${file} --key ${file}.key ${place}`)).toMatchObject({ isOk: true });
+    peer.start();
+    await cluster.until('the restored peer responds', async () => (await orion('get releases')).isOk);
+    expect(await orion('get releases -o name')).toMatchObject({ isOk: true, stdout: '' });
+  });
 });

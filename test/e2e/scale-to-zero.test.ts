@@ -3,7 +3,7 @@
 import http from 'node:http';
 import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import { Prng } from '../../src/lib/prng.ts';
 import type { Assignment, Event } from '../../src/model/objects.ts';
@@ -110,6 +110,16 @@ test('a queued message wakes its consumer', async () => {
 
 test('the next leader wakes the service for requests that the last one never heard of', async () => {
   await untilAsleep();
-  (await cluster.leader()).pause();
+  const leader = await cluster.leader();
+  const { term } = await cluster.clusterView(leader);
+  leader.pause();
+  onTestFinished(async () => {
+    leader.resume();
+    await cluster.until(
+      'it knows of its successor',
+      async () => (await cluster.clusterView(leader)).term > term,
+    );
+    await cluster.ready();
+  });
   await expect(burst(100)).resolves.toBeUndefined();
 });

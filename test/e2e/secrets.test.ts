@@ -13,12 +13,13 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { secretDirectory } from '../../agent/secrets/secret-files.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { AgentIdentity } from '../../src/protocol/agent/agent-directory.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
+import { journey } from '../journey.ts';
 import type { Cluster } from './cluster.ts';
 import { startLocked, tokenFor } from './locked.ts';
 
@@ -156,170 +157,187 @@ function searchMemory(pid: number, bytes: string): boolean {
   }
 }
 
-test('a replica has its secret, and no file, answer, backup or other process does', async () => {
-  const secret = newSecret();
-  expect(await run(['secret', 'set', 'db', '-f', '-'], `${secret}\n`)).toMatchObject({
-    exitCode: 0,
-    stdout: 'secret/db set\n',
-  });
-  await client.putSecret('db', secret);
-  const service = {
-    name: 'web',
-    script,
-    env: { PASSWORD: '${secrets.db}' },
-    files: [{ secret: 'db', path: 'password' }],
-  };
-  const manifest = JSON.stringify(cluster.manifest('secrets', [service]));
-  await client.apply(manifest, { format: 'json' });
-  const { status } = await untilTold(secret);
-
-  const replica = status.pid ?? 0;
-  expect(hasInMemory(replica, secret)).toBe(true); // so the search finds what is there
-  const others = pidsOf([...cluster.peers, ...cluster.agents]).filter((pid) => pid !== replica);
-  expect(others.length).toBeGreaterThan(5);
-  expect(others.filter((pid) => hasInMemory(pid, secret))).toEqual([]);
-  expect(filesWith(cluster.directory, secret).filter((file) => !file.endsWith('/web/password'))).toEqual([]);
-
-  const backup = join(cluster.directory, 'backup');
-  expect(await run(['backup', backup])).toMatchObject({ exitCode: 0 });
-  expect(filesWith(cluster.directory, secret).filter((file) => !file.endsWith('/web/password'))).toEqual([]);
-  const { items } = await client.list('secrets');
-  expect(items.map(({ spec }) => spec)).toEqual([{ version: expect.any(String), bytes: secret.length }]);
-  expect((await run(['secret', 'ls'])).stdout).toMatch(/^NAME .*\ndb /);
-  expect(await run(['secret', 'rm', 'db'])).toMatchObject({
-    stderr: expect.stringMatching(/used by .*"web"/),
-  });
-});
-
-test('another secret reaches the service by itself; a replica starts again while no peer answers', async () => {
-  const secret = newSecret();
-  const file = join(cluster.directory, 'given');
-  writeFileSync(file, secret, { mode: 0o600 });
-  await run(['secret', 'set', 'db', '-f', file]);
-  const { status } = await untilTold(secret);
-  await Promise.all(cluster.peers.map((peer) => peer.kill()));
-  process.kill(status.pid ?? 0, 'SIGKILL');
-  await cluster.until('it runs again', () => {
-    const programs = pidsOf(cluster.agents).filter((pid) => commandOf(pid).includes('main.mjs'));
-    return programs.some((pid) => pid !== status.pid && hasInMemory(pid, secret));
-  });
-  for (const peer of cluster.peers) peer.start();
-  await cluster.ready();
-  await untilTold(secret);
-});
-
-test('secrets stay readable when all keys of the cluster are replaced', async () => {
-  await client.rotateAuthority({ finish: false });
-  await cluster.until('every machine has another certificate', async () => {
-    const { authorities, machines } = await client.security();
-    return authorities.length === 1 && machines.every(({ renewed }) => renewed);
-  });
-  const { authorities, token } = await client.rotateAuthority({ finish: true });
-  client = new OrionClient({ peers: cluster.peerUrls(), ca: authorities[0]?.fingerprint, token });
-  env = { ORION_TOKEN: token ?? '', ORION_CA: authorities[0]?.fingerprint ?? '' };
-  // The identity that the cluster's own requests have is one of the earlier authority.
-  const running = async (): Promise<string[]> => {
-    const { items } = await client.list('assignments', { fieldSelector: 'status.state=running' });
-    return items.map(({ metadata }) => metadata.name);
-  };
-  const before = await running();
-  await client.restart('web');
-  await cluster.until('another replica runs', async () => {
-    const now = await running();
-    return now.length === 1 && now[0] !== before[0];
-  });
-  const told = digest(readFileSync(join(cluster.directory, 'given'), 'utf8'));
-  await cluster.until('it has the secret', async () => (await lastLine()) === `${told} ${told}`);
-});
-
-test('a secret that a crashing service or job prints reaches neither peers nor the role readonly', async () => {
-  const secret = newSecret();
-  await client.putSecret('printed', secret);
-  const variables = { PASSWORD: '${secrets.printed}' };
-  const program = {
-    path: '/',
-    runtime: 'command',
-    command: ['/bin/sh', '-c', 'echo "refused $PASSWORD"; exit 1'],
-  };
-  const spec = {
-    services: [
-      { name: 'loud', ...program, env: variables },
-      { name: 'plain', ...program },
-    ],
-    jobs: [{ name: 'loud', ...program, env: variables }],
-  };
-  await client.apply(
-    JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'loud' }, spec }),
-    { format: 'json' },
-  );
-  await client.runJob('loud');
-  // Attempts of jobs are assignments, too.
-  await cluster.until('the replica has crashed', async () =>
-    (await client.listAll('assignments')).items.some(
-      (one) => one.spec.service === 'loud' && one.status.message?.endsWith('refused ***'),
-    ),
-  );
-  await cluster.until('the run has failed', async () =>
-    JSON.stringify(await client.get('runs', 'loud-1')).includes('refused ***'),
-  );
-  expect(cluster.peers.flatMap(({ dataDir }) => filesWith(dataDir, secret))).toEqual([]);
-
-  const { token } = await client.createToken({ name: 'viewer', role: 'readonly' });
-  const view = (...args: string[]): Promise<Outcome> =>
-    orion([...args, '--peers', cluster.peerUrls().join(',')], { ...env, ORION_TOKEN: token });
-  for (const subject of ['loud', 'job/loud', 'run/loud-1']) {
-    expect(await view('logs', subject)).toMatchObject({
-      stdout: '',
-      stderr: expect.stringContaining('may contain secrets'),
+journey('secrets are set, replaced, rotated and generated', (step) => {
+  step('a replica has its secret, and no file, answer, backup or other process does', async () => {
+    const secret = newSecret();
+    expect(await run(['secret', 'set', 'db', '-f', '-'], `${secret}\n`)).toMatchObject({
+      exitCode: 0,
+      stdout: 'secret/db set\n',
     });
-  }
-  expect(await view('logs', 'plain')).toMatchObject({ exitCode: 0 });
-  await cluster.until('an admin reads the log', async () =>
-    (await run(['logs', 'loud'])).stdout.includes(secret),
-  );
-});
+    await client.putSecret('db', secret);
+    const service = {
+      name: 'web',
+      script,
+      env: { PASSWORD: '${secrets.db}' },
+      files: [{ secret: 'db', path: 'password' }],
+    };
+    const manifest = JSON.stringify(cluster.manifest('secrets', [service]));
+    await client.apply(manifest, { format: 'json' });
+    const { status } = await untilTold(secret);
 
-test('a manifest generates its secret once, even in a race, and export keeps it with the volume', async () => {
-  const source = `require('fs').appendFileSync(process.env.ORION_VOLUME_KEYS + '/seen', process.env.KEY + '\\n'); setInterval(() => {}, 1000)`;
-  const service = {
-    name: 'keeper',
-    path: '/',
-    command: [process.execPath, '-e', source],
-    env: { KEY: '${secrets.key}' },
-    mounts: [{ volume: 'keys' }],
-  };
-  const spec = { services: [service], secrets: [{ name: 'key', random: 40 }] };
-  const manifest = JSON.stringify({
-    apiVersion: 'orion/v1',
-    kind: 'Config',
-    metadata: { name: 'keeper' },
-    spec,
-  });
-  expect((await run(['diff', '-f', '-'], manifest)).stdout).toMatch(
-    /secret\/key created\nvolume\/keys created\n/,
-  );
-  const responses = await Promise.all([1, 2, 3].map(() => client.apply(manifest, { format: 'json' })));
-  const actions = responses.map(({ changes }) => changes.find(({ kind }) => kind === 'Secret')?.action ?? '');
-  expect(actions.toSorted()).toEqual(['created', 'unchanged', 'unchanged']);
+    const replica = status.pid ?? 0;
+    expect(hasInMemory(replica, secret)).toBe(true); // so the search finds what is there
+    const others = pidsOf([...cluster.peers, ...cluster.agents]).filter((pid) => pid !== replica);
+    expect(others.length).toBeGreaterThan(5);
+    expect(others.filter((pid) => hasInMemory(pid, secret))).toEqual([]);
+    expect(filesWith(cluster.directory, secret).filter((file) => !file.endsWith('/web/password'))).toEqual(
+      [],
+    );
 
-  const seen = async (count: number): Promise<string[]> =>
-    cluster.until(`it has started ${count} times`, () => {
-      const file = cluster.agents
-        .map(({ dataDir }) => join(dataDir, 'volumes/keys/data/seen'))
-        .find((one) => existsSync(one));
-      const keys = file === undefined ? [] : readFileSync(file, 'utf8').split('\n').slice(0, -1);
-      return keys.length >= count ? keys : undefined;
+    const backup = join(cluster.directory, 'backup');
+    expect(await run(['backup', backup])).toMatchObject({ exitCode: 0 });
+    expect(filesWith(cluster.directory, secret).filter((file) => !file.endsWith('/web/password'))).toEqual(
+      [],
+    );
+    const { items } = await client.list('secrets');
+    expect(items.map(({ spec }) => spec)).toEqual([{ version: expect.any(String), bytes: secret.length }]);
+    expect((await run(['secret', 'ls'])).stdout).toMatch(/^NAME .*\ndb /);
+    expect(await run(['secret', 'rm', 'db'])).toMatchObject({
+      stderr: expect.stringMatching(/used by .*"web"/),
     });
-  const [key = ''] = await seen(1);
-  expect(key).toMatch(/^[A-Za-z0-9]{40}$/);
-  const { stdout: exported } = await run(['export', 'keeper']);
-  expect(exported).toMatch(/volume: keys[^]*random: 40/);
-  expect(await run(['diff', '-f', '-'], exported)).toMatchObject({ exitCode: 0, stdout: '' });
-  await run(['restart', 'keeper']);
-  expect(await seen(2)).toEqual([key, key]);
-  expect(cluster.peers.flatMap(({ dataDir }) => filesWith(dataDir, key))).toEqual([]);
-  expect(cluster.logs()).not.toContain(key);
+  });
 
-  expect((await run(['secret', 'set', 'key', '--random'])).exitCode).toBe(0);
-  expect((await seen(3))[2]).toMatch(/^[A-Za-z0-9]{32}$/);
+  step(
+    'another secret reaches the service by itself; a replica starts again while no peer answers',
+    async () => {
+      const secret = newSecret();
+      const file = join(cluster.directory, 'given');
+      writeFileSync(file, secret, { mode: 0o600 });
+      await run(['secret', 'set', 'db', '-f', file]);
+      const { status } = await untilTold(secret);
+      await Promise.all(cluster.peers.map((peer) => peer.kill()));
+      process.kill(status.pid ?? 0, 'SIGKILL');
+      await cluster.until('it runs again', () => {
+        const programs = pidsOf(cluster.agents).filter((pid) => commandOf(pid).includes('main.mjs'));
+        return programs.some((pid) => pid !== status.pid && hasInMemory(pid, secret));
+      });
+      for (const peer of cluster.peers) peer.start();
+      await cluster.ready();
+      await untilTold(secret);
+    },
+  );
+
+  step('secrets stay readable when all keys of the cluster are replaced', async () => {
+    await client.rotateAuthority({ finish: false });
+    await cluster.until('every machine has another certificate', async () => {
+      const { authorities, machines } = await client.security();
+      return authorities.length === 1 && machines.every(({ renewed }) => renewed);
+    });
+    const { authorities, token } = await client.rotateAuthority({ finish: true });
+    client = new OrionClient({ peers: cluster.peerUrls(), ca: authorities[0]?.fingerprint, token });
+    env = { ORION_TOKEN: token ?? '', ORION_CA: authorities[0]?.fingerprint ?? '' };
+    // The identity that the cluster's own requests have is one of the earlier authority.
+    const running = async (): Promise<string[]> => {
+      const { items } = await client.list('assignments', { fieldSelector: 'status.state=running' });
+      return items.map(({ metadata }) => metadata.name);
+    };
+    const before = await running();
+    await client.restart('web');
+    await cluster.until('another replica runs', async () => {
+      const now = await running();
+      return now.length === 1 && now[0] !== before[0];
+    });
+    const told = digest(readFileSync(join(cluster.directory, 'given'), 'utf8'));
+    await cluster.until('it has the secret', async () => (await lastLine()) === `${told} ${told}`);
+  });
+
+  step(
+    'a secret that a crashing service or job prints reaches neither peers nor the role readonly',
+    async () => {
+      const secret = newSecret();
+      await client.putSecret('printed', secret);
+      const variables = { PASSWORD: '${secrets.printed}' };
+      const program = {
+        path: '/',
+        runtime: 'command',
+        command: ['/bin/sh', '-c', 'echo "refused $PASSWORD"; exit 1'],
+      };
+      const spec = {
+        services: [
+          { name: 'loud', ...program, env: variables },
+          { name: 'plain', ...program },
+        ],
+        jobs: [{ name: 'loud', ...program, env: variables }],
+      };
+      await client.apply(
+        JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'loud' }, spec }),
+        { format: 'json' },
+      );
+      await client.runJob('loud');
+      // Attempts of jobs are assignments, too.
+      await cluster.until('the replica has crashed', async () =>
+        (await client.listAll('assignments')).items.some(
+          (one) => one.spec.service === 'loud' && one.status.message?.endsWith('refused ***'),
+        ),
+      );
+      await cluster.until('the run has failed', async () =>
+        JSON.stringify(await client.get('runs', 'loud-1')).includes('refused ***'),
+      );
+      expect(cluster.peers.flatMap(({ dataDir }) => filesWith(dataDir, secret))).toEqual([]);
+
+      const { token } = await client.createToken({ name: 'viewer', role: 'readonly' });
+      const view = (...args: string[]): Promise<Outcome> =>
+        orion([...args, '--peers', cluster.peerUrls().join(',')], { ...env, ORION_TOKEN: token });
+      for (const subject of ['loud', 'job/loud', 'run/loud-1']) {
+        expect(await view('logs', subject)).toMatchObject({
+          stdout: '',
+          stderr: expect.stringContaining('may contain secrets'),
+        });
+      }
+      expect(await view('logs', 'plain')).toMatchObject({ exitCode: 0 });
+      await cluster.until('an admin reads the log', async () =>
+        (await run(['logs', 'loud'])).stdout.includes(secret),
+      );
+    },
+  );
+
+  step(
+    'a manifest generates its secret once, even in a race, and export keeps it with the volume',
+    async () => {
+      const source = `require('fs').appendFileSync(process.env.ORION_VOLUME_KEYS + '/seen', process.env.KEY + '\\n'); setInterval(() => {}, 1000)`;
+      const service = {
+        name: 'keeper',
+        path: '/',
+        command: [process.execPath, '-e', source],
+        env: { KEY: '${secrets.key}' },
+        mounts: [{ volume: 'keys' }],
+      };
+      const spec = { services: [service], secrets: [{ name: 'key', random: 40 }] };
+      const manifest = JSON.stringify({
+        apiVersion: 'orion/v1',
+        kind: 'Config',
+        metadata: { name: 'keeper' },
+        spec,
+      });
+      expect((await run(['diff', '-f', '-'], manifest)).stdout).toMatch(
+        /secret\/key created\nvolume\/keys created\n/,
+      );
+      const responses = await Promise.all([1, 2, 3].map(() => client.apply(manifest, { format: 'json' })));
+      const actions = responses.map(
+        ({ changes }) => changes.find(({ kind }) => kind === 'Secret')?.action ?? '',
+      );
+      expect(actions.toSorted()).toEqual(['created', 'unchanged', 'unchanged']);
+
+      const seen = async (count: number): Promise<string[]> =>
+        cluster.until(`it has started ${count} times`, () => {
+          const file = cluster.agents
+            .map(({ dataDir }) => join(dataDir, 'volumes/keys/data/seen'))
+            .find((one) => existsSync(one));
+          const keys = file === undefined ? [] : readFileSync(file, 'utf8').split('\n').slice(0, -1);
+          return keys.length >= count ? keys : undefined;
+        });
+      const [key = ''] = await seen(1);
+      expect(key).toMatch(/^[A-Za-z0-9]{40}$/);
+      const { stdout: exported } = await run(['export', 'keeper']);
+      expect(exported).toMatch(/volume: keys[^]*random: 40/);
+      expect(await run(['diff', '-f', '-'], exported)).toMatchObject({ exitCode: 0, stdout: '' });
+      await run(['restart', 'keeper']);
+      expect(await seen(2)).toEqual([key, key]);
+      expect(cluster.peers.flatMap(({ dataDir }) => filesWith(dataDir, key))).toEqual([]);
+      expect(cluster.logs()).not.toContain(key);
+
+      expect((await run(['secret', 'set', 'key', '--random'])).exitCode).toBe(0);
+      expect((await seen(3))[2]).toMatch(/^[A-Za-z0-9]{32}$/);
+    },
+  );
 });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import type { Service } from '../../src/model/objects.ts';
+import { journey } from '../journey.ts';
 import { Cluster } from './cluster.ts';
 import { request } from './http.ts';
 import { mainFile } from './program.ts';
@@ -59,145 +60,156 @@ describe.skipIf(!canDraw)('the screen', () => {
   const service = async (name: string): Promise<Service> =>
     (await cluster.get<Service>(`/api/services/${name}`)).body;
 
-  test('every view shows what is there', async () => {
-    const screen = open();
-    await screen.shows(/leader peer-\d · 3\/3 voters, can lose 1 · fsync p99 [\d.]+ ms/);
-    await screen.shows(/via peer-\d ● live/);
-    screen.keys('0');
-    await screen.shows(/Replicas +█+ +3\/3 ready/);
-    screen.keys('1');
-    await screen.shows(/echo +2\/2 +█+ +ready/);
-    screen.keys('Enter');
-    await screen.shows(/├─ echo\/0 +running +→ node-1/);
-    screen.keys('2');
-    await screen.shows(/talker\/0 +node-1 +running/);
-    screen.keys('3');
-    await screen.shows(/node-1 +ready +3/);
-    screen.keys('4');
-    await screen.shows(/peer-\d +leader +yes/);
-    screen.keys('5');
-    await screen.shows(/Normal +Created +service\/echo/);
-    screen.keys('6');
-    await screen.shows(/echo\/0 .*●/);
-    screen.keys('7');
-    await screen.shows(/motd +11 /);
-    screen.keys('d');
-    await screen.shows('a good day');
-    screen.keys('Escape', 'y');
-    await screen.shows('kind: Setting');
-    screen.keys('8');
-    await screen.shows(/▾ talker +1\/1 ready/);
-    screen.keys('9');
-    await screen.shows(/8 :xray +services, their replicas/);
-    screen.keys(':');
-    screen.type('why talker');
-    await screen.shows('One more fits 1 of 1 node');
-    screen.keys(':');
-    screen.type('revisions echo');
-    await screen.shows(/1 ● now +complete/);
-    screen.keys(':');
-    screen.type('describe node/node-1');
-    await screen.shows(/Used +cpu [\d.]+\/[\d.]+/);
-  });
-
-  test('logs follow, hold, filter and find', async () => {
-    const screen = open();
-    screen.keys('1');
-    await screen.shows('talker');
-    screen.keys('G', 'l');
-    await screen.shows(/\d\d:\d\d:\d\d 0 tick$/);
-    screen.keys('g');
-    await screen.shows('hello from 0');
-    screen.keys('G');
-    screen.keys('f');
-    await screen.shows('lines, paused');
-    screen.keys('f', '/');
-    screen.type('!tick');
-    await screen.hides(' tick');
-    await screen.shows('warning: 世界 is wide');
-    screen.keys('Escape', 'w');
-    await screen.shows('following, wrapped');
-    screen.keys('Escape', '2', 'G', 'p');
-    await screen.shows('before its last start, 0 lines, ended');
-  });
-
-  test('services are scaled, restarted, undone, edited and deleted, and each that destroys asks', async () => {
-    const editor = join(cluster.directory, 'editor.sh');
-    writeFileSync(editor, '#!/bin/sh\nsed -i "s/replicas: 3/replicas: 1/; s/args: .*/args: [again]/" "$1"\n');
-    chmodSync(editor, 0o755);
-    const screen = open({ env: { EDITOR: editor, VISUAL: editor }, width: 100 }); // Revisions are shown from 90 on.
-    screen.keys('1');
-    await screen.shows('echo');
-    screen.keys('S', 'BSpace', '3', 'Enter');
-    await screen.shows(/echo +3\/3 +█+ +ready/);
-    screen.keys('R');
-    await screen.shows(/service\/echo: .* will replace 3 replicas/);
-    screen.keys('y');
-    await screen.shows(/echo +3\/3 +█+ +ready +2/);
-    screen.keys('e');
-    await screen.shows(/echo +1\/1 +█+ +ready +3/);
-    expect((await service('echo')).spec.args).toEqual(['again']);
-    screen.keys('U');
-    await screen.shows('service/echo: from revision 3 back to the previous revision');
-    screen.keys('y');
-    await screen.shows(/echo +1\/1 +█+ +ready +4/);
-    expect((await service('echo')).spec.args).toEqual([]);
-    screen.keys('Down', 'C-d');
-    await screen.shows('service/talker: 1 running replica will stop');
-    screen.keys('n');
-    await screen.shows('cancelled');
-    expect((await service('talker')).spec.replicas).toBe(1);
-    screen.keys('C-d', 'y');
-    await screen.shows('delete service/talker: done');
-    await screen.shows('Services [1]');
-  });
-
-  test('leadership is handed over by T, and the strip says who leads', async () => {
-    const screen = open();
-    const before = await cluster.leader();
-    screen.keys('4');
-    await screen.shows(`leader ${before.id} `);
-    const to = present((await cluster.followers())[0], 'a follower');
-    screen.keys('g', ...Array.from({ length: cluster.peers.indexOf(to) }, () => 'Down'), 'T');
-    await screen.shows(`${before.id} hands leadership to ${to.id}`);
-    await screen.shows('voters 3 to 3, can lose 1 before, 1 after');
-    screen.keys('y');
-    await screen.shows(`leader ${to.id} `);
-    expect((await cluster.leader()).id).toBe(to.id);
-  });
-
-  test('a learner is promoted by P and taken out by Ctrl-d, each told with how many may be lost', async () => {
-    const joiner = await cluster.addPeer();
-    const { id, api, raft } = joiner;
-    joiner.start();
-    await cluster.until('the learner is added', async () => {
-      const leader = await cluster.leader();
-      const body = { id, api, raft, as: 'learner' };
-      const { status } = await request(`${leader.api}/api/cluster/peers`, { method: 'POST', body });
-      if (status !== 202) throw new Error(`status ${status}`);
-      return true;
+  journey('services and peers are inspected, and then changed', (step) => {
+    step('every view shows what is there', async () => {
+      const screen = open();
+      await screen.shows(/leader peer-\d · 3\/3 voters, can lose 1 · fsync p99 [\d.]+ ms/);
+      await screen.shows(/via peer-\d ● live/);
+      screen.keys('0');
+      await screen.shows(/Replicas +█+ +3\/3 ready/);
+      screen.keys('1');
+      await screen.shows(/echo +2\/2 +█+ +ready/);
+      screen.keys('Enter');
+      await screen.shows(/├─ echo\/0 +running +→ node-1/);
+      screen.keys('2');
+      await screen.shows(/talker\/0 +node-1 +running/);
+      screen.keys('3');
+      await screen.shows(/node-1 +ready +3/);
+      screen.keys('4');
+      await screen.shows(/peer-\d +leader +yes/);
+      screen.keys('5');
+      await screen.shows(/Normal +Created +service\/echo/);
+      screen.keys('6');
+      await screen.shows(/echo\/0 .*●/);
+      screen.keys('7');
+      await screen.shows(/motd +11 /);
+      screen.keys('d');
+      await screen.shows('a good day');
+      screen.keys('Escape', 'y');
+      await screen.shows('kind: Setting');
+      screen.keys('8');
+      await screen.shows(/▾ talker +1\/1 ready/);
+      screen.keys('9');
+      await screen.shows(/8 :xray +services, their replicas/);
+      screen.keys(':');
+      screen.type('why talker');
+      await screen.shows('One more fits 1 of 1 node');
+      screen.keys(':');
+      screen.type('revisions echo');
+      await screen.shows(/1 ● now +complete/);
+      screen.keys(':');
+      screen.type('describe node/node-1');
+      await screen.shows(/Used +cpu [\d.]+\/[\d.]+/);
     });
-    const screen = open();
-    screen.keys('4');
-    await screen.shows(new RegExp(`${id} +learner +no`));
-    screen.keys('G', 'P');
-    await screen.shows('voters 3 to 4, can lose 1 before, 1 after');
-    screen.keys('n');
-    await screen.shows('cancelled');
-    screen.keys('P', 'y');
-    await screen.shows(new RegExp(`promote peer/${id}: done, can lose 1`));
-    await screen.shows(new RegExp(`${id} +follower +yes`));
-    await screen.shows('4/4 voters');
-    screen.keys('C-d');
-    await screen.shows(`peer/${id} is removed permanently`);
-    await screen.shows('voters 4 to 3, can lose 1 before, 1 after');
-    screen.keys('y');
-    await screen.shows(`remove peer/${id}: done, can lose 1; stop it now`);
-    await screen.hides(`${id} `);
-    await screen.shows('3/3 voters');
-    expect(screen.text()).toContain('Raft [3]');
-    await joiner.kill();
-    cluster.peers.splice(cluster.peers.indexOf(joiner), 1);
+
+    step('logs follow, hold, filter and find', async () => {
+      const screen = open();
+      screen.keys('1');
+      await screen.shows('talker');
+      screen.keys('G', 'l');
+      await screen.shows(/\d\d:\d\d:\d\d 0 tick$/);
+      screen.keys('g');
+      await screen.shows('hello from 0');
+      screen.keys('G');
+      screen.keys('f');
+      await screen.shows('lines, paused');
+      screen.keys('f', '/');
+      screen.type('!tick');
+      await screen.hides(' tick');
+      await screen.shows('warning: 世界 is wide');
+      screen.keys('Escape', 'w');
+      await screen.shows('following, wrapped');
+      screen.keys('Escape', '2', 'G', 'p');
+      await screen.shows('before its last start, 0 lines, ended');
+    });
+
+    step(
+      'services are scaled, restarted, undone, edited and deleted, and each that destroys asks',
+      async () => {
+        const editor = join(cluster.directory, 'editor.sh');
+        writeFileSync(
+          editor,
+          '#!/bin/sh\nsed -i "s/replicas: 3/replicas: 1/; s/args: .*/args: [again]/" "$1"\n',
+        );
+        chmodSync(editor, 0o755);
+        const screen = open({ env: { EDITOR: editor, VISUAL: editor }, width: 100 }); // Revisions are shown from 90 on.
+        screen.keys('1');
+        await screen.shows('echo');
+        screen.keys('S', 'BSpace', '3', 'Enter');
+        await screen.shows(/echo +3\/3 +█+ +ready/);
+        screen.keys('R');
+        await screen.shows(/service\/echo: .* will replace 3 replicas/);
+        screen.keys('y');
+        await screen.shows(/echo +3\/3 +█+ +ready +2/);
+        screen.keys('e');
+        await screen.shows(/echo +1\/1 +█+ +ready +3/);
+        expect((await service('echo')).spec.args).toEqual(['again']);
+        screen.keys('U');
+        await screen.shows('service/echo: from revision 3 back to the previous revision');
+        screen.keys('y');
+        await screen.shows(/echo +1\/1 +█+ +ready +4/);
+        expect((await service('echo')).spec.args).toEqual([]);
+        screen.keys('Down', 'C-d');
+        await screen.shows('service/talker: 1 running replica will stop');
+        screen.keys('n');
+        await screen.shows('cancelled');
+        expect((await service('talker')).spec.replicas).toBe(1);
+        screen.keys('C-d', 'y');
+        await screen.shows('delete service/talker: done');
+        await screen.shows('Services [1]');
+      },
+    );
+
+    step('leadership is handed over by T, and the strip says who leads', async () => {
+      const screen = open();
+      const before = await cluster.leader();
+      screen.keys('4');
+      await screen.shows(`leader ${before.id} `);
+      const to = present((await cluster.followers())[0], 'a follower');
+      screen.keys('g', ...Array.from({ length: cluster.peers.indexOf(to) }, () => 'Down'), 'T');
+      await screen.shows(`${before.id} hands leadership to ${to.id}`);
+      await screen.shows('voters 3 to 3, can lose 1 before, 1 after');
+      screen.keys('y');
+      await screen.shows(`leader ${to.id} `);
+      expect((await cluster.leader()).id).toBe(to.id);
+    });
+
+    step(
+      'a learner is promoted by P and taken out by Ctrl-d, each told with how many may be lost',
+      async () => {
+        const joiner = await cluster.addPeer();
+        const { id, api, raft } = joiner;
+        joiner.start();
+        await cluster.until('the learner is added', async () => {
+          const leader = await cluster.leader();
+          const body = { id, api, raft, as: 'learner' };
+          const { status } = await request(`${leader.api}/api/cluster/peers`, { method: 'POST', body });
+          if (status !== 202) throw new Error(`status ${status}`);
+          return true;
+        });
+        const screen = open();
+        screen.keys('4');
+        await screen.shows(new RegExp(`${id} +learner +no`));
+        screen.keys('G', 'P');
+        await screen.shows('voters 3 to 4, can lose 1 before, 1 after');
+        screen.keys('n');
+        await screen.shows('cancelled');
+        screen.keys('P', 'y');
+        await screen.shows(new RegExp(`promote peer/${id}: done, can lose 1`));
+        await screen.shows(new RegExp(`${id} +follower +yes`));
+        await screen.shows('4/4 voters');
+        screen.keys('C-d');
+        await screen.shows(`peer/${id} is removed permanently`);
+        await screen.shows('voters 4 to 3, can lose 1 before, 1 after');
+        screen.keys('y');
+        await screen.shows(`remove peer/${id}: done, can lose 1; stop it now`);
+        await screen.hides(`${id} `);
+        await screen.shows('3/3 voters');
+        expect(screen.text()).toContain('Raft [3]');
+        await joiner.kill();
+        cluster.peers.splice(cluster.peers.indexOf(joiner), 1);
+      },
+    );
   });
 
   test('the terminal may change its size, and wide ones show more', async () => {

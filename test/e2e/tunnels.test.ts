@@ -20,6 +20,7 @@ let credentials: { readonly ca: string; readonly token: string };
 beforeAll(async () => {
   const { cluster: started, signer } = await startLocked({ peers: 3, agents: 1 });
   cluster = started;
+  await cluster.atHighestLevel();
   credentials = { ca: signer.certificate, token: await tokenFor(cluster, 'ann') };
   client = new OrionClient({ peers: cluster.peerUrls(), ...credentials });
   const env = { GREETING: 'hello' };
@@ -116,6 +117,10 @@ test('files and folders go there and back', async () => {
 });
 
 test('a port of a replica answers through a tunnel', async () => {
+  await until('the replica listens', async () => {
+    const [replica] = await cluster.running('web');
+    return (await fetch(`http://127.0.0.1:${replica?.status.ports['http']}`)).ok;
+  });
   const tunnel = await client.forward('web', 'http');
   tunnel.input.end('GET / HTTP/1.0\r\n\r\n');
   expect(await text(tunnel.output)).toMatch(/^HTTP\/1\.1 200 OK[^]*"index":"0"/);

@@ -5,7 +5,7 @@
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { caIn } from '../../src/cli/connection/credentials.ts';
 import type { Setting } from '../../src/model/objects.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
@@ -14,6 +14,7 @@ import type { Cluster } from '../e2e/cluster.ts';
 import { WriteLoad } from '../e2e/load.ts';
 import type { Peer } from '../e2e/peer.ts';
 import { echoScript } from '../e2e/services.ts';
+import { journey } from '../journey.ts';
 import type { Box } from './box.ts';
 import { startCluster } from './cluster.ts';
 import { canHost, Hosts } from './hosts.ts';
@@ -88,71 +89,75 @@ async function whileUsed(
   return [];
 }
 
-describe.skipIf(!canHost || process.env['CHANGES'] === undefined)('under load', () => {
-  beforeAll(async () => {
-    hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
-    cluster = await startCluster(hosts);
-    first = hosts.box('pi-1');
-    await cluster.atHighestLevel();
-  });
-
-  afterAll(async () => {
-    await hosts.close();
-  });
-
-  test('one box after the other gets another address', async () => {
-    const leader = await cluster.leader();
-    const [follower, ...rest] = cluster.peers.filter((peer) => peer !== leader) as [Peer, Peer];
-    await whileWriting('one', rest, async () => {
-      for (const [i, { id }] of [leader, follower].entries()) {
-        await readdress(cluster, hosts.box(id), `198.18.7.${i + 1}`);
-        await untilFound(hosts, cluster);
-      }
+journey(
+  'under load',
+  (step) => {
+    beforeAll(async () => {
+      hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
+      cluster = await startCluster(hosts);
+      first = hosts.box('pi-1');
+      await cluster.atHighestLevel();
     });
-    expect(await lost()).toEqual([]);
-  });
 
-  test('an open cluster is locked, and no request of a program fails', async () => {
-    await orion('context', 'add', 'home', urls().join(','));
-    const service = { name: 'web', script: echoScript('a', '0.0.0.0'), replicas: 3, ports: ['http'] };
-    writeFileSync(join(first.directory, 'orion.json'), JSON.stringify(cluster.manifest('web', [service])));
-    await orion('apply', '-f', 'orion.json', '--wait');
-    const plain = await whileUsed('plain', undefined, async () => {
-      await orion('cluster', 'lock');
-      token = (await orion('token', 'create', '--role', 'developer', '--name', 'program')).trim();
+    afterAll(async () => {
+      await hosts.close();
     });
-    const encrypted = await whileUsed('encrypted', token, async () => {
-      await orion('cluster', 'lock', '--finish');
-    });
-    takeAccess();
-    expect([...plain, ...encrypted, ...(await lost())]).toEqual([]);
-  });
 
-  test('all boxes get other addresses at once', async () => {
-    await whileWriting('all', cluster.peers, async () => {
-      for (const [i, box] of hosts.boxes.entries()) await readdress(cluster, box, `198.18.8.${i + 1}`);
-      await untilFound(hosts, cluster);
+    step('one box after the other gets another address', async () => {
+      const leader = await cluster.leader();
+      const [follower, ...rest] = cluster.peers.filter((peer) => peer !== leader) as [Peer, Peer];
+      await whileWriting('one', rest, async () => {
+        for (const [i, { id }] of [leader, follower].entries()) {
+          await readdress(cluster, hosts.box(id), `198.18.7.${i + 1}`);
+          await untilFound(hosts, cluster);
+        }
+      });
+      expect(await lost()).toEqual([]);
     });
-    await orion('context', 'add', 'home', urls()[0] ?? '', '--replace');
-    await cluster.untilRuns('web', 3);
-    expect(await lost()).toEqual([]);
-  });
 
-  test('the authority is replaced, and no request of a program fails', async () => {
-    const failures = await whileUsed('rotated', token, async () => {
-      await orion('cert', 'rotate');
-      await cluster.until('every machine has a certificate of the new authority', async () => {
-        takeAccess();
-        const { authorities, machines } = (await cluster.get<SecurityResponse>('/api/security')).body;
-        if (authorities.length === 1 && machines.every(({ renewed }) => renewed)) return true;
-        throw new Error(JSON.stringify({ authorities, machines }));
+    step('an open cluster is locked, and no request of a program fails', async () => {
+      await orion('context', 'add', 'home', urls().join(','));
+      const service = { name: 'web', script: echoScript('a', '0.0.0.0'), replicas: 3, ports: ['http'] };
+      writeFileSync(join(first.directory, 'orion.json'), JSON.stringify(cluster.manifest('web', [service])));
+      await orion('apply', '-f', 'orion.json', '--wait');
+      const plain = await whileUsed('plain', undefined, async () => {
+        await orion('cluster', 'lock');
+        token = (await orion('token', 'create', '--role', 'developer', '--name', 'program')).trim();
+      });
+      const encrypted = await whileUsed('encrypted', token, async () => {
+        await orion('cluster', 'lock', '--finish');
       });
       takeAccess();
-      await cluster.until('no peer trusts the earlier one', () =>
-        cluster.peers.every(({ dataDir }) => new CredentialFile(dataDir).current?.authorities.length === 1),
-      );
-      await cluster.ready();
+      expect([...plain, ...encrypted, ...(await lost())]).toEqual([]);
     });
-    expect([...failures, ...(await lost())]).toEqual([]);
-  });
-});
+
+    step('all boxes get other addresses at once', async () => {
+      await whileWriting('all', cluster.peers, async () => {
+        for (const [i, box] of hosts.boxes.entries()) await readdress(cluster, box, `198.18.8.${i + 1}`);
+        await untilFound(hosts, cluster);
+      });
+      await orion('context', 'add', 'home', urls()[0] ?? '', '--replace');
+      await cluster.untilRuns('web', 3);
+      expect(await lost()).toEqual([]);
+    });
+
+    step('the authority is replaced, and no request of a program fails', async () => {
+      const failures = await whileUsed('rotated', token, async () => {
+        await orion('cert', 'rotate');
+        await cluster.until('every machine has a certificate of the new authority', async () => {
+          takeAccess();
+          const { authorities, machines } = (await cluster.get<SecurityResponse>('/api/security')).body;
+          if (authorities.length === 1 && machines.every(({ renewed }) => renewed)) return true;
+          throw new Error(JSON.stringify({ authorities, machines }));
+        });
+        takeAccess();
+        await cluster.until('no peer trusts the earlier one', () =>
+          cluster.peers.every(({ dataDir }) => new CredentialFile(dataDir).current?.authorities.length === 1),
+        );
+        await cluster.ready();
+      });
+      expect([...failures, ...(await lost())]).toEqual([]);
+    });
+  },
+  { skip: !canHost || process.env['CHANGES'] === undefined },
+);

@@ -3,7 +3,7 @@
 import { randomBytes, X509Certificate } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, expect, onTestFinished } from 'vitest';
 import type { Hub, Cluster as Member } from '../../src/features/federation/schema.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
@@ -13,6 +13,7 @@ import { request } from '../e2e/http.ts';
 import { tokenFor } from '../e2e/locked.ts';
 import { mainFile } from '../e2e/program.ts';
 import { federate } from '../federation/rig.ts';
+import { journey } from '../journey.ts';
 import { button, hasChromium, launchBrowser, openTab, see } from '../web/browser.ts';
 import type { Box } from './box.ts';
 import { startCluster } from './cluster.ts';
@@ -128,85 +129,92 @@ async function rotate(site: Site): Promise<string> {
   return ca;
 }
 
-describe.skipIf(!canHost)('a member behind NAT', () => {
-  beforeAll(async () => {
-    const names = ['home', 'cabin'].flatMap((site) => [1, 2, 3, 'desk'].map((one) => `${site}-${one}`));
-    hosts = await Hosts.start(['router', ...names]);
-    putBehind(
-      hosts.box('router'),
-      hosts.boxes.filter(({ name }) => name.startsWith('cabin')),
-    );
-    [home, cabin] = await Promise.all([startSite('home', []), startSite('cabin', [hosts.box('cabin-desk')])]);
-  });
-  afterAll(() => hosts.close());
+journey(
+  'a member behind NAT',
+  (step) => {
+    beforeAll(async () => {
+      const names = ['home', 'cabin'].flatMap((site) => [1, 2, 3, 'desk'].map((one) => `${site}-${one}`));
+      hosts = await Hosts.start(['router', ...names]);
+      putBehind(
+        hosts.box('router'),
+        hosts.boxes.filter(({ name }) => name.startsWith('cabin')),
+      );
+      [home, cabin] = await Promise.all([
+        startSite('home', []),
+        startSite('cabin', [hosts.box('cabin-desk')]),
+      ]);
+    });
+    afterAll(() => hosts.close());
 
-  test('joins although the hub has no route to it', async () => {
-    expect(() => hosts.box('home-1').inside.do('ip', 'route', 'get', hosts.box('cabin-1').address)).toThrow(
-      /unreachable/,
-    );
-    const token = (await run(home, 'federation invite cabin -o name')).trim();
-    await run(cabin, `federation join ${token} --allow developer`);
-    await untilEveryPeerRelays();
-    const { items } = (await home.cluster.get<{ items: object[] }>('/api/audit')).body;
-    expect(items).toContainEqual(
-      expect.objectContaining({ actor: 'cluster/cabin', from: hosts.box('router').address }),
-    );
-  });
+    step('joins although the hub has no route to it', async () => {
+      expect(() => hosts.box('home-1').inside.do('ip', 'route', 'get', hosts.box('cabin-1').address)).toThrow(
+        /unreachable/,
+      );
+      const token = (await run(home, 'federation invite cabin -o name')).trim();
+      await run(cabin, `federation join ${token} --allow developer`);
+      await untilEveryPeerRelays();
+      const { items } = (await home.cluster.get<{ items: object[] }>('/api/audit')).body;
+      expect(items).toContainEqual(
+        expect.objectContaining({ actor: 'cluster/cabin', from: hosts.box('router').address }),
+      );
+    });
 
-  test('takes apply, logs, exec and cp from the hub, and audits hub and caller', async () => {
-    expect(await operate('first')).toContain('first');
-    const data = randomBytes(2_000_000);
-    writeFileSync(join(home.desk.directory, 'sent'), data);
-    const remote = `sauna:${join(cabin.desk.directory, 'copy')}`;
-    await run(home, `cp sent ${remote} --cluster cabin`);
-    await run(home, `cp ${remote} received --cluster cabin`);
-    expect(readFileSync(join(home.desk.directory, 'received')).equals(data)).toBe(true);
-    const { items } = (await cabin.cluster.get<{ items: object[] }>('/api/audit')).body;
-    expect(items).toContainEqual(expect.objectContaining({ actor: 'hub/home/ann', from: 'hub/home' }));
-    expect(await home.cluster.list('services')).toEqual([]);
-  });
+    step('takes apply, logs, exec and cp from the hub, and audits hub and caller', async () => {
+      expect(await operate('first')).toContain('first');
+      const data = randomBytes(2_000_000);
+      writeFileSync(join(home.desk.directory, 'sent'), data);
+      const remote = `sauna:${join(cabin.desk.directory, 'copy')}`;
+      await run(home, `cp sent ${remote} --cluster cabin`);
+      await run(home, `cp ${remote} received --cluster cabin`);
+      expect(readFileSync(join(home.desk.directory, 'received')).equals(data)).toBe(true);
+      const { items } = (await cabin.cluster.get<{ items: object[] }>('/api/audit')).body;
+      expect(items).toContainEqual(expect.objectContaining({ actor: 'hub/home/ann', from: 'hub/home' }));
+      expect(await home.cluster.list('services')).toEqual([]);
+    });
 
-  test('trusts only the new CA after both clusters have rotated their keys', async () => {
-    const [ca] = await Promise.all([rotate(home), rotate(cabin)]);
-    await cabin.cluster.until(
-      'the member knows the new CA',
-      async () => (await hubOfCabin()).status.authorities.join() === ca,
-    );
-  });
+    step('trusts only the new CA after both clusters have rotated their keys', async () => {
+      const [ca] = await Promise.all([rotate(home), rotate(cabin)]);
+      await cabin.cluster.until(
+        'the member knows the new CA',
+        async () => (await hubOfCabin()).status.authorities.join() === ca,
+      );
+    });
 
-  test('reconnects after the leader of the hub loses power, and after its own is killed', async () => {
-    await hosts.box((await home.cluster.leader()).id).crash();
-    await untilEveryPeerRelays();
-    await (await cabin.cluster.leader()).kill();
-    await untilEveryPeerRelays();
-    expect(await operate('second')).toContain('second');
-  });
+    step('reconnects after the leader of the hub loses power, and after its own is killed', async () => {
+      await hosts.box((await home.cluster.leader()).id).crash();
+      await untilEveryPeerRelays();
+      await (await cabin.cluster.leader()).kill();
+      await untilEveryPeerRelays();
+      expect(await operate('second')).toContain('second');
+    });
 
-  test.skipIf(!hasChromium)('appears in the dashboard of the hub', async () => {
-    const browser = await launchBrowser(home.desk);
-    onTestFinished(() => browser.close());
-    const { page, errors } = await openTab(browser);
-    const [follower] = await home.cluster.followers();
-    await page.goto(`https://${hosts.box(follower!.id).address}:6060/services/sauna/logs?cluster=cabin`);
-    await page.getByLabel('Access token').fill(home.token);
-    await button(page, 'Log in').click();
-    await see(page, /\bsecond$/);
-    expect(errors).toEqual([]);
-  });
+    step.skipIf(!hasChromium)('appears in the dashboard of the hub', async () => {
+      const browser = await launchBrowser(home.desk);
+      onTestFinished(() => browser.close());
+      const { page, errors } = await openTab(browser);
+      const [follower] = await home.cluster.followers();
+      await page.goto(`https://${hosts.box(follower!.id).address}:6060/services/sauna/logs?cluster=cabin`);
+      await page.getByLabel('Access token').fill(home.token);
+      await button(page, 'Log in').click();
+      await see(page, /\bsecond$/);
+      expect(errors).toEqual([]);
+    });
 
-  test('disappears from the hub when it leaves, and learns when it is removed', async () => {
-    await run(cabin, 'federation leave');
-    await home.cluster.until(
-      'the hub has no member',
-      async () => (await home.cluster.list<Member>('clusters')).length === 0,
-    );
-    await federate(home.cluster, cabin.cluster, 'readonly');
-    expect((await attempt(home, 'scale sauna 2 --cluster cabin')).stderr).toContain(
-      'hub/home/bob has the role readonly',
-    );
-    await run(home, 'federation remove cabin');
-    await cabin.cluster.until('the member knows', async () =>
-      (await hubOfCabin()).status.error?.includes('has removed this member'),
-    );
-  });
-});
+    step('disappears from the hub when it leaves, and learns when it is removed', async () => {
+      await run(cabin, 'federation leave');
+      await home.cluster.until(
+        'the hub has no member',
+        async () => (await home.cluster.list<Member>('clusters')).length === 0,
+      );
+      await federate(home.cluster, cabin.cluster, 'readonly');
+      expect((await attempt(home, 'scale sauna 2 --cluster cabin')).stderr).toContain(
+        'hub/home/bob has the role readonly',
+      );
+      await run(home, 'federation remove cabin');
+      await cabin.cluster.until('the member knows', async () =>
+        (await hubOfCabin()).status.error?.includes('has removed this member'),
+      );
+    });
+  },
+  { skip: !canHost },
+);

@@ -162,8 +162,16 @@ test(
     );
     expect((await orion(['why', 'survivors'], env)).stdout).toMatch(/the file weights: .* 50 %/);
     expect(await rolloutLine('survivors')).toMatch(/the file weights: .* 50 %/);
-    await cluster.agents.find(({ id }) => id === spec.node)?.kill();
+    const agent = present(
+      cluster.agents.find(({ id }) => id === spec.node),
+      'the node has an agent',
+    );
+    await agent.kill();
     await untilHeld(origin.sha256, 2);
     expect(origin.offsets).toEqual([0, half]);
+
+    // The other tests need all three nodes.
+    agent.start();
+    await untilHeld(origin.sha256, 3);
   },
 );

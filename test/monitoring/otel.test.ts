@@ -1,8 +1,8 @@
-// A secure cluster exports to an OTLP receiver. The tests build on each other.
+// A secure cluster exports to an OTLP receiver.
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import type { Cluster } from '../e2e/cluster.ts';
@@ -10,6 +10,7 @@ import { request } from '../e2e/http.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';
 import { freePorts } from '../e2e/ports.ts';
 import { Shell } from '../e2e/shell.ts';
+import { journey } from '../journey.ts';
 import { hasDefinitions, OtlpReceiver, type Received } from './otlp-receiver.ts';
 
 const receiver = new OtlpReceiver();
@@ -61,9 +62,10 @@ afterAll(async () => {
   await cluster.stop();
 });
 
-test('a deployment is one trace, although its leader is killed', async () => {
-  const gate = join(cluster.directory, 'gate');
-  const script = `import { existsSync } from 'node:fs';
+journey('an export from the first deployment until its end', (step) => {
+  step('a deployment is one trace, although its leader is killed', async () => {
+    const gate = join(cluster.directory, 'gate');
+    const script = `import { existsSync } from 'node:fs';
     import { createServer } from 'node:http';
     console.log('waiting');
     while (!existsSync(${JSON.stringify(gate)})) await new Promise((resolve) => setTimeout(resolve, 50));
@@ -71,101 +73,107 @@ test('a deployment is one trace, although its leader is killed', async () => {
       if (url !== '/') console.log('served ' + url);
       response.end(headers.traceparent);
     }).listen(process.env.PORT, '127.0.0.1');`;
-  const web = {
-    script,
-    replicas: 2,
-    ports: [{ name: 'http', publish: port }],
-    health: { ready: { http: '/' } },
-  };
-  await run(['apply', '-f', new Shell(cluster).manifest('shop', { web }), '--no-wait']);
-  await untilLogged('waiting');
-  const leader = await cluster.leader();
-  await leader.kill();
-  writeFileSync(gate, '');
-  const root = await cluster.until('the trace is exported', () =>
-    receiver.received('traces').find(({ name }) => name === 'deploy web'),
-  );
-  leader.start();
-  expect(root.attributes).toMatchObject({ 'orion.rollout.result': 'complete' });
-  await cluster.until('the CLI names the trace', async () =>
-    (await run(['rollout', 'status', 'web'])).stderr.includes(`revision 1: trace ${root.traceId}`),
-  );
+    const web = {
+      script,
+      replicas: 2,
+      ports: [{ name: 'http', publish: port }],
+      health: { ready: { http: '/' } },
+    };
+    await run(['apply', '-f', new Shell(cluster).manifest('shop', { web }), '--no-wait']);
+    await untilLogged('waiting');
+    const leader = await cluster.leader();
+    await leader.kill();
+    writeFileSync(gate, '');
+    const root = await cluster.until('the trace is exported', () =>
+      receiver.received('traces').find(({ name }) => name === 'deploy web'),
+    );
+    leader.start();
+    expect(root.attributes).toMatchObject({ 'orion.rollout.result': 'complete' });
+    await cluster.until('the CLI names the trace', async () =>
+      (await run(['rollout', 'status', 'web'])).stderr.includes(`revision 1: trace ${root.traceId}`),
+    );
 
-  const spans = receiver.received('traces').filter(({ traceId }) => traceId === root.traceId);
-  const childrenOf = ({ spanId }: Received): Received[] =>
-    spans.filter(({ parentSpanId }) => parentSpanId === spanId);
-  const [client, commit, ...replicas] = childrenOf(root);
-  expect(client).toMatchObject({ name: 'request', attributes: { 'user.name': 'ann' } });
-  expect(commit?.name).toBe('commit');
-  expect(Number(client?.startTimeUnixNano)).toBeLessThan(Number(commit?.startTimeUnixNano));
-  const started = replicas.filter(
-    (one) =>
-      childrenOf(one)
-        .map(({ name }) => name)
-        .join(' ') === 'schedule prepare start',
-  );
-  expect(new Set(started.map(({ attributes }) => attributes?.['orion.replica.index']))).toEqual(
-    new Set(['0', '1']),
-  );
-});
-
-test('a request has a span and an access log in the trace of its client', async () => {
-  const [traceId, parentSpanId] = ['a1'.repeat(16), 'b2'.repeat(8)];
-  const [, , spanId] = (await visit('/first', { traceparent: `00-${traceId}-${parentSpanId}-01` })).split(
-    '-',
-  );
-  const span = await cluster.until('the span is exported', () =>
-    receiver.received('traces').find((one) => one.spanId === spanId),
-  );
-  expect(span).toMatchObject({ traceId, parentSpanId, attributes: { 'url.path': '/first' } });
-  expect(await untilLogged('GET /first 200')).toMatchObject({ traceId });
-  expect((await untilLogged('served /first')).attributes).toMatchObject({
-    'service.name': 'web',
-    'host.name': 'node-1',
+    const spans = receiver.received('traces').filter(({ traceId }) => traceId === root.traceId);
+    const childrenOf = ({ spanId }: Received): Received[] =>
+      spans.filter(({ parentSpanId }) => parentSpanId === spanId);
+    const [client, commit, ...replicas] = childrenOf(root);
+    expect(client).toMatchObject({ name: 'request', attributes: { 'user.name': 'ann' } });
+    expect(commit?.name).toBe('commit');
+    expect(Number(client?.startTimeUnixNano)).toBeLessThan(Number(commit?.startTimeUnixNano));
+    const started = replicas.filter(
+      (one) =>
+        childrenOf(one)
+          .map(({ name }) => name)
+          .join(' ') === 'schedule prepare start',
+    );
+    expect(new Set(started.map(({ attributes }) => attributes?.['orion.replica.index']))).toEqual(
+      new Set(['0', '1']),
+    );
   });
-  expect(new Set(receiver.requests.map(({ authorization }) => authorization))).toEqual(
-    new Set(['Bearer the-token']),
+
+  step('a request has a span and an access log in the trace of its client', async () => {
+    const [traceId, parentSpanId] = ['a1'.repeat(16), 'b2'.repeat(8)];
+    const [, , spanId] = (await visit('/first', { traceparent: `00-${traceId}-${parentSpanId}-01` })).split(
+      '-',
+    );
+    const span = await cluster.until('the span is exported', () =>
+      receiver.received('traces').find((one) => one.spanId === spanId),
+    );
+    expect(span).toMatchObject({ traceId, parentSpanId, attributes: { 'url.path': '/first' } });
+    expect(await untilLogged('GET /first 200')).toMatchObject({ traceId });
+    expect((await untilLogged('served /first')).attributes).toMatchObject({
+      'service.name': 'web',
+      'host.name': 'node-1',
+    });
+    expect(new Set(receiver.requests.map(({ authorization }) => authorization))).toEqual(
+      new Set(['Bearer the-token']),
+    );
+  });
+
+  step(
+    'a receiver that hangs is reported, and a restart of the agent neither loses nor repeats lines',
+    async () => {
+      const agent = present(cluster.agents[0], 'the cluster has an agent');
+      await visit('/second');
+      await untilLogged('served /second'); // The agent has now seen the response for /first.
+      receiver.hangs = true;
+      await visit('/queued');
+      await cluster.until('the failure is reported', async () => {
+        const { body } = await cluster.get<string>('/metrics/cluster'); // A busy leader may drop the event.
+        return body.includes('orion_otel_failing{exporter="node/node-1",signal="logs"} 1');
+      });
+      await agent.kill('SIGTERM');
+      const before = receiver.requests.length;
+      receiver.hangs = false;
+      agent.start();
+      await visit('/restarted');
+      await untilLogged('served /queued');
+      await untilLogged('served /restarted');
+      expect(receiver.requests.slice(before).filter(({ body }) => body.includes('served /first'))).toEqual(
+        [],
+      );
+    },
   );
-});
 
-test('a receiver that hangs is reported, and a restart of the agent neither loses nor repeats lines', async () => {
-  const agent = present(cluster.agents[0], 'the cluster has an agent');
-  await visit('/second');
-  await untilLogged('served /second'); // The agent has now seen the response for /first.
-  receiver.hangs = true;
-  await visit('/queued');
-  await cluster.until('the failure is reported', async () => {
-    const { body } = await cluster.get<string>('/metrics/cluster'); // A busy leader may drop the event.
-    return body.includes('orion_otel_failing{exporter="node/node-1",signal="logs"} 1');
+  step.skipIf(!hasDefinitions)('the official message definitions accept all three signals', async () => {
+    await cluster.until('a histogram is exported', async () => {
+      await visit('/'); // A new leader has no traffic yet.
+      return receiver.received('metrics').some((one) => 'histogram' in one);
+    });
+    expect(receiver.received('metrics').map(({ name }) => name)).toContain('orion_otel_dropped_total');
+    expect(receiver.verify()).toBe('/v1/logs /v1/metrics /v1/traces');
   });
-  await agent.kill('SIGTERM');
-  const before = receiver.requests.length;
-  receiver.hangs = false;
-  agent.start();
-  await visit('/restarted');
-  await untilLogged('served /queued');
-  await untilLogged('served /restarted');
-  expect(receiver.requests.slice(before).filter(({ body }) => body.includes('served /first'))).toEqual([]);
-});
 
-test.skipIf(!hasDefinitions)('the official message definitions accept all three signals', async () => {
-  await cluster.until('a histogram is exported', async () => {
-    await visit('/'); // A new leader has no traffic yet.
-    return receiver.received('metrics').some((one) => 'histogram' in one);
+  step('an agent that was away when the setting was deleted ends its export', async () => {
+    const agent = present(cluster.agents[0], 'the cluster has an agent');
+    const saved = join(agent.dataDir, 'otel.json');
+    await agent.kill();
+    await cluster.until('the setting is deleted', async () => {
+      await orion(['delete', 'setting', 'orion-otel', '--peers', cluster.peerUrls().join(',')], env);
+      return (await cluster.list('settings')).length === 0;
+    });
+    expect(existsSync(saved)).toBe(true);
+    agent.start();
+    await cluster.until('the agent has removed its configuration', () => !existsSync(saved));
   });
-  expect(receiver.received('metrics').map(({ name }) => name)).toContain('orion_otel_dropped_total');
-  expect(receiver.verify()).toBe('/v1/logs /v1/metrics /v1/traces');
-});
-
-test('an agent that was away when the setting was deleted ends its export', async () => {
-  const agent = present(cluster.agents[0], 'the cluster has an agent');
-  const saved = join(agent.dataDir, 'otel.json');
-  await agent.kill();
-  await cluster.until('the setting is deleted', async () => {
-    await orion(['delete', 'setting', 'orion-otel', '--peers', cluster.peerUrls().join(',')], env);
-    return (await cluster.list('settings')).length === 0;
-  });
-  expect(existsSync(saved)).toBe(true);
-  agent.start();
-  await cluster.until('the agent has removed its configuration', () => !existsSync(saved));
 });

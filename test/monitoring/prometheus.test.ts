@@ -10,12 +10,13 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Cluster, ScriptService } from '../e2e/cluster.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';
 import { freePorts } from '../e2e/ports.ts';
 import { projectRoot } from '../e2e/program.ts';
+import { journey } from '../journey.ts';
 
 const programs = join(process.env['ORION_TEST_PROGRAMS'] ?? '/nonexistent', 'prometheus/usr/bin');
 const example = (name: string): string => readFileSync(join(projectRoot, 'examples/grafana', name), 'utf8');
@@ -112,122 +113,126 @@ function startPrometheus(): void {
   prometheusEnded = once(prometheus, 'close');
 }
 
-describe.skipIf(!existsSync(programs))('Prometheus', () => {
-  beforeAll(async () => {
-    const [shared = 0, web = 0, shop = 0, idle = 0] = await freePorts(4);
-    ports = { shared, prometheus: web, shop, idle };
-    const locked = await startLocked({ peers: 3, agents: 2 });
-    cluster = locked.cluster;
-    await cluster.atHighestLevel();
-    const ca = locked.signer.certificate;
-    client = new OrionClient({ peers: cluster.peerUrls(), ca, token: await tokenFor(cluster, 'ann') });
-    let attempt = 0;
-    const { token } = await cluster.until('a token exists', () =>
-      client.createToken({ name: `prometheus-${(attempt += 1)}`, role: 'readonly' }),
-    );
-    reader = { ca, token };
-    await apply({
-      name: 'shop',
-      script,
-      more: { metrics, everyNode: true, replicas: undefined, ports: [{ name: 'http', publish: shop }] },
-    });
-    preferredPeer = (await cluster.leader()).id;
-    await once(sharedAddress.listen(shared, '127.0.0.1'), 'listening');
-    startPrometheus();
-  });
-
-  afterAll(async () => {
-    prometheus?.kill('SIGKILL');
-    await prometheusEnded;
-    sharedAddress.close();
-    await cluster.stop();
-  });
-
-  test('every peer serves a replica to a reader, and passes on no credentials', async () => {
-    for (const { api } of cluster.peers) {
-      const { headers, body } = await cluster.until('a replica is scraped', async () => {
-        const [replica] = await cluster.running('shop');
-        return read(`${api}/api/assignments/${replica?.metadata.name}/metrics`);
-      });
-      expect(headers).toMatchObject({ 'content-encoding': 'gzip', 'x-content-type-options': 'nosniff' });
-      expect(String(gunzipSync(body))).toMatch(
-        /headers="(accept,)?accept-encoding,connection,host,user-agent"/,
+journey(
+  'Prometheus',
+  (step) => {
+    beforeAll(async () => {
+      const [shared = 0, web = 0, shop = 0, idle = 0] = await freePorts(4);
+      ports = { shared, prometheus: web, shop, idle };
+      const locked = await startLocked({ peers: 3, agents: 2 });
+      cluster = locked.cluster;
+      await cluster.atHighestLevel();
+      const ca = locked.signer.certificate;
+      client = new OrionClient({ peers: cluster.peerUrls(), ca, token: await tokenFor(cluster, 'ann') });
+      let attempt = 0;
+      const { token } = await cluster.until('a token exists', () =>
+        client.createToken({ name: `prometheus-${(attempt += 1)}`, role: 'readonly' }),
       );
-    }
-  });
-
-  test('scrapes do not keep a service awake, and a sleeping one has no target', async () => {
-    const { api } = cluster.peers[0]!;
-    const more = { metrics, ports: [{ name: 'http', publish: ports.idle }] };
-    await apply({ name: 'idle', script, more });
-    const url = await cluster.until('idle is scraped', async () => {
-      const [replica] = await cluster.running('idle');
-      const one = `${api}/api/assignments/${replica?.metadata.name}/metrics`;
-      return read(one).then(() => one);
-    });
-    await apply({ name: 'idle', script, more: { ...more, scale: { min: 0, max: 1, downSeconds: 2 } } });
-    await cluster.until('idle sleeps while it is scraped', async () => {
-      await expect(read(url)).rejects.toThrow(/^404/);
-      expect(String((await read(`${api}/api/discovery/prometheus`)).body)).not.toContain('"idle"');
-      return (await clusterText(api)).includes('orion_service_sleeping{service="idle"} 1');
-    });
-  });
-
-  test('it discovers and scrapes two replicas on different nodes', async () => {
-    await cluster.until('each series has the pid of its replica', async () => {
-      const replicas = await cluster.untilRuns('shop', 2);
-      const samples = await query('shop_pid{service="shop"}');
-      expect(
-        Object.fromEntries(
-          samples.map(({ metric, value }) => [metric['node'], [metric['instance'], Number(value[1])]]),
-        ),
-      ).toEqual(
-        Object.fromEntries(
-          replicas.map(({ metadata, spec, status }) => [spec.node, [metadata.name, status.pid]]),
-        ),
-      );
-      return true;
-    });
-    await untilSeries('up{job="orion-peers"} == 1', 3);
-  });
-
-  test('it runs every query of the dashboard', async () => {
-    const text = await clusterText(cluster.peers[0]!.api);
-    for (const [name] of example('dashboard.json').matchAll(/orion_\w+/g)) {
-      expect(text).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `);
-    }
-    const { panels } = JSON.parse(example('dashboard.json')) as {
-      panels: { targets?: { expr: string }[] }[];
-    };
-    for (const { expr } of panels.flatMap(({ targets = [] }) => targets)) {
-      const expression = expr
-        .replaceAll('$job', 'orion-cluster')
-        .replaceAll(/\$node|\$service/g, '.*')
-        .replaceAll('$__rate_interval', '5m');
-      const mayBeEmpty = /orion_(alert|certificate|gpu|job|volume)_/.test(expr); // This cluster has none.
-      await cluster.until(`${expression} has a result`, async () => {
-        await (await fetch(`http://127.0.0.1:${ports.shop}/`)).arrayBuffer();
-        return (await query(expression)).length > 0 || mayBeEmpty;
+      reader = { ca, token };
+      await apply({
+        name: 'shop',
+        script,
+        more: { metrics, everyNode: true, replicas: undefined, ports: [{ name: 'http', publish: shop }] },
       });
-    }
-  });
+      preferredPeer = (await cluster.leader()).id;
+      await once(sharedAddress.listen(shared, '127.0.0.1'), 'listening');
+      startPrometheus();
+    });
 
-  test('promtool accepts the metrics of the cluster from every peer', async () => {
-    for (const { api } of cluster.peers) {
-      const input = await clusterText(api);
-      expect(input).toContain('orion_node_ready{node="node-2"} ');
-      expect(
-        spawnSync(join(programs, 'promtool'), ['check', 'metrics'], { input, encoding: 'utf8' }),
-      ).toMatchObject({ status: 0, stdout: '', stderr: '' });
-    }
-  });
+    afterAll(async () => {
+      prometheus?.kill('SIGKILL');
+      await prometheusEnded;
+      sharedAddress.close();
+      await cluster.stop();
+    });
 
-  test('the same series continue after the loss of the peer that served them', async () => {
-    await cluster.peer(preferredPeer).kill();
-    const killedAt = Date.now() / 1_000;
-    await untilSeries(`timestamp(shop_pid{service="shop"}) > ${killedAt}`, 2);
-    await untilSeries(`timestamp(orion_node_memory_used_bytes) > ${killedAt}`, 2);
-    expect(await query('count by (replica) (last_over_time(shop_pid[1h])) > 1')).toEqual([]);
-    expect(await query('last_over_time(orion_node_ready[1h])')).toHaveLength(2);
-  });
-});
+    step('every peer serves a replica to a reader, and passes on no credentials', async () => {
+      for (const { api } of cluster.peers) {
+        const { headers, body } = await cluster.until('a replica is scraped', async () => {
+          const [replica] = await cluster.running('shop');
+          return read(`${api}/api/assignments/${replica?.metadata.name}/metrics`);
+        });
+        expect(headers).toMatchObject({ 'content-encoding': 'gzip', 'x-content-type-options': 'nosniff' });
+        expect(String(gunzipSync(body))).toMatch(
+          /headers="(accept,)?accept-encoding,connection,host,user-agent"/,
+        );
+      }
+    });
+
+    step('scrapes do not keep a service awake, and a sleeping one has no target', async () => {
+      const { api } = cluster.peers[0]!;
+      const more = { metrics, ports: [{ name: 'http', publish: ports.idle }] };
+      await apply({ name: 'idle', script, more });
+      const url = await cluster.until('idle is scraped', async () => {
+        const [replica] = await cluster.running('idle');
+        const one = `${api}/api/assignments/${replica?.metadata.name}/metrics`;
+        return read(one).then(() => one);
+      });
+      await apply({ name: 'idle', script, more: { ...more, scale: { min: 0, max: 1, downSeconds: 2 } } });
+      await cluster.until('idle sleeps while it is scraped', async () => {
+        await expect(read(url)).rejects.toThrow(/^404/);
+        expect(String((await read(`${api}/api/discovery/prometheus`)).body)).not.toContain('"idle"');
+        return (await clusterText(api)).includes('orion_service_sleeping{service="idle"} 1');
+      });
+    });
+
+    step('it discovers and scrapes two replicas on different nodes', async () => {
+      await cluster.until('each series has the pid of its replica', async () => {
+        const replicas = await cluster.untilRuns('shop', 2);
+        const samples = await query('shop_pid{service="shop"}');
+        expect(
+          Object.fromEntries(
+            samples.map(({ metric, value }) => [metric['node'], [metric['instance'], Number(value[1])]]),
+          ),
+        ).toEqual(
+          Object.fromEntries(
+            replicas.map(({ metadata, spec, status }) => [spec.node, [metadata.name, status.pid]]),
+          ),
+        );
+        return true;
+      });
+      await untilSeries('up{job="orion-peers"} == 1', 3);
+    });
+
+    step('it runs every query of the dashboard', async () => {
+      const text = await clusterText(cluster.peers[0]!.api);
+      for (const [name] of example('dashboard.json').matchAll(/orion_\w+/g)) {
+        expect(text).toContain(`# TYPE ${name.replace(/_bucket$/, '')} `);
+      }
+      const { panels } = JSON.parse(example('dashboard.json')) as {
+        panels: { targets?: { expr: string }[] }[];
+      };
+      for (const { expr } of panels.flatMap(({ targets = [] }) => targets)) {
+        const expression = expr
+          .replaceAll('$job', 'orion-cluster')
+          .replaceAll(/\$node|\$service/g, '.*')
+          .replaceAll('$__rate_interval', '5m');
+        const mayBeEmpty = /orion_(alert|certificate|gpu|job|volume)_/.test(expr); // This cluster has none.
+        await cluster.until(`${expression} has a result`, async () => {
+          await (await fetch(`http://127.0.0.1:${ports.shop}/`)).arrayBuffer();
+          return (await query(expression)).length > 0 || mayBeEmpty;
+        });
+      }
+    });
+
+    step('promtool accepts the metrics of the cluster from every peer', async () => {
+      for (const { api } of cluster.peers) {
+        const input = await clusterText(api);
+        expect(input).toContain('orion_node_ready{node="node-2"} ');
+        expect(
+          spawnSync(join(programs, 'promtool'), ['check', 'metrics'], { input, encoding: 'utf8' }),
+        ).toMatchObject({ status: 0, stdout: '', stderr: '' });
+      }
+    });
+
+    step('the same series continue after the loss of the peer that served them', async () => {
+      await cluster.peer(preferredPeer).kill();
+      const killedAt = Date.now() / 1_000;
+      await untilSeries(`timestamp(shop_pid{service="shop"}) > ${killedAt}`, 2);
+      await untilSeries(`timestamp(orion_node_memory_used_bytes) > ${killedAt}`, 2);
+      expect(await query('count by (replica) (last_over_time(shop_pid[1h])) > 1')).toEqual([]);
+      expect(await query('last_over_time(orion_node_ready[1h])')).toHaveLength(2);
+    });
+  },
+  { skip: !existsSync(programs) },
+);

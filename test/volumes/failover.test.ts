@@ -2,7 +2,8 @@
 
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
+import { journey } from '../journey.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
 let rig: VolumeRig;
@@ -20,42 +21,44 @@ beforeAll(async () => {
 
 afterAll(() => rig.stop());
 
-test('a group fails over by itself, after the services of its silent node have stopped', async () => {
-  await rig.addNote('shop', 'one');
-  const from = (await rig.untilVolume('shop', 'is fenced', ({ fence }) => fence?.acknowledged === true))
-    .status.node;
-  for (const file of ['photo', 'cache']) writeFileSync(join(rig.dataOf('uploads', from), file), file);
-  await rig.client.volume('shop').copy();
+journey('a group of volumes loses one node after the other', (step) => {
+  step('a group fails over by itself, after the services of its silent node have stopped', async () => {
+    await rig.addNote('shop', 'one');
+    const from = (await rig.untilVolume('shop', 'is fenced', ({ fence }) => fence?.acknowledged === true))
+      .status.node;
+    for (const file of ['photo', 'cache']) writeFileSync(join(rig.dataOf('uploads', from), file), file);
+    await rig.client.volume('shop').copy();
 
-  const silent = rig.agent(from);
-  silent.pause();
-  const { status } = await rig.untilVolume('shop', 'has failed over', ({ node }) => node !== from);
-  expect(rig.cluster.servicePids(silent)).toEqual([]);
-  expect(await rig.addNote('shop', 'two')).toEqual(['one', 'two']);
-  expect(readFileSync(join(rig.dataOf('uploads', status.node), 'photo'), 'utf8')).toBe('photo');
-  expect(() => readFileSync(join(rig.dataOf('uploads', status.node), 'cache'))).toThrow('ENOENT');
-  expect((await rig.cli('get', 'events')).stdout).toMatch(/VolumeFailedOver.* old/);
+    const silent = rig.agent(from);
+    silent.pause();
+    const { status } = await rig.untilVolume('shop', 'has failed over', ({ node }) => node !== from);
+    expect(rig.cluster.servicePids(silent)).toEqual([]);
+    expect(await rig.addNote('shop', 'two')).toEqual(['one', 'two']);
+    expect(readFileSync(join(rig.dataOf('uploads', status.node), 'photo'), 'utf8')).toBe('photo');
+    expect(() => readFileSync(join(rig.dataOf('uploads', status.node), 'cache'))).toThrow('ENOENT');
+    expect((await rig.cli('get', 'events')).stdout).toMatch(/VolumeFailedOver.* old/);
 
-  silent.resume();
-  await rig.untilCopied('shop');
-  await rig.untilCopied('uploads');
-  expect(rig.cluster.servicePids(silent)).toEqual([]);
-});
+    silent.resume();
+    await rig.untilCopied('shop');
+    await rig.untilCopied('uploads');
+    expect(rig.cluster.servicePids(silent)).toEqual([]);
+  });
 
-test('a node with a wiped disk starts nothing empty, and replaces no copy', async () => {
-  await rig.client.volume('shop').copy();
-  const { node: from, epoch } = (await rig.volume('shop')).status;
-  await rig.pullPlug(from);
-  rmSync(join(rig.agent(from).dataDir, 'volumes'), { recursive: true });
-  rig.agent(from).start();
+  step('a node with a wiped disk starts nothing empty, and replaces no copy', async () => {
+    await rig.client.volume('shop').copy();
+    const { node: from, epoch } = (await rig.volume('shop')).status;
+    await rig.pullPlug(from);
+    rmSync(join(rig.agent(from).dataDir, 'volumes'), { recursive: true });
+    rig.agent(from).start();
 
-  // On a slow machine, the node is away for long enough to fail over by itself.
-  const { status } = await rig.untilVolume(
-    'shop',
-    'is missing',
-    ({ outage, node }) => outage?.includes('missing') === true || node !== from,
-  );
-  if (status.node === from) await rig.client.volume('shop').failover();
-  expect(await rig.notes('shop')).toEqual(['one', 'two']);
-  expect((await rig.volume('uploads')).status).toMatchObject({ epoch: epoch + 1 });
+    // On a slow machine, the node is away for long enough to fail over by itself.
+    const { status } = await rig.untilVolume(
+      'shop',
+      'is missing',
+      ({ outage, node }) => outage?.includes('missing') === true || node !== from,
+    );
+    if (status.node === from) await rig.client.volume('shop').failover();
+    expect(await rig.notes('shop')).toEqual(['one', 'two']);
+    expect((await rig.volume('uploads')).status).toMatchObject({ epoch: epoch + 1 });
+  });
 });

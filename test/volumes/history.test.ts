@@ -1,11 +1,11 @@
-// Kept data, restores, imports and exports in a secure cluster of real processes. The tests are one course of events.
+// Kept data, restores, imports and exports in a secure cluster of real processes.
 
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { Writable } from 'node:stream';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import type { HistoryEntry } from '../../src/model/volumes/history-schema.ts';
@@ -14,6 +14,7 @@ import { orion } from '../cli/terminal.ts';
 import type { ScriptService } from '../e2e/cluster.ts';
 import { canMountTmpfs, fillUp, mountTmpfs } from '../e2e/mounts.ts';
 import { mainFile } from '../e2e/program.ts';
+import { journey } from '../journey.ts';
 import { notesService, VolumeRig } from './rig.ts';
 
 const MiB = 1 << 20;
@@ -63,171 +64,175 @@ function directory(name: string): string {
   return path;
 }
 
-test('a bad migration is undone with the data that its rollout has kept', async () => {
-  await rig.apply('db', [version('db', 1)], { volumes: [{ name: 'db', copies: 0 }] });
-  await succeeds('rollout', 'status', 'db');
-  await rig.addNote('db', 'precious');
-  await rig.apply('db', [version('db', 2)]);
-  await succeeds('rollout', 'status', 'db');
-  expect(await rig.notes('db')).toEqual(['version 2']);
+journey('data is kept, restored, imported and exported', (step) => {
+  step('a bad migration is undone with the data that its rollout has kept', async () => {
+    await rig.apply('db', [version('db', 1)], { volumes: [{ name: 'db', copies: 0 }] });
+    await succeeds('rollout', 'status', 'db');
+    await rig.addNote('db', 'precious');
+    await rig.apply('db', [version('db', 2)]);
+    await succeeds('rollout', 'status', 'db');
+    expect(await rig.notes('db')).toEqual(['version 2']);
 
-  await succeeds('rollout', 'undo', 'db');
-  await succeeds('rollout', 'status', 'db');
-  const { id, time } = await untilKept('db', 'rollout');
-  expect(await succeeds('volume', 'history', 'db')).toMatch(new RegExp(`${id} .* kept before a rollout`));
-  await succeeds('volume', 'restore', 'db', '--at', time.replace(/\.\d+/, ''));
-  expect(await rig.notes('db')).toEqual(['precious']);
-  expect(notesIn((await untilKept('db', 'replaced')).path)).toBe('version 2\n');
-});
-
-test('on a terminal a restore names the data and asks, and forget deletes kept data', async () => {
-  const { id, path, time } = await untilKept('db', 'replaced');
-  const declined = { isInputTerminal: true, input: 'n\n' };
-  const { exitCode, stderr } = await orion(['volume', 'restore', 'db', '--at', id], rig.env, {}, declined);
-  expect([exitCode, stderr]).toEqual([
-    2,
-    expect.stringMatching(new RegExp(`${timeText(time)} .* restarts db`)),
-  ]);
-
-  expect(await rig.cli('volume', 'forget', 'db', id)).toMatchObject({ exitCode: 2 });
-  await succeeds('volume', 'forget', 'db', id, '--yes');
-  expect([fs.existsSync(path), await rig.notes('db')]).toEqual([false, ['precious']]);
-  expect(await succeeds('volume', 'history', 'db')).not.toContain(id);
-});
-
-test('a copy is restored into a new volume, or in place on its node', async () => {
-  await rig.apply('db', [version('db', 1)], { volumes: [{ name: 'db', everySeconds: 3_600 }] });
-  await rig.untilCopied('db');
-  const began = new Date().toISOString();
-  await succeeds('volume', 'copy', 'db');
-  const { status } = await rig.volume('db');
-  const { id, node } = await rig.cluster.until('the history has that copy', async () => {
-    const { entries } = await rig.client.volume('db').history();
-    return entries.find(
-      (one): one is Extract<HistoryEntry, { kind: 'copy' }> => one.kind === 'copy' && one.time >= began,
-    );
+    await succeeds('rollout', 'undo', 'db');
+    await succeeds('rollout', 'status', 'db');
+    const { id, time } = await untilKept('db', 'rollout');
+    expect(await succeeds('volume', 'history', 'db')).toMatch(new RegExp(`${id} .* kept before a rollout`));
+    await succeeds('volume', 'restore', 'db', '--at', time.replace(/\.\d+/, ''));
+    expect(await rig.notes('db')).toEqual(['precious']);
+    expect(notesIn((await untilKept('db', 'replaced')).path)).toBe('version 2\n');
   });
-  await rig.addNote('db', 'a mistake');
 
-  await succeeds('volume', 'restore', 'db', '--at', id, '--as', 'earlier');
-  await rig.apply('earlier', [version('earlier', 1)]);
-  expect(await rig.notes('earlier')).toEqual(['precious']);
-  expect(await rig.notes('db')).toEqual(['precious', 'a mistake']);
-
-  await succeeds('volume', 'restore', 'db', '--at', id);
-  expect([await rig.notes('db'), (await rig.volume('db')).status.node]).toEqual([['precious'], node]);
-  const replaced = await untilKept('db', 'replaced');
-  expect([replaced.node, notesIn(replaced.path)]).toEqual([status.node, 'precious\na mistake\n']);
-});
-
-test('an imported directory is exported as a tar file that GNU tar unpacks to the same files', async () => {
-  const [source, unpacked] = [directory('source'), directory('unpacked')];
-  const script = `mkdir -m 700 private && echo old > notes && ln notes private/same && ln -s /etc/passwd link
-    echo odd > "$(printf 'a\\nb\\377')" && touch ${'n'.repeat(200)} && truncate -s 8M sparse && echo end >> sparse
-    if [ "$(id -u)" = 0 ]; then chown -R 999:998 private; fi`;
-  execFileSync('sh', ['-ec', script], { cwd: source });
-  fs.writeFileSync(join(source, 'large'), randomBytes(48 * MiB));
-  await succeeds('volume', 'import', 'old', '--from', `node-2:${source}`);
-
-  const pipeline = `"$0" "$1" volume export old | tar -xp --xattrs --numeric-owner -C "$2"`;
-  const args = ['-o', 'pipefail', '-c', pipeline, process.execPath, mainFile, unpacked];
-  const { status, stderr } = spawnSync('bash', args, {
-    env: { ...process.env, ...rig.env },
-    encoding: 'utf8',
-  });
-  expect([status, stderr]).toEqual([0, expect.stringMatching(/receiving.*volume\/old exported/s)]);
-  expect(differences(source, unpacked)).toBe('');
-  expect(fs.statSync(join(unpacked, 'sparse')).blocks * 512).toBeLessThan(MiB);
-
-  await rig.apply('old', [version('old', 1)], {
-    volumes: [{ name: 'old', copies: 0, keepBeforeRollout: 0 }],
-  });
-  expect(await rig.notes('old')).toEqual(['old']);
-});
-
-test('a failed import changes nothing, and a developer may not import', async () => {
-  const { status } = await rig.volume('old');
-  for (const [path, reason] of [
-    [join(rig.cluster.directory, 'absent'), 'does not exist on this node'],
-    [rig.dataOf('db', (await rig.volume('db')).status.node), 'belongs to orion'],
-  ] as const) {
-    const { exitCode, stderr } = await rig.cli('volume', 'import', 'old', '--from', `node-2:${path}`);
-    expect([exitCode, stderr]).toEqual([5, expect.stringContaining(reason)]);
-  }
-  expect([(await rig.volume('old')).status.epoch, await rig.notes('old')]).toEqual([status.epoch, ['old']]);
-
-  const token = (await succeeds('token', 'create', '--name', 'dev', '--role', 'developer')).trim();
-  const client = new OrionClient({ peers: rig.cluster.peerUrls(), ca: rig.env['ORION_CA'] ?? '', token });
-  const source = { kind: 'path', path: join(rig.cluster.directory, 'source') } as const;
-  await expect(client.volume('old').import({ node: 'node-2', source })).rejects.toMatchObject({
-    code: 'FORBIDDEN',
-  });
-});
-
-test.for(['client', 'agent'])(
-  'an export that loses its %s fails, and leaves no files on the node',
-  async (lost) => {
-    const agent = rig.agent('node-2');
-    const stop = new AbortController();
-    const parts: Buffer[] = [];
-    const to = new Writable({
-      write(part: Buffer, _encoding, done) {
-        if (parts.push(part) > 1) done();
-        else if (lost === 'agent') void agent.kill().then(() => done());
-        else stop.abort();
-      },
-    });
-    await expect(rig.client.exportVolume('old', to, { signal: stop.signal })).rejects.toThrow(/abort|node-2/);
-    expect(spawnSync('tar', ['-t'], { input: Buffer.concat(parts) }).status).toBe(2);
-    if (lost === 'agent') agent.start();
-    const scratch = join(agent.dataDir, 'volumes', '.scratch');
-    await rig.cluster.until('its generation is gone', () => fs.readdirSync(scratch).length === 0);
-  },
-);
-
-test.skipIf(!canMountTmpfs)(
-  'a full disk fails only a rollout that requires the keep, and stops nothing',
-  async () => {
-    await rig.stop();
-    rig = await VolumeRig.start({ agents: 1 });
-    const agent = rig.agent('node-1');
-    const disk = join(agent.dataDir, 'volumes');
-    rig.cluster.closers.push(mountTmpfs(disk, 64));
-    const apply = (number: number, rule: object): Promise<void> =>
-      rig.apply('big', [version('big', number)], { volumes: [{ name: 'big', copies: 0, ...rule }] });
-    await apply(1, {});
-    await succeeds('rollout', 'status', 'big');
-    const source = directory('source');
-    for (const path of [source, rig.dataOf('big', agent.id)])
-      fs.writeFileSync(join(path, 'large'), randomBytes(16 * MiB));
-    const free = fillUp(disk, 12 * MiB);
-
-    await apply(2, {});
-    await succeeds('rollout', 'status', 'big');
-    await rig.untilVolume('big', 'has a warning', ({ warnings }) =>
-      /rollout went on.*space/.test(`${warnings?.[0]}`),
-    );
-    for (const args of [
-      ['export', 'big'],
-      ['import', 'big', '--from', `${agent.id}:${source}`],
-    ])
-      expect((await rig.cli('volume', ...args)).stderr).toContain('not enough space');
-
-    const running = await rig.cluster.running('big');
-    await apply(3, { keepBeforeRollout: 1 });
-    await rig.cluster.until('the new replica fails', async () =>
-      (await rig.cluster.list<Assignment>('assignments')).some(
-        ({ status }) => status.reason === 'KEEP_FAILED',
-      ),
-    );
-    expect((await rig.cluster.running('big')).map(({ status }) => status.pid)).toEqual([
-      running[0]?.status.pid,
+  step('on a terminal a restore names the data and asks, and forget deletes kept data', async () => {
+    const { id, path, time } = await untilKept('db', 'replaced');
+    const declined = { isInputTerminal: true, input: 'n\n' };
+    const { exitCode, stderr } = await orion(['volume', 'restore', 'db', '--at', id], rig.env, {}, declined);
+    expect([exitCode, stderr]).toEqual([
+      2,
+      expect.stringMatching(new RegExp(`${timeText(time)} .* restarts db`)),
     ]);
 
-    free();
-    await apply(4, { keepBeforeRollout: 1 });
-    await succeeds('rollout', 'status', 'big');
-    expect(notesIn((await untilKept('big', 'rollout')).path)).toBe('version 2\n');
-    await rig.untilVolume('big', 'has no warning', ({ warnings = [] }) => warnings.length === 0);
-  },
-);
+    expect(await rig.cli('volume', 'forget', 'db', id)).toMatchObject({ exitCode: 2 });
+    await succeeds('volume', 'forget', 'db', id, '--yes');
+    expect([fs.existsSync(path), await rig.notes('db')]).toEqual([false, ['precious']]);
+    expect(await succeeds('volume', 'history', 'db')).not.toContain(id);
+  });
+
+  step('a copy is restored into a new volume, or in place on its node', async () => {
+    await rig.apply('db', [version('db', 1)], { volumes: [{ name: 'db', everySeconds: 3_600 }] });
+    await rig.untilCopied('db');
+    const began = new Date().toISOString();
+    await succeeds('volume', 'copy', 'db');
+    const { status } = await rig.volume('db');
+    const { id, node } = await rig.cluster.until('the history has that copy', async () => {
+      const { entries } = await rig.client.volume('db').history();
+      return entries.find(
+        (one): one is Extract<HistoryEntry, { kind: 'copy' }> => one.kind === 'copy' && one.time >= began,
+      );
+    });
+    await rig.addNote('db', 'a mistake');
+
+    await succeeds('volume', 'restore', 'db', '--at', id, '--as', 'earlier');
+    await rig.apply('earlier', [version('earlier', 1)]);
+    expect(await rig.notes('earlier')).toEqual(['precious']);
+    expect(await rig.notes('db')).toEqual(['precious', 'a mistake']);
+
+    await succeeds('volume', 'restore', 'db', '--at', id);
+    expect([await rig.notes('db'), (await rig.volume('db')).status.node]).toEqual([['precious'], node]);
+    const replaced = await untilKept('db', 'replaced');
+    expect([replaced.node, notesIn(replaced.path)]).toEqual([status.node, 'precious\na mistake\n']);
+  });
+
+  step('an imported directory is exported as a tar file that GNU tar unpacks to the same files', async () => {
+    const [source, unpacked] = [directory('source'), directory('unpacked')];
+    const script = `mkdir -m 700 private && echo old > notes && ln notes private/same && ln -s /etc/passwd link
+    echo odd > "$(printf 'a\\nb\\377')" && touch ${'n'.repeat(200)} && truncate -s 8M sparse && echo end >> sparse
+    if [ "$(id -u)" = 0 ]; then chown -R 999:998 private; fi`;
+    execFileSync('sh', ['-ec', script], { cwd: source });
+    fs.writeFileSync(join(source, 'large'), randomBytes(48 * MiB));
+    await succeeds('volume', 'import', 'old', '--from', `node-2:${source}`);
+
+    const pipeline = `"$0" "$1" volume export old | tar -xp --xattrs --numeric-owner -C "$2"`;
+    const args = ['-o', 'pipefail', '-c', pipeline, process.execPath, mainFile, unpacked];
+    const { status, stderr } = spawnSync('bash', args, {
+      env: { ...process.env, ...rig.env },
+      encoding: 'utf8',
+    });
+    expect([status, stderr]).toEqual([0, expect.stringMatching(/receiving.*volume\/old exported/s)]);
+    expect(differences(source, unpacked)).toBe('');
+    expect(fs.statSync(join(unpacked, 'sparse')).blocks * 512).toBeLessThan(MiB);
+
+    await rig.apply('old', [version('old', 1)], {
+      volumes: [{ name: 'old', copies: 0, keepBeforeRollout: 0 }],
+    });
+    expect(await rig.notes('old')).toEqual(['old']);
+  });
+
+  step('a failed import changes nothing, and a developer may not import', async () => {
+    const { status } = await rig.volume('old');
+    for (const [path, reason] of [
+      [join(rig.cluster.directory, 'absent'), 'does not exist on this node'],
+      [rig.dataOf('db', (await rig.volume('db')).status.node), 'belongs to orion'],
+    ] as const) {
+      const { exitCode, stderr } = await rig.cli('volume', 'import', 'old', '--from', `node-2:${path}`);
+      expect([exitCode, stderr]).toEqual([5, expect.stringContaining(reason)]);
+    }
+    expect([(await rig.volume('old')).status.epoch, await rig.notes('old')]).toEqual([status.epoch, ['old']]);
+
+    const token = (await succeeds('token', 'create', '--name', 'dev', '--role', 'developer')).trim();
+    const client = new OrionClient({ peers: rig.cluster.peerUrls(), ca: rig.env['ORION_CA'] ?? '', token });
+    const source = { kind: 'path', path: join(rig.cluster.directory, 'source') } as const;
+    await expect(client.volume('old').import({ node: 'node-2', source })).rejects.toMatchObject({
+      code: 'FORBIDDEN',
+    });
+  });
+
+  step.for(['client', 'agent'])(
+    'an export that loses its %s fails, and leaves no files on the node',
+    async (lost) => {
+      const agent = rig.agent('node-2');
+      const stop = new AbortController();
+      const parts: Buffer[] = [];
+      const to = new Writable({
+        write(part: Buffer, _encoding, done) {
+          if (parts.push(part) > 1) done();
+          else if (lost === 'agent') void agent.kill().then(() => done());
+          else stop.abort();
+        },
+      });
+      await expect(rig.client.exportVolume('old', to, { signal: stop.signal })).rejects.toThrow(
+        /abort|node-2/,
+      );
+      expect(spawnSync('tar', ['-t'], { input: Buffer.concat(parts) }).status).toBe(2);
+      if (lost === 'agent') agent.start();
+      const scratch = join(agent.dataDir, 'volumes', '.scratch');
+      await rig.cluster.until('its generation is gone', () => fs.readdirSync(scratch).length === 0);
+    },
+  );
+
+  step.skipIf(!canMountTmpfs)(
+    'a full disk fails only a rollout that requires the keep, and stops nothing',
+    async () => {
+      await rig.stop();
+      rig = await VolumeRig.start({ agents: 1 });
+      const agent = rig.agent('node-1');
+      const disk = join(agent.dataDir, 'volumes');
+      rig.cluster.closers.push(mountTmpfs(disk, 64));
+      const apply = (number: number, rule: object): Promise<void> =>
+        rig.apply('big', [version('big', number)], { volumes: [{ name: 'big', copies: 0, ...rule }] });
+      await apply(1, {});
+      await succeeds('rollout', 'status', 'big');
+      const source = directory('source');
+      for (const path of [source, rig.dataOf('big', agent.id)])
+        fs.writeFileSync(join(path, 'large'), randomBytes(16 * MiB));
+      const free = fillUp(disk, 12 * MiB);
+
+      await apply(2, {});
+      await succeeds('rollout', 'status', 'big');
+      await rig.untilVolume('big', 'has a warning', ({ warnings }) =>
+        /rollout went on.*space/.test(`${warnings?.[0]}`),
+      );
+      for (const args of [
+        ['export', 'big'],
+        ['import', 'big', '--from', `${agent.id}:${source}`],
+      ])
+        expect((await rig.cli('volume', ...args)).stderr).toContain('not enough space');
+
+      const running = await rig.cluster.running('big');
+      await apply(3, { keepBeforeRollout: 1 });
+      await rig.cluster.until('the new replica fails', async () =>
+        (await rig.cluster.list<Assignment>('assignments')).some(
+          ({ status }) => status.reason === 'KEEP_FAILED',
+        ),
+      );
+      expect((await rig.cluster.running('big')).map(({ status }) => status.pid)).toEqual([
+        running[0]?.status.pid,
+      ]);
+
+      free();
+      await apply(4, { keepBeforeRollout: 1 });
+      await succeeds('rollout', 'status', 'big');
+      expect(notesIn((await untilKept('big', 'rollout')).path)).toBe('version 2\n');
+      await rig.untilVolume('big', 'has no warning', ({ warnings = [] }) => warnings.length === 0);
+    },
+  );
+});

@@ -102,6 +102,13 @@ test('`orion-proxy` is validated, and needs admin, as the certificate does', asy
 test.skipIf(!hasChromium)('the page stays live at its URL when its peer freezes or dies', async () => {
   const browser = await launchBrowser();
   onTestFinished(() => browser.close());
+  onTestFinished(() => {
+    for (const peer of cluster.peers) {
+      if (peer.running) peer.resume();
+      else peer.start();
+    }
+    return cluster.ready();
+  });
   const { page, errors } = await openTab(browser);
   const origin = `https://${host}:${port}`;
   const asked = new Set<string>();

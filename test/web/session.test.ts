@@ -212,11 +212,12 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
 
   test('logs are merged, followed and searched, and show markup and escapes as text', async () => {
     const page = await open('/services/talk/logs?tail=10000');
-    // At least: an election may add a line of orion's own.
-    const untilLines = (count: number): Promise<boolean> =>
+    // At least: an election may add a line of orion's own, and other tests add theirs.
+    const untilLines = (count: number): Promise<number> =>
       cluster.until(`the page has ${count} lines`, async () => {
         const text = await page.getByText(/^[\d,]+ lines?$/).innerText();
-        return Number(text.replaceAll(/\D/g, '')) >= count;
+        const shown = Number(text.replaceAll(/\D/g, ''));
+        return shown >= count && shown;
       });
     await untilLines(logLines);
     say('<img src=x onerror=alert(1)> \x1b[31mred');
@@ -230,8 +231,9 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
     }
     await page.getByRole('log').press('Home');
     await see(page, 'GET /orders/1 200');
+    const before = await untilLines(logLines + 1);
     say('{"level":"error","msg":"late"}');
-    await untilLines(logLines + 2);
+    await untilLines(before + 1);
     expect(await button(page, 'Follow').getAttribute('aria-pressed')).toBe('false');
     for (const pixels of WEB_FIGURES === undefined ? [] : [100, logLines / 4]) {
       figure(`${(await frameMs(page, pixels)).toFixed(1)} ms per frame of ${pixels} px`);
@@ -274,7 +276,6 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
   test.each(['pause', 'kill'] as const)(
     'after a %s of its peer, the page goes on with another one',
     async (fault) => {
-      await cluster.ready();
       const peer = cluster.peer('peer-1');
       const page = await open('/services/talk/exec');
       await button(page, 'Connect').waitFor();
@@ -287,7 +288,11 @@ describe.skipIf(!hasChromium)('the dashboard of a locked cluster', () => {
         figure(`watch moved ${Math.round(performance.now() - startMs)} ms after a ${fault} of the ${role}`);
       });
       await peer[fault]();
-      if (fault === 'pause') onTestFinished(() => peer.resume());
+      onTestFinished(() => {
+        if (fault === 'pause') peer.resume();
+        else peer.start();
+        return cluster.ready();
+      });
       say(`after the ${fault}`);
       await see(page, `after the ${fault}`);
       if (fault === 'pause') {

@@ -1,60 +1,65 @@
 // A volume in the dashboard, on a real cluster: its live status, a move and a failover.
 
 import type { Browser } from 'playwright-core';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
+import { journey } from '../journey.ts';
 import { notesService, VolumeRig } from '../volumes/rig.ts';
 import { button, hasChromium, launchBrowser, see, type Tab, violations, visit } from './browser.ts';
 import { logIn } from './shop.ts';
 
-describe.skipIf(!hasChromium)('volumes in the dashboard (needs chromium)', () => {
-  let rig: VolumeRig;
-  let browser: Browser;
-  let tab: Tab;
+journey(
+  'volumes in the dashboard (needs chromium)',
+  (step) => {
+    let rig: VolumeRig;
+    let browser: Browser;
+    let tab: Tab;
 
-  beforeAll(async () => {
-    await Promise.all([
-      VolumeRig.start().then((one) => (rig = one)),
-      launchBrowser().then((one) => (browser = one)),
-    ]);
-    await rig.apply('notes', [notesService('notes')]);
-    await rig.addNote('notes', 'one');
-    const token = present(rig.env['ORION_TOKEN'], 'the rig has a token');
-    tab = await logIn(browser, { api: (await rig.cluster.leader()).api, token });
-  });
+    beforeAll(async () => {
+      await Promise.all([
+        VolumeRig.start().then((one) => (rig = one)),
+        launchBrowser().then((one) => (browser = one)),
+      ]);
+      await rig.apply('notes', [notesService('notes')]);
+      await rig.addNote('notes', 'one');
+      const token = present(rig.env['ORION_TOKEN'], 'the rig has a token');
+      tab = await logIn(browser, { api: (await rig.cluster.leader()).api, token });
+    });
 
-  afterAll(async () => {
-    await browser?.close();
-    await rig?.stop();
-  });
+    afterAll(async () => {
+      await browser?.close();
+      await rig?.stop();
+    });
 
-  test('the list shows the age of the copy, which no watch carries', async () => {
-    const { page } = tab;
-    await visit(page, '/volumes');
-    await see(page.locator('main'), /^node-[12]:\d+[sm]$/);
-    expect(await violations(page)).toEqual([]);
-  });
+    step('the list shows the age of the copy, which no watch carries', async () => {
+      const { page } = tab;
+      await visit(page, '/volumes');
+      await see(page.locator('main'), /^node-[12]:\d+[sm]$/);
+      expect(await violations(page)).toEqual([]);
+    });
 
-  test('a move goes to the proposed holder', async () => {
-    const { page } = tab;
-    const [holder] = (await rig.untilCopied('notes')).status.holders ?? [];
-    await visit(page, '/volumes/notes');
-    await button(page, 'Move').click();
-    await page.getByRole('dialog').getByRole('textbox').press('Enter');
-    await button(page, 'Move volume/notes').click();
-    await rig.untilVolume('notes', 'has moved', ({ node }) => node === holder);
-    expect(await rig.notes('notes')).toEqual(['one']);
-  });
+    step('a move goes to the proposed holder', async () => {
+      const { page } = tab;
+      const [holder] = (await rig.untilCopied('notes')).status.holders ?? [];
+      await visit(page, '/volumes/notes');
+      await button(page, 'Move').click();
+      await page.getByRole('dialog').getByRole('textbox').press('Enter');
+      await button(page, 'Move volume/notes').click();
+      await rig.untilVolume('notes', 'has moved', ({ node }) => node === holder);
+      expect(await rig.notes('notes')).toEqual(['one']);
+    });
 
-  test('a failover is offered once the node is down, and states the age of the copy', async () => {
-    const { page, errors } = tab;
-    const { node } = (await rig.untilCopied('notes')).status;
-    await rig.pullPlug(node);
-    await button(page, 'Fail over').click();
-    await see(page.getByRole('dialog'), /from a copy that is \d+ (s|min) old/);
-    expect(await violations(page)).toEqual([]);
-    await button(page, 'Fail over volume/notes').click();
-    await rig.untilVolume('notes', 'has failed over', (status) => status.node !== node);
-    expect([await rig.notes('notes'), errors]).toEqual([['one'], []]);
-  });
-});
+    step('a failover is offered once the node is down, and states the age of the copy', async () => {
+      const { page, errors } = tab;
+      const { node } = (await rig.untilCopied('notes')).status;
+      await rig.pullPlug(node);
+      await button(page, 'Fail over').click();
+      await see(page.getByRole('dialog'), /from a copy that is \d+ (s|min) old/);
+      expect(await violations(page)).toEqual([]);
+      await button(page, 'Fail over volume/notes').click();
+      await rig.untilVolume('notes', 'has failed over', (status) => status.node !== node);
+      expect([await rig.notes('notes'), errors]).toEqual([['one'], []]);
+    });
+  },
+  { skip: !hasChromium },
+);

@@ -3,11 +3,12 @@
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, beforeEach, expect } from 'vitest';
 import type { Job, Service } from '../../../src/model/objects.ts';
 import { AppLab, canRunApps, image } from '../../apps/app-lab.ts';
 import { loadImage, postgresImage } from '../../apps/images.ts';
 import { until } from '../../e2e/until.ts';
+import { journey } from '../../journey.ts';
 import { button, hasChromium, screenDefects, see } from '../browser.ts';
 import { commit, gitToken, type Laptop, openLaptop, serveGit } from './home-lab.ts';
 import { countClicks } from './rig.ts';
@@ -100,205 +101,215 @@ async function save(): Promise<void> {
   await page.getByRole('dialog').waitFor({ state: 'hidden' });
 }
 
-describe.skipIf(!canRunApps || !hasChromium)('deploying', () => {
-  beforeAll(async () => {
-    lab = await AppLab.start();
-    const { engine } = lab.node;
-    const container = engine.cli('create', image).trim();
-    for (const version of ['v1', 'v2'])
-      engine.cli('commit', '-c', `CMD ${greeter(version)}`, container, `localhost/greeter:${version}`);
-    await serveGit(lab);
-    laptop = await openLaptop(lab);
-    ({ page } = laptop);
-  });
-  afterAll(async () => {
-    await laptop?.close();
-    await lab?.close();
-  });
-  // No test inherits a form or a message.
-  beforeEach(async () => {
-    await page.goto(new URL(page.url()).origin);
-    await see(page, /^Live$/);
-  });
-  afterEach(() => expect(laptop.errors).toEqual([]));
+journey(
+  'deploying',
+  (step) => {
+    beforeAll(async () => {
+      lab = await AppLab.start();
+      const { engine } = lab.node;
+      const container = engine.cli('create', image).trim();
+      for (const version of ['v1', 'v2'])
+        engine.cli('commit', '-c', `CMD ${greeter(version)}`, container, `localhost/greeter:${version}`);
+      await serveGit(lab);
+      laptop = await openLaptop(lab);
+      ({ page } = laptop);
+    });
+    afterAll(async () => {
+      await laptop?.close();
+      await lab?.close();
+    });
+    // No test inherits a form or a message.
+    beforeEach(async () => {
+      await page.goto(new URL(page.url()).origin);
+      await see(page, /^Live$/);
+    });
+    afterEach(() => expect(laptop.errors).toEqual([]));
 
-  test('an image gets a host name, a variable, a secret and a volume in 4 clicks', async () => {
-    const clicks = await countClicks(page, async () => {
+    step('an image gets a host name, a variable, a secret and a volume in 4 clicks', async () => {
+      const clicks = await countClicks(page, async () => {
+        await openForm();
+        await plan({
+          Image: 'localhost/greeter:v1',
+          'App port': '8080',
+          'Host name': 'greeter.home.arpa',
+          Volumes: '/data',
+          ...variables({ GREETING: 'hello', API_TOKEN: 'hunter2' }),
+        });
+        expect(await screenDefects(page, 'deploy-plan')).toEqual([]);
+        await deploy('greeter');
+        expect(await open('greeter', 'v1 hello hunter2')).toMatch(/^https:\/\/greeter\.home\.arpa/);
+      });
+      expect(clicks).toBe(4);
+      expect(await screenDefects(page, 'deploy-ready')).toEqual([]);
+      const stored = JSON.stringify(await get('service/greeter'));
+      expect(stored).toContain('greeter-data');
+      expect(stored).not.toContain('hunter2');
+    });
+
+    step('a taken name is refused, and an abandoned plan leaves no secret', async () => {
+      await openForm();
+      await plan(
+        { Image: 'localhost/greeter:v2', ...variables({ PASSWORD: 'hunter2' }) },
+        'There is already an app "greeter"',
+      );
+      await plan({ Name: 'abandoned' }, 'secret/abandoned-env-password');
+      await button(page, 'Start over').click();
+      expect(await laptop.orion('get', 'secrets')).not.toContain('env-password');
+    });
+
+    step('a wrong port shows its cause, and the second attempt keeps nothing of the first', async () => {
       await openForm();
       await plan({
         Image: 'localhost/greeter:v1',
-        'App port': '8080',
-        'Host name': 'greeter.home.arpa',
-        Volumes: '/data',
-        ...variables({ GREETING: 'hello', API_TOKEN: 'hunter2' }),
+        Name: 'typo',
+        'App port': '8081',
+        ...variables({ GREETING: 'oops' }),
       });
-      expect(await screenDefects(page, 'deploy-plan')).toEqual([]);
-      await deploy('greeter');
-      expect(await open('greeter', 'v1 hello hunter2')).toMatch(/^https:\/\/greeter\.home\.arpa/);
+      await button(page, 'Deploy typo').click();
+      await see(
+        page.getByRole('region', { name: 'Diagnosis' }),
+        /port 8081 (refused|closed) the connection/i,
+      );
+      expect(await page.getByText(/typo is ready|Open typo/).count()).toBe(0);
+      expect(await screenDefects(page, 'deploy-failing')).toEqual([]);
+      await button(page, 'Change and deploy again').click();
+      await button(page, 'Remove variable 1').click();
+      await plan({ 'App port': '8080' });
+      await deploy('typo');
+      await open('typo', 'v1');
     });
-    expect(clicks).toBe(4);
-    expect(await screenDefects(page, 'deploy-ready')).toEqual([]);
-    const stored = JSON.stringify(await get('service/greeter'));
-    expect(stored).toContain('greeter-data');
-    expect(stored).not.toContain('hunter2');
-  });
 
-  test('a taken name is refused, and an abandoned plan leaves no secret', async () => {
-    await openForm();
-    await plan(
-      { Image: 'localhost/greeter:v2', ...variables({ PASSWORD: 'hunter2' }) },
-      'There is already an app "greeter"',
-    );
-    await plan({ Name: 'abandoned' }, 'secret/abandoned-env-password');
-    await button(page, 'Start over').click();
-    expect(await laptop.orion('get', 'secrets')).not.toContain('env-password');
-  });
-
-  test('a wrong port shows its cause, and the second attempt keeps nothing of the first', async () => {
-    await openForm();
-    await plan({
-      Image: 'localhost/greeter:v1',
-      Name: 'typo',
-      'App port': '8081',
-      ...variables({ GREETING: 'oops' }),
+    step('image tag, replicas and variables change in 3 clicks', async () => {
+      const app = page.getByRole('listitem').filter({ has: link('typo') });
+      const url = (await app.locator('a.url').getAttribute('href')) ?? '';
+      const clicks = await countClicks(page, async () => {
+        await link('typo').click();
+        await button(page, 'Edit').click();
+        await fill({
+          'Image and tag': 'localhost/greeter:v2',
+          Replicas: '2',
+          ...variables({ GREETING: 'hi', API_TOKEN: 'hunter3' }),
+        });
+        expect(await screenDefects(page, 'deploy-edit')).toEqual([]);
+        await save();
+      });
+      expect(clicks).toBe(3);
+      await untilServes(url, 'v2 hi hunter3');
+      const { spec } = await get<Service>('service/typo');
+      expect([spec.replicas, spec.env, spec.health]).toEqual([
+        2,
+        { GREETING: 'hi' },
+        { ready: { tcp: 'http' } },
+      ]);
     });
-    await button(page, 'Deploy typo').click();
-    await see(page.getByRole('region', { name: 'Diagnosis' }), /port 8081 (refused|closed) the connection/i);
-    expect(await page.getByText(/typo is ready|Open typo/).count()).toBe(0);
-    expect(await screenDefects(page, 'deploy-failing')).toEqual([]);
-    await button(page, 'Change and deploy again').click();
-    await button(page, 'Remove variable 1').click();
-    await plan({ 'App port': '8080' });
-    await deploy('typo');
-    await open('typo', 'v1');
-  });
 
-  test('image tag, replicas and variables change in 3 clicks', async () => {
-    const app = page.getByRole('listitem').filter({ has: link('typo') });
-    const url = (await app.locator('a.url').getAttribute('href')) ?? '';
-    const clicks = await countClicks(page, async () => {
+    step('an edit does not overwrite a concurrent one', async () => {
       await link('typo').click();
       await button(page, 'Edit').click();
-      await fill({
-        'Image and tag': 'localhost/greeter:v2',
-        Replicas: '2',
-        ...variables({ GREETING: 'hi', API_TOKEN: 'hunter3' }),
+      await fill({ Replicas: '3' });
+      await laptop.orion('scale', 'typo', '0');
+      await button(page, 'Save').click();
+      await see(page, 'has changed meanwhile');
+      await button(page, 'Cancel').click();
+      expect((await get<Service>('service/typo')).spec.replicas).toBe(0);
+    });
+
+    step('a Compose file and its .env are pasted and run in 5 clicks', async () => {
+      const clicks = await countClicks(page, async () => {
+        await openForm('Compose');
+        await field('Variable 1').focus();
+        await page.evaluate(
+          `navigator.clipboard.writeText('# words\\r\\nWORD="good day"\\r\\nPASSWORD=hunter4')`,
+        );
+        await page.keyboard.press('Control+V');
+        await field('Variable 3').waitFor();
+        await plan({ 'Compose file': composeFile('v1', 8001), Name: 'pasted' });
+        expect(await screenDefects(page, 'deploy-compose')).toEqual([]);
+        await deploy('pasted');
+        await open('pasted', 'v1 good day hunter4');
       });
-      expect(await screenDefects(page, 'deploy-edit')).toEqual([]);
-      await save();
+      expect(clicks).toBe(5);
     });
-    expect(clicks).toBe(3);
-    await untilServes(url, 'v2 hi hunter3');
-    const { spec } = await get<Service>('service/typo');
-    expect([spec.replicas, spec.env, spec.health]).toEqual([
-      2,
-      { GREETING: 'hi' },
-      { ready: { tcp: 'http' } },
-    ]);
-  });
 
-  test('an edit does not overwrite a concurrent one', async () => {
-    await link('typo').click();
-    await button(page, 'Edit').click();
-    await fill({ Replicas: '3' });
-    await laptop.orion('scale', 'typo', '0');
-    await button(page, 'Save').click();
-    await see(page, 'has changed meanwhile');
-    await button(page, 'Cancel').click();
-    expect((await get<Service>('service/typo')).spec.replicas).toBe(0);
-  });
-
-  test('a Compose file and its .env are pasted and run in 5 clicks', async () => {
-    const clicks = await countClicks(page, async () => {
-      await openForm('Compose');
-      await field('Variable 1').focus();
-      await page.evaluate(
-        `navigator.clipboard.writeText('# words\\r\\nWORD="good day"\\r\\nPASSWORD=hunter4')`,
-      );
-      await page.keyboard.press('Control+V');
-      await field('Variable 3').waitFor();
-      await plan({ 'Compose file': composeFile('v1', 8001), Name: 'pasted' });
-      expect(await screenDefects(page, 'deploy-compose')).toEqual([]);
-      await deploy('pasted');
-      await open('pasted', 'v1 good day hunter4');
-    });
-    expect(clicks).toBe(5);
-  });
-
-  test.skipIf(!postgresImage.isAvailable)('a template runs in 4 clicks', async () => {
-    loadImage(lab.node.engine, postgresImage, 'docker.io/library/postgres:17');
-    const clicks = await countClicks(page, async () => {
-      await openForm('Template');
-      await plan({});
-      await deploy('postgres');
-    });
-    expect(clicks).toBe(4);
-    await see(page, 'orion exec postgres -- psql -U app');
-  });
-
-  test('a private repository is built in 5 clicks, and its next commit keeps what the form has set', async () => {
-    const push = (version: string): string =>
-      commit(lab, 'site', { Dockerfile: `FROM ${image}\nCMD ${greeter(version)}\n` });
-    const clicks = await countClicks(page, async () => {
-      await openForm('Git repository');
-      await plan({
-        'Repository URL': push('v3'),
-        'Token or SSH key': gitToken,
-        'App port': '8080',
-        'Host name': 'site.home.arpa',
-        ...variables({ GREETING: 'hey', API_TOKEN: 'hunter5' }),
+    step.skipIf(!postgresImage.isAvailable)('a template runs in 4 clicks', async () => {
+      loadImage(lab.node.engine, postgresImage, 'docker.io/library/postgres:17');
+      const clicks = await countClicks(page, async () => {
+        await openForm('Template');
+        await plan({});
+        await deploy('postgres');
       });
-      expect(await screenDefects(page, 'deploy-git')).toEqual([]);
-      expect(await laptop.orion('get', 'secrets')).not.toContain('site');
-      await deploy('site');
-      await open('site', 'v3 hey hunter5');
+      expect(clicks).toBe(4);
+      await see(page, 'orion exec postgres -- psql -U app');
     });
-    expect(clicks).toBe(5);
-    await laptop.orion('git', 'sync', 'site');
-    expect((await get<Service>('service/site')).status.revision).toBe(1);
-    push('v4');
-    await laptop.orion('git', 'sync', 'site');
-    await untilServes('https://site.home.arpa/', 'v4 hey hunter5');
-  });
 
-  test('a committed Compose file gets its variables, also for later commits', async () => {
-    const push = (version: string): string =>
-      commit(lab, 'stack', { 'compose.yaml': composeFile(version, 8002) });
-    await openForm('Git repository');
-    await plan({ 'Repository URL': push('v1') }, 'Cannot read the repository');
-    await plan({ 'Token or SSH key': gitToken }, /compose.yaml:7.*WORD is required/);
-    await plan(variables({ WORD: 'moin', PASSWORD: 'hunter6' }));
-    await deploy('stack');
-    const url = await open('stack', 'v1 moin hunter6');
-    push('v2');
-    expect(await laptop.orion('git', 'sync', 'stack', '-o', 'json')).not.toContain('hunter6');
-    await untilServes(url, 'v2 moin hunter6');
-  });
-
-  test('a job is edited in 4 clicks, or as YAML', async () => {
-    const spec = { jobs: [{ name: 'report', image, command: ['env'], schedule: '0 3 1 1 *' }] };
-    writeFileSync(
-      join(lab.directory, 'job.json'),
-      JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'office' }, spec }),
+    step(
+      'a private repository is built in 5 clicks, and its next commit keeps what the form has set',
+      async () => {
+        const push = (version: string): string =>
+          commit(lab, 'site', { Dockerfile: `FROM ${image}\nCMD ${greeter(version)}\n` });
+        const clicks = await countClicks(page, async () => {
+          await openForm('Git repository');
+          await plan({
+            'Repository URL': push('v3'),
+            'Token or SSH key': gitToken,
+            'App port': '8080',
+            'Host name': 'site.home.arpa',
+            ...variables({ GREETING: 'hey', API_TOKEN: 'hunter5' }),
+          });
+          expect(await screenDefects(page, 'deploy-git')).toEqual([]);
+          expect(await laptop.orion('get', 'secrets')).not.toContain('site');
+          await deploy('site');
+          await open('site', 'v3 hey hunter5');
+        });
+        expect(clicks).toBe(5);
+        await laptop.orion('git', 'sync', 'site');
+        expect((await get<Service>('service/site')).status.revision).toBe(1);
+        push('v4');
+        await laptop.orion('git', 'sync', 'site');
+        await untilServes('https://site.home.arpa/', 'v4 hey hunter5');
+      },
     );
-    await laptop.orion('apply', '-f', 'job.json');
-    const before = await get<Job>('job/report');
-    const clicks = await countClicks(page, async () => {
-      await link('Jobs').click();
-      await link('report').click();
+
+    step('a committed Compose file gets its variables, also for later commits', async () => {
+      const push = (version: string): string =>
+        commit(lab, 'stack', { 'compose.yaml': composeFile(version, 8002) });
+      await openForm('Git repository');
+      await plan({ 'Repository URL': push('v1') }, 'Cannot read the repository');
+      await plan({ 'Token or SSH key': gitToken }, /compose.yaml:7.*WORD is required/);
+      await plan(variables({ WORD: 'moin', PASSWORD: 'hunter6' }));
+      await deploy('stack');
+      const url = await open('stack', 'v1 moin hunter6');
+      push('v2');
+      expect(await laptop.orion('git', 'sync', 'stack', '-o', 'json')).not.toContain('hunter6');
+      await untilServes(url, 'v2 moin hunter6');
+    });
+
+    step('a job is edited in 4 clicks, or as YAML', async () => {
+      const spec = { jobs: [{ name: 'report', image, command: ['env'], schedule: '0 3 1 1 *' }] };
+      writeFileSync(
+        join(lab.directory, 'job.json'),
+        JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'office' }, spec }),
+      );
+      await laptop.orion('apply', '-f', 'job.json');
+      const before = await get<Job>('job/report');
+      const clicks = await countClicks(page, async () => {
+        await link('Jobs').click();
+        await link('report').click();
+        await button(page, 'Edit').click();
+        await fill({ Schedule: '0 4 1 1 *', ...variables({ FORMAT: 'pdf' }) });
+        await save();
+      });
+      expect(clicks).toBe(4);
+      expect((await get<Job>('job/report')).spec).toEqual({
+        ...before.spec,
+        schedule: ['0 4 1 1 *'],
+        env: { FORMAT: 'pdf' },
+      });
+      await see(page, '0 4 1 1 *');
       await button(page, 'Edit').click();
-      await fill({ Schedule: '0 4 1 1 *', ...variables({ FORMAT: 'pdf' }) });
-      await save();
+      await link('Edit all fields as YAML').click();
+      await plan({}, 'The cluster already matches this manifest');
     });
-    expect(clicks).toBe(4);
-    expect((await get<Job>('job/report')).spec).toEqual({
-      ...before.spec,
-      schedule: ['0 4 1 1 *'],
-      env: { FORMAT: 'pdf' },
-    });
-    await see(page, '0 4 1 1 *');
-    await button(page, 'Edit').click();
-    await link('Edit all fields as YAML').click();
-    await plan({}, 'The cluster already matches this manifest');
-  });
-});
+  },
+  { skip: !canRunApps || !hasChromium },
+);

@@ -8,13 +8,14 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Locator, Page } from 'playwright-core';
-import { afterAll, afterEach, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
 import { backupLimits } from '../../../src/features/backups/limits.ts';
 import type { Node } from '../../../src/model/objects.ts';
 import { freePorts } from '../../e2e/ports.ts';
 import { startCluster } from '../../hosts/cluster.ts';
 import { canHost, Hosts } from '../../hosts/hosts.ts';
 import { hasAddress, sharedAddress } from '../../hosts/router.ts';
+import { journey } from '../../journey.ts';
 import { notesService } from '../../volumes/rig.ts';
 import { button, hasChromium, launchBrowser, openTab, screenDefects, see, visit } from '../browser.ts';
 import { startRig, type TaskRig } from './rig.ts';
@@ -31,197 +32,204 @@ const rowOf = (page: Page, panel: string, name: string): Locator =>
 const stepOf = (page: Page, title: string): Locator => rowOf(page, 'Finish the setup', title);
 const lossOf = (page: Page, node: string): Locator => rowOf(page, 'Can I lose a machine?', node);
 
-describe.skipIf(!hasChromium)('on a secure cluster', () => {
-  let rig: TaskRig;
-  let page: Page;
-  let urls: readonly [route: string, port: string];
-  let file: string;
+journey(
+  'on a secure cluster',
+  (step) => {
+    let rig: TaskRig;
+    let page: Page;
+    let urls: readonly [route: string, port: string];
+    let file: string;
 
-  const secrets = async (): Promise<readonly string[]> =>
-    (await rig.orion.client.listAll('secrets')).items.map(({ metadata }) => metadata.name);
+    const secrets = async (): Promise<readonly string[]> =>
+      (await rig.orion.client.listAll('secrets')).items.map(({ metadata }) => metadata.name);
 
-  beforeAll(async () => {
-    rig = await startRig({ agents: 2 });
-    page = rig.page;
-    const { cluster } = rig.orion;
-    const [publish] = await freePorts(1);
-    const manifest = cluster.manifest('wiki', [
-      {
-        name: 'wiki-web',
-        script,
-        more: { everyNode: true, replicas: undefined, ports: [{ name: 'http', publish }] },
-      },
-      notesService('wiki-db'),
-    ]) as { spec: object };
-    const routes = [{ host: 'wiki.localhost', service: 'wiki-web', tls: 'off' }];
-    file = join(cluster.directory, 'wiki.json');
-    writeFileSync(file, JSON.stringify({ ...manifest, spec: { ...manifest.spec, routes } }));
-    urls = [`http://wiki.localhost:${rig.ports.http}/`, `http://127.0.0.1:${publish}`];
-    await rig.orion.cli('apply', '-f', file, '--wait');
-    await cluster.until('the wiki responds', async () => (await fetch(urls[1])).ok);
-    await cluster.until('the nodes have reported the ports of their routes', async () =>
-      (await cluster.list<Node>('nodes')).every(({ status }) => status.proxy?.routePorts !== undefined),
-    );
-    await cluster.until('the route responds', async () => {
-      const request = get({ host: '127.0.0.1', port: rig.ports.http, headers: { host: 'wiki.localhost' } });
-      const [response] = (await once(request, 'response')) as [IncomingMessage];
-      return (await text(response)) === 'the wiki';
+    beforeAll(async () => {
+      rig = await startRig({ agents: 2 });
+      page = rig.page;
+      const { cluster } = rig.orion;
+      const [publish] = await freePorts(1);
+      const manifest = cluster.manifest('wiki', [
+        {
+          name: 'wiki-web',
+          script,
+          more: { everyNode: true, replicas: undefined, ports: [{ name: 'http', publish }] },
+        },
+        notesService('wiki-db'),
+      ]) as { spec: object };
+      const routes = [{ host: 'wiki.localhost', service: 'wiki-web', tls: 'off' }];
+      file = join(cluster.directory, 'wiki.json');
+      writeFileSync(file, JSON.stringify({ ...manifest, spec: { ...manifest.spec, routes } }));
+      urls = [`http://wiki.localhost:${rig.ports.http}/`, `http://127.0.0.1:${publish}`];
+      await rig.orion.cli('apply', '-f', file, '--wait');
+      await cluster.until('the wiki responds', async () => (await fetch(urls[1])).ok);
+      await cluster.until('the nodes have reported the ports of their routes', async () =>
+        (await cluster.list<Node>('nodes')).every(({ status }) => status.proxy?.routePorts !== undefined),
+      );
+      await cluster.until('the route responds', async () => {
+        const request = get({ host: '127.0.0.1', port: rig.ports.http, headers: { host: 'wiki.localhost' } });
+        const [response] = (await once(request, 'response')) as [IncomingMessage];
+        return (await text(response)) === 'the wiki';
+      });
+      await rig.orion.untilCopied('wiki-db');
     });
-    await rig.orion.untilCopied('wiki-db');
-  });
 
-  afterEach(() => expect(rig.errors).toEqual([]));
-  afterAll(() => rig?.stop());
+    afterEach(() => expect(rig.errors).toEqual([]));
+    afterAll(() => rig?.stop());
 
-  test('the CLI prints the URLs', async () => {
-    const applied = await rig.orion.cli('apply', '-f', file, '--wait');
-    for (const url of urls) expect(applied.stderr).toContain(`service/wiki-web is at ${url}\n`);
-    for (const command of ['get services', 'get apps', 'get routes -o wide', 'describe service wiki-web'])
-      expect((await rig.orion.cli(...command.split(' '))).stdout).toContain(urls[0]);
-    expect(JSON.parse((await rig.orion.cli('get', 'app/wiki', '-o', 'json')).stdout)).toMatchObject({
-      services: ['wiki-web', 'wiki-db'],
-      urls,
+    step('the CLI prints the URLs', async () => {
+      const applied = await rig.orion.cli('apply', '-f', file, '--wait');
+      for (const url of urls) expect(applied.stderr).toContain(`service/wiki-web is at ${url}\n`);
+      for (const command of ['get services', 'get apps', 'get routes -o wide', 'describe service wiki-web'])
+        expect((await rig.orion.cli(...command.split(' '))).stdout).toContain(urls[0]);
+      expect(JSON.parse((await rig.orion.cli('get', 'app/wiki', '-o', 'json')).stdout)).toMatchObject({
+        services: ['wiki-web', 'wiki-db'],
+        urls,
+      });
     });
-  });
 
-  test('one click opens the app, by its route or its port', async () => {
-    const app = rowOf(page, 'Apps', 'wiki');
-    await see(app, /^ready$/);
-    await see(app, 'Copied, no backup');
-    for (const url of urls) {
+    step('one click opens the app, by its route or its port', async () => {
+      const app = rowOf(page, 'Apps', 'wiki');
+      await see(app, /^ready$/);
+      await see(app, 'Copied, no backup');
+      for (const url of urls) {
+        const clicks = await rig.clicksOf(async () => {
+          const [tab] = await Promise.all([
+            page.context().waitForEvent('page'),
+            app.locator(`[href="${url}"]`).click(),
+          ]);
+          await see(tab, 'the wiki');
+          await tab.close();
+        });
+        expect(clicks).toBe(1);
+      }
+      for (const path of ['/services', '/services/wiki-web/logs', '/routes']) {
+        await visit(page, path);
+        await page.locator(`a[href="${urls[0]}"]`).waitFor();
+      }
+    });
+
+    step('the overview answers for each machine as the CLI does, and one click has the details', async () => {
+      const { node = '', holders: [holder = ''] = [] } = (await rig.orion.volume('wiki-db')).status;
+      const expectAnswer = async (name: string, answer: string, reason: string, exitCode: number) => {
+        await see(lossOf(page, name), reason);
+        await see(lossOf(page, name), new RegExp(`^${answer}$`, 'i'));
+        await expect
+          .poll(() => rig.orion.cli('plan', '--lose', name), { timeout: 120_000 })
+          .toMatchObject({
+            exitCode,
+            stdout: expect.stringContaining(`can ${name} be lost? ${answer}: ${reason}\n`),
+          });
+      };
       const clicks = await rig.clicksOf(async () => {
-        const [tab] = await Promise.all([
-          page.context().waitForEvent('page'),
-          app.locator(`[href="${url}"]`).click(),
-        ]);
-        await see(tab, 'the wiki');
-        await tab.close();
+        await expectAnswer(holder, 'yes', 'every service would keep running', 0);
+        await expectAnswer(
+          node,
+          'no',
+          'wiki-db would be down; volume/wiki-db would wait for a manual failover',
+          1,
+        );
+        await lossOf(page, node).locator('summary').click();
+        await see(lossOf(page, node), 'orion volume failover wiki-db');
       });
       expect(clicks).toBe(1);
-    }
-    for (const path of ['/services', '/services/wiki-web/logs', '/routes']) {
-      await visit(page, path);
-      await page.locator(`a[href="${urls[0]}"]`).waitFor();
-    }
-  });
-
-  test('the overview answers for each machine as the CLI does, and one click has the details', async () => {
-    const { node = '', holders: [holder = ''] = [] } = (await rig.orion.volume('wiki-db')).status;
-    const expectAnswer = async (name: string, answer: string, reason: string, exitCode: number) => {
-      await see(lossOf(page, name), reason);
-      await see(lossOf(page, name), new RegExp(`^${answer}$`, 'i'));
-      await expect
-        .poll(() => rig.orion.cli('plan', '--lose', name), { timeout: 120_000 })
-        .toMatchObject({
-          exitCode,
-          stdout: expect.stringContaining(`can ${name} be lost? ${answer}: ${reason}\n`),
-        });
-    };
-    const clicks = await rig.clicksOf(async () => {
-      await expectAnswer(holder, 'yes', 'every service would keep running', 0);
-      await expectAnswer(
-        node,
-        'no',
-        'wiki-db would be down; volume/wiki-db would wait for a manual failover',
-        1,
-      );
-      await lossOf(page, node).locator('summary').click();
-      await see(lossOf(page, node), 'orion volume failover wiki-db');
+      expect(await screenDefects(page, 'overview')).toEqual([]);
+      await rig.orion.apply('wiki', [], { volumes: [{ name: 'wiki-db', failover: 'auto' }] });
+      await expectAnswer(node, 'mostly', 'volume/wiki-db would lose the writes since the last copy', 0);
+      await see(lossOf(page, node), `wiki-db/0 to ${holder}`);
     });
-    expect(clicks).toBe(1);
-    expect(await screenDefects(page, 'overview')).toEqual([]);
-    await rig.orion.apply('wiki', [], { volumes: [{ name: 'wiki-db', failover: 'auto' }] });
-    await expectAnswer(node, 'mostly', 'volume/wiki-db would lose the writes since the last copy', 0);
-    await see(lossOf(page, node), `wiki-db/0 to ${holder}`);
-  });
 
-  test('a quiet cluster is not asked for plans', async () => {
-    // The polls of volumes serve as a clock.
-    let pollsSincePlan = 0;
-    page.on('request', (request) => {
-      if (request.url().includes('/loss')) pollsSincePlan = 0;
-      if (request.url().includes('/api/volumes')) pollsSincePlan += 1;
+    step('a quiet cluster is not asked for plans', async () => {
+      // The polls of volumes serve as a clock.
+      let pollsSincePlan = 0;
+      page.on('request', (request) => {
+        if (request.url().includes('/loss')) pollsSincePlan = 0;
+        if (request.url().includes('/api/volumes')) pollsSincePlan += 1;
+      });
+      await expect.poll(() => pollsSincePlan, { timeout: 120_000 }).toBeGreaterThanOrEqual(6);
     });
-    await expect.poll(() => pollsSincePlan, { timeout: 120_000 }).toBeGreaterThanOrEqual(6);
-  });
 
-  test('three clicks add a channel and test it', async () => {
-    const messages: string[] = [];
-    const server = createServer((request, response) => {
-      void text(request).then((body) => response.end(String(messages.push(`${request.url} ${body}`))));
-    }).listen(0, '127.0.0.1');
-    onTestFinished(() => void server.close());
-    await once(server, 'listening');
-    const clicks = await rig.clicksOf(async () => {
-      await button(page, 'Add a channel').click();
-      await page
-        .getByLabel('URL')
-        .fill(`http://127.0.0.1:${(server.address() as AddressInfo).port}/private-topic`);
-      await button(page, 'Save').click();
-      await button(page, 'Send a test').click();
-      await page.getByRole('dialog').waitFor({ state: 'hidden' });
+    step('three clicks add a channel and test it', async () => {
+      const messages: string[] = [];
+      const server = createServer((request, response) => {
+        void text(request).then((body) => response.end(String(messages.push(`${request.url} ${body}`))));
+      }).listen(0, '127.0.0.1');
+      onTestFinished(() => void server.close());
+      await once(server, 'listening');
+      const clicks = await rig.clicksOf(async () => {
+        await button(page, 'Add a channel').click();
+        await page
+          .getByLabel('URL')
+          .fill(`http://127.0.0.1:${(server.address() as AddressInfo).port}/private-topic`);
+        await button(page, 'Save').click();
+        await button(page, 'Send a test').click();
+        await page.getByRole('dialog').waitFor({ state: 'hidden' });
+      });
+      expect(clicks).toBe(3);
+      await see(stepOf(page, 'Alert channel'), /^Done$/);
+      expect(messages).toContainEqual(expect.stringMatching(/private-topic.*test/is));
+      expect((await rig.orion.client.get('channels', 'alerts')).spec).toEqual({
+        ntfy: '${secrets.alerts-channel}',
+      });
     });
-    expect(clicks).toBe(3);
-    await see(stepOf(page, 'Alert channel'), /^Done$/);
-    expect(messages).toContainEqual(expect.stringMatching(/private-topic.*test/is));
-    expect((await rig.orion.client.get('channels', 'alerts')).spec).toEqual({
-      ntfy: '${secrets.alerts-channel}',
-    });
-  });
 
-  test('a backup target that is refused leaves no secret', async () => {
-    const before = await secrets();
-    await button(page, 'Add a backup target').click();
-    await page.getByLabel('Repository').fill('nas');
-    await page.getByLabel('I have stored it').check();
-    await button(page, 'Save').click();
-    await see(page, 'repository: write an absolute path');
-    await page.getByLabel('Repository').fill(`s3:${urls[1]}/bucket`);
-    await page.getByLabel('Access key ID').fill('id');
-    await page.getByLabel('Secret access key').fill('x'.repeat(backupLimits.secretBytesMax));
-    await button(page, 'Save').click();
-    await see(page, /credentials: the secret .* is larger/);
-    expect(await screenDefects(page, 'backup-target')).toEqual([]);
-    await button(page, 'Cancel').click();
-    expect(await secrets()).toEqual(before);
-  });
-
-  test.skipIf(!hasRestic)('five clicks schedule backups that open with the shown password', async () => {
-    const repository = join(rig.orion.cluster.directory, 'offsite');
-    const { spec } = await rig.orion.volume('wiki-db');
-    let password = '';
-    const clicks = await rig.clicksOf(async () => {
+    step('a backup target that is refused leaves no secret', async () => {
+      const before = await secrets();
       await button(page, 'Add a backup target').click();
-      await page.getByLabel('Repository').fill(repository);
-      password = await page.getByLabel('Encryption password').inputValue();
+      await page.getByLabel('Repository').fill('nas');
       await page.getByLabel('I have stored it').check();
       await button(page, 'Save').click();
-      await see(stepOf(page, 'Backup target'), 'but no volume yet');
-      await button(page, 'Schedule backups').click();
+      await see(page, 'repository: write an absolute path');
+      await page.getByLabel('Repository').fill(`s3:${urls[1]}/bucket`);
+      await page.getByLabel('Access key ID').fill('id');
+      await page.getByLabel('Secret access key').fill('x'.repeat(backupLimits.secretBytesMax));
       await button(page, 'Save').click();
-      await see(stepOf(page, 'Backup target'), /^Done$/);
+      await see(page, /credentials: the secret .* is larger/);
+      expect(await screenDefects(page, 'backup-target')).toEqual([]);
+      await button(page, 'Cancel').click();
+      expect(await secrets()).toEqual(before);
     });
-    expect(clicks).toBe(5);
-    expect((await rig.orion.volume('wiki-db')).spec).toEqual({ ...spec, backup: { to: 'offsite' } });
-    expect((await rig.orion.cli('get', 'apps')).stdout).toContain(urls[0]);
-    // The schedule may have started one already.
-    await rig.orion.cluster.until(
-      'a backup succeeds',
-      async () => (await rig.orion.cli('volume', 'backup', 'wiki-db')).exitCode === 0,
-    );
-    await see(rowOf(page, 'Apps', 'wiki'), 'Copied, backed up');
-    const args = ['-r', join(repository, 'wiki-db'), '--no-cache', '--no-lock', 'ls', 'latest'];
-    expect(
-      execFileSync('restic', args, { env: { ...process.env, RESTIC_PASSWORD: password }, encoding: 'utf8' }),
-    ).toContain('notes');
-  });
 
-  test('the step for voters has its command', async () => {
-    expect(await stepOf(page, 'Three voters').locator('code').innerText()).toBe(
-      'orion cluster invite --install',
-    );
-  });
-});
+    step.skipIf(!hasRestic)('five clicks schedule backups that open with the shown password', async () => {
+      const repository = join(rig.orion.cluster.directory, 'offsite');
+      const { spec } = await rig.orion.volume('wiki-db');
+      let password = '';
+      const clicks = await rig.clicksOf(async () => {
+        await button(page, 'Add a backup target').click();
+        await page.getByLabel('Repository').fill(repository);
+        password = await page.getByLabel('Encryption password').inputValue();
+        await page.getByLabel('I have stored it').check();
+        await button(page, 'Save').click();
+        await see(stepOf(page, 'Backup target'), 'but no volume yet');
+        await button(page, 'Schedule backups').click();
+        await button(page, 'Save').click();
+        await see(stepOf(page, 'Backup target'), /^Done$/);
+      });
+      expect(clicks).toBe(5);
+      expect((await rig.orion.volume('wiki-db')).spec).toEqual({ ...spec, backup: { to: 'offsite' } });
+      expect((await rig.orion.cli('get', 'apps')).stdout).toContain(urls[0]);
+      // The schedule may have started one already.
+      await rig.orion.cluster.until(
+        'a backup succeeds',
+        async () => (await rig.orion.cli('volume', 'backup', 'wiki-db')).exitCode === 0,
+      );
+      await see(rowOf(page, 'Apps', 'wiki'), 'Copied, backed up');
+      const args = ['-r', join(repository, 'wiki-db'), '--no-cache', '--no-lock', 'ls', 'latest'];
+      expect(
+        execFileSync('restic', args, {
+          env: { ...process.env, RESTIC_PASSWORD: password },
+          encoding: 'utf8',
+        }),
+      ).toContain('notes');
+    });
+
+    step('the step for voters has its command', async () => {
+      expect(await stepOf(page, 'Three voters').locator('code').innerText()).toBe(
+        'orion cluster invite --install',
+      );
+    });
+  },
+  { skip: !hasChromium },
+);
 
 // A shared address needs a network, which loopback is not.
 test.skipIf(!hasChromium || !canHost)(

@@ -220,6 +220,10 @@ describe.skipIf(!hasChromium)('why does it fail?', () => {
     const script = `for (let n = 1; n <= 400; n++) console.log('line ' + n + ':', 'word '.repeat(20)); ${forever}`;
     await deploy({ name: 'talk', script });
     await untilPrinted('logs talk --tail 1', /line 400:/);
+    onTestFinished(async () => {
+      await page.setViewportSize({ width: 1280, height: 800 });
+      await visit(page, '/');
+    });
     await page.setViewportSize({ width: 375, height: 700 });
     await visit(page, '/services/talk/logs');
     await see(page, 'line 400:');
