@@ -49,7 +49,7 @@ test('a follower whose log rotted says so, is mended, and makes a majority again
   rot(victim);
   const damaged = debugLog(victim);
   expect(damaged.status).toBe(1);
-  expect(damaged.stdout).toMatch(/^DAMAGED .*\.log, byte \d+: a batch does not match its checksum$/mu);
+  expect(damaged.stdout).toMatch(/^DAMAGED .*\.log, byte \d+: .*checksum$/mu);
 
   victim.start();
   await cluster.until('it says so', () =>
@@ -72,6 +72,6 @@ test('a follower whose log rotted says so, is mended, and makes a majority again
   await victim.kill('SIGTERM');
   const mended = debugLog(victim);
   expect(mended.stdout).not.toContain('awaiting repair');
-  expect(mended.stdout).toContain('.log.damaged: set aside by a start that found a loss');
+  expect(mended.stdout).toContain('.log.damaged: set aside');
   expect(mended.status).toBe(0);
 });

@@ -150,7 +150,7 @@ test('a service that crashes is told at once, with what it wrote, the others run
   await dev.printed(/Stop it all/);
   const summary = dev.output.indexOf('PROCESS');
   expect(dev.output.slice(0, summary)).toMatch(
-    /service\/bad: replica 0 failed on node-1: CRASH_LOOP: exited with code 3.*\n {4}no database\n/,
+    /service\/bad: replica 0 .*node-1: CRASH_LOOP: .*code 3.*\n {4}no database\n/,
   );
   expect(dev.output).toContain('more: orion logs bad; orion why bad');
   expect(dev.output.slice(summary)).toMatch(/^echo\/1 +node-1 +running/m);

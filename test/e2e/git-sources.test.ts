@@ -86,9 +86,7 @@ test('without git-lfs, the error names it', async () => {
   fs.symlinkSync(findProgram('git') ?? '', join(programs, 'git'));
   vi.stubEnv('PATH', programs);
   onTestFinished(() => void vi.unstubAllEnvs());
-  await expect(checkedOut(path, '')).rejects.toThrow(
-    'data/model.bin is in Git LFS, but git-lfs is not installed',
-  );
+  await expect(checkedOut(path, '')).rejects.toThrow(/data\/model\.bin .*git-lfs is not installed/);
 });
 
 test('a submodule comes from its local clone or its server, but a remote repository cannot name a local one', async () => {

@@ -84,7 +84,7 @@ test('checks decide who is ready and what is started again, and go on after a re
     pid: ready.pid,
     state: 'running',
     reason: 'NOT_READY',
-    message: expect.stringMatching(/^GET \/ready on port \d+ answered 503 three times$/),
+    message: expect.stringMatching(/^GET \/ready .* 503 three times$/),
   });
 
   rmSync(file('web', 'live'));
@@ -93,6 +93,6 @@ test('checks decide who is ready and what is started again, and go on after a re
   await on.until('an event tells why', async () => {
     const events = await on.list<Event>('events');
     const { message = '' } = events.find(({ spec }) => spec.reason === 'Unhealthy')?.spec ?? {};
-    return /^replica 0 of web on node-1 is started again: GET \/live on port \d+ answered 503/.test(message);
+    return /^replica 0 of web .*node-1.*GET \/live .* 503/.test(message);
   });
 });

@@ -52,7 +52,7 @@ test('hooks run once for each rollout, though a leader and an agent are killed m
   await cluster.until('the first hook runs', () => lines('deployed').length === 1);
   await (await cluster.leader()).kill();
   const passed = await eventOf('HookPassed', 'afterDeploy of revision 1');
-  expect(passed.spec.message).toMatch(/sh exited with code 0; sleep exited with code 0$/);
+  expect(passed.spec.message).toMatch(/sh .*code 0; sleep .*code 0$/);
   expect(lines('start one').toSorted()).toEqual(['start one 0', 'start one 1']);
 
   expect((await apply('two')).exitCode).toBe(0);

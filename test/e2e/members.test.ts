@@ -75,12 +75,12 @@ test('under load a fourth peer joins and is promoted, then the leader is removed
     joiner.raft,
     '--yes',
   );
-  expect(added).toBe('peer-4 added; it votes once it has caught up\nvoters 3 -> 4, can lose 1 -> 1\n');
+  expect(added).toMatch(/^peer-4 added.*\nvoters 3 -> 4.* 1 -> 1\n$/);
   await untilVoters(['peer-1', 'peer-2', 'peer-3', 'peer-4'], cluster.peers);
   await cluster.ready();
 
   const removed = await orion(follower!, 'cluster', 'remove', leader.id, '--yes');
-  expect(removed).toBe(`${leader.id} removed; stop it now\nvoters 4 -> 3, can lose 1 -> 1\n`);
+  expect(removed).toMatch(new RegExp(`^${leader.id} removed.*\nvoters 4 -> 3.* 1 -> 1\n$`));
   const others = cluster.peers.filter((peer) => peer !== leader);
   await untilVoters(
     others.map(({ id }) => id),

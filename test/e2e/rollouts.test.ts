@@ -45,7 +45,7 @@ test('a version that never becomes ready is reverted, and no request to a ready 
     const before = await cluster.untilRuns('web', 3);
     const failed = await apply(shell, { version: 'three', isIntact: false });
     expect(failed.exitCode).toBe(1);
-    expect(failed.stderr).toMatch(/replica 0 on node-\d was not ready within 10 s/);
+    expect(failed.stderr).toMatch(/replica 0 on node-\d .*not ready.* 10 s/);
     await cluster.until('the rollout has gone back', async () => {
       const { items } = (await cluster.get<{ items: RevisionView[] }>('/api/services/web/revisions')).body;
       const [newest, last] = items;

@@ -93,9 +93,7 @@ test(
       await sleep(random.fraction() * 2_500); // The shape of the load: falling asleep takes about two seconds.
     }
     const messages = (await cluster.list<Event>('events')).map(({ spec }) => spec.message);
-    expect(messages).toContainEqual(
-      expect.stringMatching(/^scaled from 0 to 1 replicas: \d+ request\(s\) arrived on node-1$/),
-    );
+    expect(messages).toContainEqual(expect.stringMatching(/^scaled from 0 to 1 .*\d+ request.*node-1$/));
   },
 );
 

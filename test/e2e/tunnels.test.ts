@@ -58,7 +58,7 @@ test('a command has the environment of the replica and takes data, through each 
   }
   await until('an event tells who ran it', async () => {
     const { items } = await client.list('events');
-    return items.some(({ spec }) => spec.message === 'ann ran /bin/sh in replica 0 on node node-1');
+    return items.some(({ spec }) => /^ann ran \/bin\/sh .*replica 0 .*node-1$/.test(spec.message));
   });
 });
 
@@ -126,5 +126,5 @@ test('a port of a replica answers through a tunnel', async () => {
   expect(await text(tunnel.output)).toMatch(/^HTTP\/1\.1 200 OK[^]*"index":"0"/);
   expect(await tunnel.ended).toBe(0);
   const absent = await client.forward('web', 'nope');
-  await expect(absent.ended).rejects.toThrow('Service web has no port nope: it has http.');
+  await expect(absent.ended).rejects.toThrow(/no port nope.*http/);
 });

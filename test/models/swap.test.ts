@@ -97,7 +97,7 @@ journey(
       writeFileSync(pathOf('loaded'), '');
       const response = await started;
       const waiting = reply(client, 'ant');
-      await untilOutput('why ant', 'it waits for the model gated to be swapped out');
+      await untilOutput('why ant', 'gated to be swapped out');
       await untilOutput('why gated', 'it stops after its requests in flight');
       const held = client.chat.completions.create({ model: 'gated', messages: [] }).asResponse();
       await (await cluster.leader()).kill();

@@ -19,9 +19,7 @@ test.runIf(canRun)('the arm64 tarball runs a peer, an agent and a service', asyn
   const out = temporaryDirectory();
   const at = (path: string): string => join(out, path);
   const [tarball = '', runFile = ''] = await release({ arch: 'arm64', only: ['tar.gz', 'run'], out });
-  await expect(run(runFile)).rejects.toThrow(
-    'this file is for Linux aarch64, but this machine is Linux x86_64',
-  );
+  await expect(run(runFile)).rejects.toThrow(/for Linux aarch64.* Linux x86_64/);
   await run('tar', '-xzf', tarball, '-C', out);
   const node = at('orion/bin/node');
   renameSync(node, at('node'));

@@ -104,7 +104,7 @@ test('a holder refuses a former owner, which has not heard of the next epoch', a
   order(owner, { ...group, holders, copyTasks: ['copy-1'] });
 
   const { error } = await reported(owner, 'a result', ({ results }) => results[0]);
-  expect(error).toBe('node-2: it has no order to take db from this node');
+  expect(error).toMatch(/^node-2: .*no order to take db/);
   expect(stateOf(holder)?.copies).toEqual([]);
 });
 

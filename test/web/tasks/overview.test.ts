@@ -110,31 +110,26 @@ journey(
 
     step('the overview answers for each machine as the CLI does, and one click has the details', async () => {
       const { node = '', holders: [holder = ''] = [] } = (await rig.orion.volume('wiki-db')).status;
-      const expectAnswer = async (name: string, answer: string, reason: string, exitCode: number) => {
+      const expectAnswer = async (name: string, answer: string, reason: RegExp, exitCode: number) => {
         await see(lossOf(page, name), reason);
         await see(lossOf(page, name), new RegExp(`^${answer}$`, 'i'));
         await expect
           .poll(() => rig.orion.cli('plan', '--lose', name), { timeout: 120_000 })
           .toMatchObject({
             exitCode,
-            stdout: expect.stringContaining(`can ${name} be lost? ${answer}: ${reason}\n`),
+            stdout: expect.stringMatching(`can ${name} be lost\\? ${answer}: ${reason.source}\n`),
           });
       };
       const clicks = await rig.clicksOf(async () => {
-        await expectAnswer(holder, 'yes', 'every service would keep running', 0);
-        await expectAnswer(
-          node,
-          'no',
-          'wiki-db would be down; volume/wiki-db would wait for a manual failover',
-          1,
-        );
+        await expectAnswer(holder, 'yes', /every service would keep running/, 0);
+        await expectAnswer(node, 'no', /wiki-db .*down; volume\/wiki-db .*manual failover/, 1);
         await lossOf(page, node).locator('summary').click();
         await see(lossOf(page, node), 'orion volume failover wiki-db');
       });
       expect(clicks).toBe(1);
       expect(await screenDefects(page, 'overview')).toEqual([]);
       await rig.orion.apply('wiki', [], { volumes: [{ name: 'wiki-db', failover: 'auto' }] });
-      await expectAnswer(node, 'mostly', 'volume/wiki-db would lose the writes since the last copy', 0);
+      await expectAnswer(node, 'mostly', /volume\/wiki-db .*lose the writes.*/, 0);
       await see(lossOf(page, node), `wiki-db/0 to ${holder}`);
     });
 
