@@ -14,6 +14,7 @@ export function journey(
   declare: (step: Step) => void,
   options: { readonly skip?: boolean } = {},
 ): void {
+  // oxlint-disable-next-line vitest/valid-title -- the caller gives the title
   describe(title, { ...options, shuffle: false }, () => {
     let hasFailed = false;
     beforeEach(({ skip, onTestFailed }) => {

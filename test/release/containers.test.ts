@@ -78,7 +78,7 @@ async function buildImage(): Promise<void> {
   );
 }
 
-// The NAS comes last: the proxy of its cluster outlives the step, in the network whose ports the first step publishes.
+// The NAS comes last: its first node is killed, and may leave processes in the network that all steps share.
 journey(
   'examples/deploy',
   (step) => {

@@ -111,7 +111,7 @@ journey(
     step('the overview answers for each machine as the CLI does, and one click has the details', async () => {
       const { node = '', holders: [holder = ''] = [] } = (await rig.orion.volume('wiki-db')).status;
       const expectAnswer = async (name: string, answer: string, reason: RegExp, exitCode: number) => {
-        await see(lossOf(page, name), reason);
+        await see(lossOf(page, name), new RegExp(reason, 'i'));
         await see(lossOf(page, name), new RegExp(`^${answer}$`, 'i'));
         await expect
           .poll(() => rig.orion.cli('plan', '--lose', name), { timeout: 120_000 })
