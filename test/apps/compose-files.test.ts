@@ -45,7 +45,9 @@ describe.skipIf(!canRunApps)('files next to a Compose file', () => {
     expect(started).toMatchObject({ exitCode: 0, stdout: expect.stringContaining(':8081') as string });
     const client = new OrionClient({ peers: [(await lab.cluster.leader()).api] });
     const { items } = await client.listAll('assignments');
-    expect(items.map(({ spec }) => [spec.service, spec.node])).toEqual([['here-web', 'pi-2']]);
+    expect(items.filter(({ spec }) => spec.service === 'here-web').map(({ spec }) => spec.node)).toEqual([
+      'pi-2',
+    ]);
     expect((await client.get('services', 'here-web')).spec.placement.labels).toEqual({
       'orion/node': 'pi-2',
     });

@@ -1,9 +1,10 @@
 // The networks of apps, on a real engine.
 
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { isActive } from '../../src/model/jobs/jobs.ts';
 import type { Assignment, Run } from '../../src/model/objects.ts';
+import { journey } from '../journey.ts';
 import { AppLab, canRunApps, image } from './app-lab.ts';
 
 const stop = { graceSeconds: 0 };
@@ -30,156 +31,170 @@ const web = (app: string, publish: number): object => ({
   metrics: { port: 'web', path: '/index.html' },
 });
 
-describe.skipIf(!canRunApps)('apps on one engine', () => {
-  let lab: AppLab;
-  beforeAll(async () => {
-    lab = await AppLab.start();
-    await lab.apply('photos', { together: true, services: [database('photos'), web('photos', 8_081)] });
-    await lab.apply('papers', { together: true, services: [database('papers'), web('papers', 8_082)] });
-    for (const name of ['photos-db', 'photos-web', 'papers-db', 'papers-web']) await lab.replicaOf(name);
-  });
-  afterAll(() => lab.close());
-
-  const outputOf = async (service: string, script: string): Promise<string> =>
-    (await lab.exec(service, script)).stdout.trim();
-  const addressOf = (service: string): Promise<string> =>
-    outputOf(service, 'ip -o -4 addr show eth0 | grep -o "inet [0-9.]*" | cut -c6-');
-  const networks = (): readonly string[] =>
-    lab.node.engine
-      .cli('network', 'ls', '--format', '{{.Name}}')
-      .match(/(?<=^orion-)[a-z]+/gm)
-      ?.toSorted() ?? [];
-
-  test('a container is scraped through the API, and its HTML is served as text', async () => {
-    const scraped = await lab.cluster.until('the scrape succeeds', async () => {
-      const { api } = await lab.cluster.leader();
-      const { metadata } = await lab.replicaOf('photos-web');
-      const response = await fetch(`${api}/api/assignments/${metadata.name}/metrics`);
-      const body = await response.text();
-      return response.ok && `${response.headers.get('content-type')} ${body}`;
+journey(
+  'apps on one engine',
+  (step) => {
+    let lab: AppLab;
+    beforeAll(async () => {
+      lab = await AppLab.start();
+      await lab.apply('photos', { together: true, services: [database('photos'), web('photos', 8_081)] });
+      await lab.apply('papers', { together: true, services: [database('papers'), web('papers', 8_082)] });
+      for (const name of ['photos-db', 'photos-web', 'papers-db', 'papers-web']) await lab.replicaOf(name);
     });
-    expect(scraped).toMatch(/^text\/plain;.* hello/);
-  });
+    afterAll(() => lab.close());
 
-  test('each container answers under its name and aliases, on any port, and only in its own app', async () => {
-    const names = ['db', 'photos-db', 'Main_DB.local'];
-    const asking = names.map((name) => `wget -qO- ${name}:7103`).join('; ');
-    expect(await outputOf('photos-web', asking)).toBe('photos\nphotos\nphotos');
-    expect(await outputOf('papers-web', 'wget -qO- db:7103')).toBe('papers');
-    const other = await addressOf('photos-db');
-    expect(await outputOf('photos-web', `wget -qO- ${other}:7103`)).toBe('photos');
-    expect(await outputOf('papers-web', `timeout 2 wget -qO- ${other}:7103 || echo closed`)).toBe('closed');
-  });
+    const outputOf = async (service: string, script: string): Promise<string> =>
+      (await lab.exec(service, script)).stdout.trim();
+    const addressOf = (service: string): Promise<string> =>
+      outputOf(service, 'ip -o -4 addr show eth0 | grep -o "inet [0-9.]*" | cut -c6-');
+    const networks = (): readonly string[] =>
+      lab.node.engine
+        .cli('network', 'ls', '--format', '{{.Name}}')
+        .match(/(?<=^orion-)[a-z]+/gm)
+        ?.toSorted() ?? [];
 
-  test('a container keeps its own port, and its variable PORT', async () => {
-    const url = `http://${lab.node.box.address}:8081/`;
-    expect(await lab.cluster.until('it responds', () => lab.fetch(lab.stranger, url))).toBe('hello\n');
-    expect(await outputOf('photos-web', 'env | grep ^PORT')).toBe('PORT=1');
-  });
-
-  test('other machines reach no other port, even with a route, and containers reach them', async () => {
-    const { stranger, node } = lab;
-    const [db, front] = [await addressOf('photos-db'), await addressOf('photos-web')];
-    for (const address of [db, front])
-      await stranger.run('ip', ['route', 'add', address, 'via', node.box.address]);
-    expect(await lab.fetch(node.box, `http://${db}:7103/`)).toBe('photos\n');
-    const { web: port } = (await lab.replicaOf('photos-web')).status.ports;
-    const closed = [`${node.box.address}:7103`, `${node.box.address}:${port}`, `${db}:7103`, `${front}:80`];
-    const results = await Promise.allSettled(closed.map((host) => lab.fetch(stranger, `http://${host}/`)));
-    expect(results.map(({ status }) => status)).toEqual(closed.map(() => 'rejected'));
-    expect(await outputOf('photos-db', `nc -w 5 ${stranger.address} 6060 -e true && echo open`)).toBe('open');
-  });
-
-  test('a replaced container gets no traffic, and hooks and jobs join the network without taking a name', async () => {
-    const asking = ['sh', '-c', 'for i in 1 2 3 4 5 6; do wget -qO- db:7103 || exit; done'];
-    const hooks = {
-      beforeStart: {
-        command: ['sh', '-c', 'wget -qO- papers-web && [ $(nslookup -type=a db | grep -c ^Name) -le 1 ]'],
-      },
-    };
-    await lab.apply('papers', {
-      together: true,
-      services: [{ ...database('papers', 'new'), hooks }, web('papers', 8_082)],
-      jobs: [{ name: 'dump', image, command: asking }],
-    });
-    await lab.cluster.until('only the new revision is left', async () => {
-      const all = await lab.cluster.list<Assignment>('assignments');
-      const own = all.filter(({ spec }) => spec.service === 'papers-db');
-      return own.length === 1 && own[0]?.spec.revision === 2 && own[0].status.ready !== false;
-    });
-    expect((await lab.orion('run', 'dump')).exitCode).toBe(0);
-    const run = await lab.cluster.until('the run has ended', async () =>
-      (await lab.cluster.list<Run>('runs')).find((one) => !isActive(one)),
-    );
-    expect(run.status.lastLines).toEqual(Array.from({ length: 6 }, () => 'new'));
-  });
-
-  test('an agent restores the firewall of its networks', async () => {
-    const { agent, box } = lab.node;
-    const tables = async (): Promise<readonly string[]> =>
-      (await box.run('nft', ['list', 'tables'])).stdout.match(/orion[\da-f]{10}$/gm) ?? [];
-    await agent.kill();
-    for (const table of await tables()) await box.run('nft', ['delete', 'table', 'inet', table]);
-    expect(await tables()).toEqual([]);
-    agent.start();
-    await lab.cluster.until('both tables are back', async () => (await tables()).length === 2);
-  });
-
-  test('a network goes with its app, also if the agent has crashed meanwhile', async () => {
-    expect(networks()).toEqual(['papers', 'photos']);
-    await lab.apply('papers', { services: [] });
-    await lab.cluster.until('its network is gone', () => networks().join() === 'photos');
-
-    const { agent, engine, box } = lab.node;
-    await agent.kill();
-    await lab.apply('photos', { services: [] });
-    // As if it had crashed after it removed the last container.
-    engine.cli('rm', '--force', ...engine.cli('ps', '--all', '--quiet').trim().split('\n'));
-    agent.start();
-    await lab.cluster.until('no network is left', () => networks().length === 0);
-    const tables = async (): Promise<string> => (await box.run('nft', ['list', 'tables'])).stdout;
-    await lab.cluster.until(
-      'no firewall table is left',
-      async () => !/orion[\da-f]{10}$/m.test(await tables()),
-    );
-  });
-
-  test('service:NAME shares a network, and follows its owner through a crash and a rollout', async () => {
-    const loader = {
-      name: 'loader',
-      image,
-      stop,
-      command: 'sleep 9999',
-      container: { network: 'service:tunnel' },
-    };
-    const apply = (text: string): Promise<void> =>
-      lab.apply('vpn', { together: true, services: [loader, serving('tunnel', text)] });
-    const untilShared = async (text: string): Promise<void> => {
-      await lab.cluster.until(`it has the loopback of the tunnel "${text}"`, async () => {
-        const { stdout } = await lab.exec('loader', 'ip -o -4 addr; wget -qO- 127.0.0.1:7103');
-        seen.push(stdout);
-        return stdout.endsWith(`${text}\n`);
+    step('a container is scraped through the API, and its HTML is served as text', async () => {
+      const scraped = await lab.cluster.until('the scrape succeeds', async () => {
+        const { api } = await lab.cluster.leader();
+        const { metadata } = await lab.replicaOf('photos-web');
+        const response = await fetch(`${api}/api/assignments/${metadata.name}/metrics`);
+        const body = await response.text();
+        return response.ok && `${response.headers.get('content-type')} ${body}`;
       });
-    };
-    const seen: string[] = [];
-    await apply('one');
-    await lab.replicaOf('loader');
-    await untilShared('one');
+      expect(scraped).toMatch(/^text\/plain;.* hello/);
+    });
 
-    process.kill(present((await lab.replicaOf('tunnel')).status.pid, 'it runs'), 'SIGKILL');
-    await lab.cluster.until(
-      'it was restarted',
-      async () => (await lab.replicaOf('loader')).status.restarts === 1,
+    step(
+      'each container answers under its name and aliases, on any port, and only in its own app',
+      async () => {
+        const names = ['db', 'photos-db', 'Main_DB.local'];
+        const asking = names.map((name) => `wget -qO- ${name}:7103`).join('; ');
+        expect(await outputOf('photos-web', asking)).toBe('photos\nphotos\nphotos');
+        expect(await outputOf('papers-web', 'wget -qO- db:7103')).toBe('papers');
+        const other = await addressOf('photos-db');
+        expect(await outputOf('photos-web', `wget -qO- ${other}:7103`)).toBe('photos');
+        expect(await outputOf('papers-web', `timeout 2 wget -qO- ${other}:7103 || echo closed`)).toBe(
+          'closed',
+        );
+      },
     );
-    await untilShared('one');
 
-    await lab.node.agent.kill();
-    lab.node.agent.start();
-    await apply('two');
-    await untilShared('two');
-    expect(seen.join()).not.toContain(lab.node.box.address);
+    step('a container keeps its own port, and its variable PORT', async () => {
+      const url = `http://${lab.node.box.address}:8081/`;
+      expect(await lab.cluster.until('it responds', () => lab.fetch(lab.stranger, url))).toBe('hello\n');
+      expect(await outputOf('photos-web', 'env | grep ^PORT')).toBe('PORT=1');
+    });
 
-    await lab.apply('vpn', { services: [] });
-    await lab.cluster.until('no network is left', () => networks().length === 0);
-  });
-});
+    step('other machines reach no other port, even with a route, and containers reach them', async () => {
+      const { stranger, node } = lab;
+      const [db, front] = [await addressOf('photos-db'), await addressOf('photos-web')];
+      for (const address of [db, front])
+        await stranger.run('ip', ['route', 'add', address, 'via', node.box.address]);
+      expect(await lab.fetch(node.box, `http://${db}:7103/`)).toBe('photos\n');
+      const { web: port } = (await lab.replicaOf('photos-web')).status.ports;
+      const closed = [`${node.box.address}:7103`, `${node.box.address}:${port}`, `${db}:7103`, `${front}:80`];
+      const results = await Promise.allSettled(closed.map((host) => lab.fetch(stranger, `http://${host}/`)));
+      expect(results.map(({ status }) => status)).toEqual(closed.map(() => 'rejected'));
+      expect(await outputOf('photos-db', `nc -w 5 ${stranger.address} 6060 -e true && echo open`)).toBe(
+        'open',
+      );
+    });
+
+    step(
+      'a replaced container gets no traffic, and hooks and jobs join the network without taking a name',
+      async () => {
+        const asking = ['sh', '-c', 'for i in 1 2 3 4 5 6; do wget -qO- db:7103 || exit; done'];
+        const hooks = {
+          beforeStart: {
+            command: ['sh', '-c', 'wget -qO- papers-web && [ $(nslookup -type=a db | grep -c ^Name) -le 1 ]'],
+          },
+        };
+        await lab.apply('papers', {
+          together: true,
+          services: [{ ...database('papers', 'new'), hooks }, web('papers', 8_082)],
+          jobs: [{ name: 'dump', image, command: asking }],
+        });
+        await lab.cluster.until('only the new revision is left', async () => {
+          const all = await lab.cluster.list<Assignment>('assignments');
+          const own = all.filter(({ spec }) => spec.service === 'papers-db');
+          return own.length === 1 && own[0]?.spec.revision === 2 && own[0].status.ready !== false;
+        });
+        expect((await lab.orion('run', 'dump')).exitCode).toBe(0);
+        const run = await lab.cluster.until('the run has ended', async () =>
+          (await lab.cluster.list<Run>('runs')).find((one) => !isActive(one)),
+        );
+        expect(run.status.lastLines).toEqual(Array.from({ length: 6 }, () => 'new'));
+      },
+    );
+
+    step('an agent restores the firewall of its networks', async () => {
+      const { agent, box } = lab.node;
+      const tables = async (): Promise<readonly string[]> =>
+        (await box.run('nft', ['list', 'tables'])).stdout.match(/orion[\da-f]{10}$/gm) ?? [];
+      await agent.kill();
+      for (const table of await tables()) await box.run('nft', ['delete', 'table', 'inet', table]);
+      expect(await tables()).toEqual([]);
+      agent.start();
+      await lab.cluster.until('both tables are back', async () => (await tables()).length === 2);
+    });
+
+    step('a network goes with its app, also if the agent has crashed meanwhile', async () => {
+      expect(networks()).toEqual(['papers', 'photos']);
+      await lab.apply('papers', { services: [] });
+      await lab.cluster.until('its network is gone', () => networks().join() === 'photos');
+
+      const { agent, engine, box } = lab.node;
+      await agent.kill();
+      await lab.apply('photos', { services: [] });
+      // As if it had crashed after it removed the last container.
+      engine.cli('rm', '--force', ...engine.cli('ps', '--all', '--quiet').trim().split('\n'));
+      agent.start();
+      await lab.cluster.until('no network is left', () => networks().length === 0);
+      const tables = async (): Promise<string> => (await box.run('nft', ['list', 'tables'])).stdout;
+      await lab.cluster.until(
+        'no firewall table is left',
+        async () => !/orion[\da-f]{10}$/m.test(await tables()),
+      );
+    });
+
+    step('service:NAME shares a network, and follows its owner through a crash and a rollout', async () => {
+      const loader = {
+        name: 'loader',
+        image,
+        stop,
+        command: 'sleep 9999',
+        container: { network: 'service:tunnel' },
+      };
+      const apply = (text: string): Promise<void> =>
+        lab.apply('vpn', { together: true, services: [loader, serving('tunnel', text)] });
+      const untilShared = async (text: string): Promise<void> => {
+        await lab.cluster.until(`it has the loopback of the tunnel "${text}"`, async () => {
+          const { stdout } = await lab.exec('loader', 'ip -o -4 addr; wget -qO- 127.0.0.1:7103');
+          seen.push(stdout);
+          return stdout.endsWith(`${text}\n`);
+        });
+      };
+      const seen: string[] = [];
+      await apply('one');
+      await lab.replicaOf('loader');
+      await untilShared('one');
+
+      process.kill(present((await lab.replicaOf('tunnel')).status.pid, 'it runs'), 'SIGKILL');
+      await lab.cluster.until(
+        'it was restarted',
+        async () => (await lab.replicaOf('loader')).status.restarts === 1,
+      );
+      await untilShared('one');
+
+      await lab.node.agent.kill();
+      lab.node.agent.start();
+      await apply('two');
+      await untilShared('two');
+      expect(seen.join()).not.toContain(lab.node.box.address);
+
+      await lab.apply('vpn', { services: [] });
+      await lab.cluster.until('no network is left', () => networks().length === 0);
+    });
+  },
+  { skip: !canRunApps },
+);

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { copyOfCase } from '../importing/folder.ts';
 import { AppLab, canRunApps } from './app-lab.ts';
 
@@ -25,6 +25,9 @@ describe.skipIf(!canRunApps)('programs from a directory', () => {
     await run(directory, 'apply', '-f', 'orion.yaml', '--wait', '--timeout', '9m');
     return directory;
   }
+
+  /** Two cases have a service of this name. */
+  const deleteWeb = async (): Promise<void> => void (await lab.orion('delete', 'service', 'web', '--yes'));
 
   const responseAt = (port: number): Promise<string> =>
     lab.cluster.until(`port ${port} responds`, () =>
@@ -57,10 +60,15 @@ describe.skipIf(!canRunApps)('programs from a directory', () => {
     ['31-pm2-script', 'ecosystem.config.js', 8131, 'hello'],
     ['33-pm2-dotenv', 'ecosystem.config.js', 8133, 'hi'],
     ['34-pm2-default-port', 'ecosystem.config.js', 8134, 'hello'],
-    ['40-procfile-python', 'Procfile', 5000, 'own packages'],
   ])('%s responds', async (name, file, port, body) => {
     await deploy(name, file);
     expect(await responseAt(port)).toBe(body);
+  });
+
+  test('40-procfile-python responds', async () => {
+    onTestFinished(deleteWeb);
+    await deploy('40-procfile-python', 'Procfile');
+    expect(await responseAt(5000)).toBe('own packages');
   });
 
   test('35-pm2-cron runs as a job, after orion start', async () => {
@@ -83,7 +91,7 @@ describe.skipIf(!canRunApps)('programs from a directory', () => {
       '.orion.schema.json',
       'orion.yaml',
     ]);
-    await lab.orion('delete', 'service', 'web', '--yes'); // That of the Procfile.
+    onTestFinished(deleteWeb);
     await run(directory, 'apply', '-f', 'orion.yaml', '--wait');
     const [replica] = await lab.cluster.untilRuns('web', 1);
     expect(await lab.fetch(lab.node.box, `http://127.0.0.1:${replica?.status.ports['http']}/`)).toBe(

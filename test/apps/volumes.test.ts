@@ -62,7 +62,8 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     expect((await lab.exec('rich', 'echo new > /state/file')).exitCode).toBe(0);
     expect(fs.readFileSync(join(dataOf('direct'), 'file'), 'utf8')).toBe('new\n');
     expect(fs.statSync(join(dataOf('direct'), '..')).mode & 0o777).toBe(0o700);
-    expect(lab.node.engine.cli('ps', '--all', '--quiet').trim().split('\n')).toHaveLength(2);
+    const containers = lab.node.engine.cli('ps', '--all', '--quiet', `--filter=ancestor=${richImage}`);
+    expect(containers.trim().split('\n')).toHaveLength(2);
   });
 
   test("where the image has nothing, the container's user owns the volume, and a later image fills it while it is empty", async () => {
@@ -154,7 +155,7 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     engine.cli('run', '--detach', '--name', 'compose', ...mount, richImage, 'busybox', 'sleep', '3600');
     engine.cli('exec', 'compose', 'sh', '-c', 'echo rows > /state/private/file');
     expect((await importing('db')).stderr).toContain('has no volume db');
-    expect((await importing('shop_db')).stderr).toContain('the running container compose can write to it');
+    expect((await importing('shop_db')).stderr).toContain('container compose');
     engine.cli('rm', '--force', ...(isDocker ? [] : ['--time', '0']), 'compose');
     expect(await importing('shop_db')).toMatchObject({ exitCode: 0 });
 

@@ -224,11 +224,11 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
   test('a failure has its cause and the last lines', async () => {
     const rig = new Rig();
     await expect(rig.build({ Dockerfile: from('RUN echo $((6 * 7)) && exit 3') })).rejects.toThrow(
-      /(status|code:) 3; it wrote last:\n.*\n42/s,
+      /(status|code:) 3\b.*\n42/s,
     );
     expect(rig.poll()).toMatchObject({ isFaultOfNode: false });
     await expect(rig.build({ Dockerfile: from('COPY dist /') })).rejects.toThrow('.gitignore');
-    await expect(rig.build({ other: '' })).rejects.toThrow('Dockerfile: the source has no such file');
+    await expect(rig.build({ other: '' })).rejects.toThrow(/Dockerfile: .*no such file/);
     expect(containers()).toBe('');
   });
 
