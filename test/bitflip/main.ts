@@ -1,6 +1,6 @@
 // Flips one bit in every region of every file, once per round.
 //   npm run test:bitflip -- [--rounds N] [--seed SEED]
-// Prints "N passed, N failed", and exits with status 1 after a failure.
+// Counts one test for each round and one for chunks in transit, and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { flipBits } from './bitflip.ts';
@@ -20,7 +20,7 @@ for (let seed = first; seed < first + rounds; seed += 1) {
   for (const failure of report.failures)
     write(`${failure}\nrepeat it: npm run test:bitflip -- --seed ${seed}`);
   flips += report.flips;
-  failed += report.failures.length;
+  if (report.failures.length > 0) failed += 1;
   for (const [kind, outcomes] of report.outcomes) {
     const total = totals.get(kind) ?? new Map<string, number>();
     for (const [name, count] of outcomes) total.set(name, (total.get(name) ?? 0) + count);
@@ -29,11 +29,12 @@ for (let seed = first; seed < first + rounds; seed += 1) {
 }
 const chunks = flipChunks();
 flips += chunks.flips;
-failed += chunks.accepted;
+if (chunks.accepted > 0) failed += 1;
 write(`chunk in transit: ${chunks.flips - chunks.accepted} refused; ${chunks.accepted} accepted`);
 for (const [kind, outcomes] of totals) {
   const told = [...outcomes].map(([name, count]) => `${count} ${name}`);
   write(`${kind}: ${told.join('; ')}`);
 }
-write(`${flips - failed} passed, ${failed} failed`);
+write(`${flips} flipped bits`);
+write(`${rounds + 1 - failed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

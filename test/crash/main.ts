@@ -1,6 +1,6 @@
 // Simulates a power cut at every disk operation of random scripts and of repairs, then cuts the power of a loop-mounted ext4 image.
 //   npm run test:crash -- [--scripts N] [--steps N] [--cuts N] [--seed SEED]
-// Prints "N passed, N failed", and exits with status 1 after a failure.
+// Counts one test for each seed of each kind of cut, and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
@@ -22,11 +22,13 @@ const [scripts, steps, cuts, first] = [values.scripts, values.steps, values.cuts
 ) as [number, number, number, number];
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 let points = 0;
+let passed = 0;
 let failed = 0;
 
 async function attempt(what: () => Promise<number>, repeat: string): Promise<void> {
   try {
     points += await what();
+    passed += 1;
   } catch (error) {
     failed += 1;
     write(`${messageOf(error)}\nrepeat it: npm run test:crash -- ${repeat}`);
@@ -53,6 +55,6 @@ if (canMountImages) {
 } else {
   write(`skipped: ${cuts} power cuts of a real disk: cannot mount an ext4 image`);
 }
-write(`${points} passed, ${failed} failed`);
 write(`${points} crash points`);
+write(`${passed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

@@ -1,6 +1,6 @@
 // Applies random events, such as crashes and deployments, to services of all runtimes.
 //   npm run test:events -- [--events N] [--seed SEED]
-// Prints "N passed, N failed", and exits with status 1 after a failure.
+// Counts the run as one test, and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { noContainers, TestEngine } from '../agent/containers/engine.ts';
@@ -53,5 +53,5 @@ const seconds = Math.round((performance.now() - startedMs) / 1_000);
 write(
   `${events} events in ${seconds} s over ${report.runtimes.join(', ')}; ${report.looks} checks for duplicate replicas`,
 );
-write(failures.length === 0 ? `${events} passed, 0 failed` : `0 passed, ${failures.length} failed`);
+write(failures.length === 0 ? '1 passed, 0 failed' : '0 passed, 1 failed');
 process.exit(failures.length === 0 ? 0 : 1);

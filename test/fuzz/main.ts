@@ -1,6 +1,6 @@
 // Fuzzes the API of a real cluster, the ports of a secure cluster, and the parsers of credentials.
 //   npm run test:fuzz -- [--runs N] [--seed SEED]
-// Prints "N passed, N failed", and exits with status 1 after a failure.
+// Counts one test for each of the three, and exits with status 1 after a failure.
 
 import { parseArgs } from 'node:util';
 import { freshSeed } from '../seed.ts';
@@ -23,5 +23,8 @@ const requests = api.requests + parsers.inputs + ports.connections;
 const failures = [...parsers.failures, ...ports.failures, ...api.failures];
 for (const failure of failures) write(`failed: ${failure}`);
 write(JSON.stringify(api.byStatus));
-write(failures.length === 0 ? `${requests} passed, 0 failed` : `0 passed, ${failures.length} failed`);
+write(`${requests} inputs`);
+const reports = [parsers, ports, api];
+const failed = reports.filter((report) => report.failures.length > 0).length;
+write(`${reports.length - failed} passed, ${failed} failed`);
 process.exit(failures.length === 0 ? 0 : 1);
