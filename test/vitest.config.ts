@@ -4,19 +4,13 @@ import { dirname, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig, type Plugin } from 'vitest/config';
 import { withoutAuthorities } from './authorities.ts';
+import { freshSeed } from './seed.ts';
 
 const root = fileURLToPath(new URL('..', import.meta.url));
 
-/** End-to-end tests that `npm test` runs: the product's main promises, each in seconds. */
-const shortEndToEnd = ['cli-writes', 'dev', 'failover', 'output'].map((name) => `test/e2e/${name}.test.ts`);
-
-/**
- * Tests that `npm run test:long` runs: most end-to-end tests, and searches through many seeds, cuts or damaged files.
- * A new file in `test/e2e` belongs to them, so that `npm test` stays short as the product grows.
- */
+/** Tests that `npm test` leaves out: those that start clusters, and searches through many seeds, cuts or damaged files. */
 const long = [
-  `test/e2e/!(${shortEndToEnd.map((file) => file.slice('test/e2e/'.length, -'.test.ts'.length)).join('|')}).test.ts`,
-  'test/{apps,bitflip,builds,compose,contract,copier,crash,fuzz,gitea,hosts,models,monitoring,pausing,release,volumes,web}/**/*.test.ts',
+  'test/{apps,bitflip,builds,compose,contract,copier,crash,e2e,fuzz,gitea,hosts,journeys,models,monitoring,pausing,release,volumes,web}/**/*.test.ts',
   'test/raft/*-chaos.test.ts',
   'test/wasm/*.test.ts',
   'test/sim/{exhaustive,mutations,sim}.test.ts',
@@ -102,6 +96,8 @@ export default defineConfig({
       // Agents of tests never find the containers of this machine: a test that needs an engine starts one.
       CONTAINER_HOST: `unix://${join(tmpdir(), 'orion-tests', 'no-engine.sock')}`,
     },
+    // No test may depend on the one before it, except in a journey (test/journey.ts).
+    sequence: { shuffle: { tests: true }, seed: freshSeed },
     setupFiles: ['test/seed-properties.ts'],
     // These end a test that hangs. They say nothing about how long one may take, since other work may share the machine.
     testTimeout: 600_000,

@@ -54,14 +54,25 @@ export function countPrinted(output: string): Counts | undefined {
   return { passed: Number(totals[1]), failed: Number(totals[2]), skipped };
 }
 
-/** `exit` is the suite's exit status, or the signal that killed it. */
-export function resultOf(counts: Counts | undefined, exit: number | string): Result {
+/** The lines in which reaper-main.ts reports processes. */
+export function leftBehind(output: string): readonly string[] {
+  return output.match(/^left behind: .*$/gm) ?? [];
+}
+
+/** `exit` is the suite's exit status, or the signal that killed it. `traces` are what it left on the machine. */
+export function resultOf(
+  counts: Counts | undefined,
+  exit: number | string,
+  traces: readonly string[] = [],
+): Result {
   const { passed, failed, skipped } = counts ?? { passed: 0, failed: 0, skipped: [] };
+  // A journey skips the steps after a failed one, which are no further failures.
   const problems = skipped
-    .filter((name) => skipReason(name) === undefined)
+    .filter((name) => failed === 0 && skipReason(name) === undefined)
     .map((name) => `unexpected skip: ${name}`);
   if (exit === timedOut) problems.push('timed out');
   else if (failed === 0 && exit !== 0) problems.push(`exited with ${exit}`);
   else if (failed === 0 && passed === 0) problems.push('ran no tests');
+  problems.push(...traces);
   return { passed, failed: failed + problems.length, skipped, problems };
 }

@@ -1,152 +1,107 @@
-// The runner of both tiers of checks, which .ci/run starts. Its last line is `N passed, N failed`.
+// The runner of the checks, which .ci/run starts. Its last line is `N passed, N failed`.
 
+import { spawnSync } from 'node:child_process';
 import { randomInt } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
-import { withoutAuthorities } from '../authorities.ts';
 import { projectRoot } from '../e2e/program.ts';
-import { execute, type Outcome, type Run, runSuite } from './run-suite.ts';
-import { schedule } from './schedule.ts';
-import {
-  type Choice,
-  chooseForLanding,
-  cleanCommit,
-  findChanges,
-  recordFile,
-  recordFullPass,
-} from './selection.ts';
-import { skipReason } from './skips.ts';
-import { slotsMax, type Suite, suites } from './suites.ts';
+import { watchHost } from './host-watch.ts';
+import { cleanCommit, readPasses, recordFile, recordPass, statusLines } from './record.ts';
+import { duration, suiteLines, timeLine, totals } from './report.ts';
+import { runStage, type StageOutcome, type StageRun } from './run-stage.ts';
+import type { Stage } from './suite.ts';
+import { groups, installBudgetMinutes, landingTier } from './suites.ts';
 
-const usage = `bash .ci/run [--list] [SUITE...]            the landing tier, with a fixed seed
-npm run check:full -- [--list] [SUITE...]   every suite, with a fresh seed
+const usage = `bash .ci/run                       the landing tier, with a fixed seed
+npm run check -- GROUP|SUITE...    these groups and suites, with a fresh seed; records passes in ${recordFile}
+npm run check:full                 all groups
+npm run check -- --status          the last pass of each suite, the oldest group first
 
-  SUITE...           run only these suites
-  --list             show which suites would run and why, without running them
-  ORION_TEST_SEED    use this seed, to repeat a run
-  ORION_CHECK_BASE   select the suites of the landing tier by the changes since this commit`;
+  groups             ${groups.map(({ name }) => name).join(', ')}
+  ORION_TEST_SEED    use this seed, to repeat a run`;
 
 /** Arbitrary, but the same in every run: a change must not fail to land because a search found an unrelated bug. */
 const landingSeed = 2_830_216_581;
-/** One for each core, so that both stay busy once the other suites have finished. */
-const backgroundSuitesMax = 2;
-const excerptLinesMax = 30;
 
 const interruption = new AbortController();
+const buildSeconds = Number(process.env['ORION_BUILD_SECONDS'] ?? 0);
 
 const print = (line: string): void => void process.stdout.write(`${line}\n`);
 
-function duration(seconds: number): string {
-  const whole = Math.round(seconds);
-  return whole < 60 ? `${whole} s` : `${Math.floor(whole / 60)} min ${whole % 60} s`;
+/** Named groups run one after another, and then the named suites side by side. A search has the size of its group. */
+function choose(names: readonly string[]): readonly Stage[] {
+  const known = [...groups, ...landingTier].flatMap(({ suites }) => suites);
+  const suites = [...new Set(names)]
+    .filter((name) => !groups.some((group) => group.name === name))
+    .map((name) => {
+      const suite = known.find((one) => one.name === name);
+      if (suite === undefined) throw new Error(`unknown group or suite "${name}"; --status lists them`);
+      return suite;
+    });
+  const chosen = groups.filter(({ name }) => names.includes(name));
+  return suites.length === 0 ? chosen : [...chosen, { name: 'named suites', suites }];
 }
 
-function choose(isFull: boolean, names: readonly string[]): readonly Choice[] {
-  const unknown = names.find((name) => !suites.some((suite) => suite.name === name));
-  if (unknown !== undefined) throw new Error(`unknown suite "${unknown}"; --list shows the suites`);
-  if (isFull || names.length > 0) {
-    const reason = names.length > 0 ? 'requested' : 'full tier';
-    const chosen = suites.filter(({ name }) => names.length === 0 || names.includes(name));
-    return chosen.map((suite) => ({ suite, isChosen: true, reason }));
-  }
-  const changes = findChanges(projectRoot, process.env['ORION_CHECK_BASE']);
-  print(
-    changes === undefined
-      ? 'no base commit found'
-      : `${changes.paths.length} paths changed since ${changes.base}`,
-  );
-  return suites.map((suite) => chooseForLanding(suite, changes?.paths));
+/** Its time includes `npm ci` and the build, which came before the runner. */
+function install(stages: readonly Stage[]): StageOutcome {
+  const needed = stages.flatMap(({ suites }) => suites.flatMap(({ programs = [] }) => programs));
+  const names = [...new Set(['base', ...needed])];
+  print(`── installing ${names.join(' ')}`);
+  const { status } = spawnSync('bash', ['.ci/install', ...names], { cwd: projectRoot, stdio: 'inherit' });
+  if (status !== 0) throw new Error(`.ci/install exited with ${status}`);
+  const stage = { name: 'install, build', budgetMinutes: installBudgetMinutes, suites: [] };
+  return { stage, seconds: buildSeconds + process.uptime(), outcomes: new Map(), flaky: new Map() };
 }
 
-function headline(name: string, { passed, failed, skipped, seconds }: Outcome): string {
-  return `── ${name}: ${passed} passed, ${failed} failed, ${skipped.length} skipped in ${duration(seconds)}`;
-}
-
-/** Repeats the cause of a failure in the summary, because CI systems often keep only the end of a log. */
-function excerpt(output: string): readonly string[] {
-  const failures = output.match(/^(?: FAIL |.*(?:Unhandled|Uncaught)).*\n.*/gm)?.join('\n');
-  const lines =
-    failures?.split('\n').slice(0, excerptLinesMax) ?? output.trimEnd().split('\n').slice(-excerptLinesMax);
-  return lines.map((line) => line.slice(0, 700));
-}
-
-function printSummary(name: string, outcome: Outcome): void {
-  print(headline(name, outcome));
-  for (const test of outcome.skipped) {
-    const reason = skipReason(test);
-    if (reason !== undefined) print(`   allowed skip: ${test} (${reason})`);
-  }
-  if (outcome.failed === 0) return;
-  for (const line of [...outcome.problems, ...excerpt(outcome.output)]) print(`   ${line}`);
-}
-
-async function runAll(chosen: readonly Suite[], run: Run): Promise<ReadonlyMap<string, Outcome>> {
-  const outcomes = new Map<string, Outcome>();
-  // The result is not checked: a suite repeats a preparation that failed, and reports the error.
-  const prepared = new Map(
-    chosen.map(({ name, prepare }) => [name, prepare && execute(prepare, `${name}-prepare`, false, run)]),
-  );
-  const runOne = async (suite: Suite): Promise<void> => {
-    await prepared.get(suite.name);
-    if (run.signal.aborted) return;
-    print(`── ${suite.name} started: ${suite.command}`);
-    const env = { ...run.env, ...(suite.usesRegistry ? {} : withoutAuthorities) };
-    const outcome = await runSuite(suite, { ...run, env });
-    outcomes.set(suite.name, outcome);
-    print(`── output of ${suite.name}\n${outcome.output}${headline(suite.name, outcome)}`);
+function recorder(seed: string): StageRun['onOutcome'] {
+  const commit = cleanCommit(projectRoot);
+  if (commit === undefined) print(`── passes are not recorded: commit your changes first`);
+  return (suite, { failed, seconds }) => {
+    const isInGroup = groups.some(({ suites }) => suites.includes(suite));
+    if (failed > 0 || !isInGroup || commit === undefined || commit !== cleanCommit(projectRoot)) return;
+    const date = `${new Date().toISOString().slice(0, 16)}Z`;
+    recordPass(projectRoot, groups, { suite: suite.name, date, commit, seed, seconds: seconds.toFixed(0) });
   };
-  const background = chosen.filter(({ slots }) => slots === 'background');
-  const foreground = chosen.filter(({ slots }) => slots !== 'background');
-  await Promise.all([
-    schedule(foreground, slotsMax, ({ slots }) => Number(slots), runOne),
-    schedule(background, backgroundSuitesMax, () => 1, runOne),
-  ]);
-  return outcomes;
 }
 
 async function main(): Promise<number> {
   const flag = { type: 'boolean', default: false } as const;
   const { values, positionals } = parseArgs({
-    options: { full: flag, list: flag, help: flag },
+    options: { full: flag, status: flag, help: flag },
     allowPositionals: true,
   });
-  if (values.help) {
-    print(usage);
+  if (values.help || values.status) {
+    print(values.help ? usage : statusLines(groups, readPasses(projectRoot)).join('\n'));
     return 0;
   }
-  const choices = choose(values.full, positionals);
-  for (const { suite, isChosen, reason } of choices)
-    print(`${isChosen ? 'run ' : 'omit'}  ${suite.name.padEnd(16)} ${reason}`);
-  if (values.list) return 0;
-
-  const seed = process.env['ORION_TEST_SEED'] ?? String(values.full ? randomInt(1, 2 ** 31) : landingSeed);
+  const isLanding = !values.full && positionals.length === 0;
+  const stages = positionals.length > 0 ? choose(positionals) : isLanding ? landingTier : groups;
+  const seed = process.env['ORION_TEST_SEED'] ?? String(isLanding ? landingSeed : randomInt(1, 2 ** 31));
   if (!/^[1-9]\d*$/.test(seed)) throw new Error(`ORION_TEST_SEED is "${seed}"; set it to a positive integer`);
   const logDirectory = join(projectRoot, '.orion/checks');
   mkdirSync(logDirectory, { recursive: true });
   print(`ORION_TEST_SEED=${seed}, logs in ${logDirectory}`);
-  // Agents under test must not find the containers of this machine.
-  const env = { ...process.env, ORION_TEST_SEED: seed, CONTAINER_HOST: 'unix:///nonexistent/engine.sock' };
-  const commit = cleanCommit(projectRoot);
-  const chosen = choices.filter(({ isChosen }) => isChosen).map(({ suite }) => suite);
-  const outcomes = await runAll(chosen, { logDirectory, env, signal: interruption.signal });
+
+  const run: StageRun = {
+    logDirectory,
+    // Agents under test must not find the containers of this machine.
+    env: { ...process.env, ORION_TEST_SEED: seed, CONTAINER_HOST: 'unix:///nonexistent/engine.sock' },
+    signal: interruption.signal,
+    reaper: 'tini -s -- node dist/test/checks/reaper-main.js',
+    watchHost,
+    print,
+    onOutcome: isLanding ? () => undefined : recorder(seed),
+  };
+  const outcomes = [install(stages)];
+  for (const stage of stages) outcomes.push(await runStage(stage, run));
 
   print(`── summary, with ORION_TEST_SEED=${seed}`);
-  let [passed, failed] = [0, 0];
-  for (const { name } of chosen) {
-    const outcome = outcomes.get(name);
-    if (outcome === undefined) print(`── ${name}: interrupted before it started`);
-    else printSummary(name, outcome);
-    passed += outcome?.passed ?? 0;
-    failed += outcome?.failed ?? 1;
-  }
-  const isFullPass = values.full && positionals.length === 0 && failed === 0;
-  if (isFullPass && commit !== undefined && commit === cleanCommit(projectRoot)) {
-    recordFullPass(projectRoot, commit);
-    print(`── wrote ${recordFile}; commit it to make ${commit} the base of the landing tier`);
-  }
-  print(`── total time: ${duration(process.uptime())}`);
+  for (const line of outcomes.flatMap(suiteLines)) print(line);
+  print(`── total time: ${duration(buildSeconds + process.uptime())}`);
+  for (const line of outcomes.map(timeLine)) print(line);
+  const { passed, failed } = totals(outcomes);
   print(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;
 }

@@ -3,14 +3,19 @@
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { withoutAuthorities } from '../authorities.ts';
 import { projectRoot } from '../e2e/program.ts';
-import { countPrinted, type Counts, countVitest, type Result, resultOf } from './counting.ts';
-import type { Suite } from './suites.ts';
+import { countPrinted, type Counts, countVitest, leftBehind, type Result, resultOf } from './counting.ts';
+import type { Suite } from './suite.ts';
 
 export interface Run {
   readonly logDirectory: string;
   readonly env: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
+  /** A command that runs the rest of its arguments, and reports the processes that they leave behind. */
+  readonly reaper: string;
+  /** Starts to watch the machine. The returned function stops, and gives what has changed. */
+  readonly watchHost: () => () => readonly string[];
 }
 
 export interface Outcome extends Result {
@@ -22,20 +27,16 @@ export interface Outcome extends Result {
 const limits = { foreground: '45m', background: '180m' };
 
 /**
- * Resolves with the exit status, or the name of a signal. timeout(1) signals the command's whole process group. It
- * starts no session, unlike `detached`: Linux may share the CPU evenly between sessions, whatever their priority.
+ * Resolves with the exit status, or the name of a signal. It starts no session, unlike `detached`: Linux may share the
+ * CPU evenly between sessions, whatever their priority.
  */
 export function execute(
   command: string,
   logName: string,
-  isBackground: boolean,
-  run: Run & Pick<Suite, 'timeout'>,
+  run: Pick<Run, 'logDirectory' | 'env' | 'signal'>,
 ): Promise<number | string> {
-  const prefix = isBackground
-    ? `nice -n 19 timeout -k 30 ${limits.background}`
-    : `timeout -k 30 ${run.timeout ?? limits.foreground}`;
   const log = openSync(join(run.logDirectory, `${logName}.log`), 'w');
-  const child = spawn('sh', ['-c', `exec ${prefix} ${command}`], {
+  const child = spawn('sh', ['-c', `exec ${command}`], {
     cwd: projectRoot,
     env: run.env,
     stdio: ['ignore', log, log],
@@ -49,26 +50,31 @@ export function execute(
   }).finally(() => run.signal.removeEventListener('abort', stop));
 }
 
-export async function runSuite(suite: Suite, run: Run): Promise<Outcome> {
+/** timeout(1) signals the command's whole process group. */
+export function withTimeLimit(command: string, { slots, timeout }: Pick<Suite, 'slots' | 'timeout'>): string {
+  return slots === 'background'
+    ? `nice -n 19 timeout -k 30 ${limits.background} ${command}`
+    : `timeout -k 30 ${timeout ?? limits.foreground} ${command}`;
+}
+
+export async function runSuite(suite: Suite, run: Run, logName = suite.name): Promise<Outcome> {
   const startedMs = performance.now();
-  const json = join(run.logDirectory, `${suite.name}.json`);
+  const json = join(run.logDirectory, `${logName}.json`);
   rmSync(json, { force: true });
   const reporters = ' --reporter=default --reporter=json --outputFile.json="$ORION_CHECK_REPORT"';
-  const command = suite.command + (suite.report === 'vitest' ? reporters : '');
-  const env = { ...run.env, ORION_CHECK_REPORT: json };
-  const exit = await execute(command, suite.name, suite.slots === 'background', {
-    ...run,
-    env,
-    timeout: suite.timeout,
-  });
-  const output = readFileSync(join(run.logDirectory, `${suite.name}.log`), 'utf8');
+  const command = withTimeLimit(suite.command + (suite.report === 'vitest' ? reporters : ''), suite);
+  const env = { ...run.env, ...(suite.usesRegistry ? {} : withoutAuthorities), ORION_CHECK_REPORT: json };
+  const stopWatching = run.watchHost();
+  const exit = await execute(`${run.reaper} ${command}`, logName, { ...run, env });
+  const hostChanges = stopWatching().map((change) => `this machine changed during the suite: ${change}`);
+  const output = readFileSync(join(run.logDirectory, `${logName}.log`), 'utf8');
   const count: Record<Suite['report'], () => Counts | undefined> = {
     status: () => ({ passed: exit === 0 ? 1 : 0, failed: 0, skipped: [] }),
     vitest: () => (existsSync(json) ? countVitest(readFileSync(json, 'utf8')) : undefined),
     printed: () => countPrinted(output),
   };
   return {
-    ...resultOf(count[suite.report](), exit),
+    ...resultOf(count[suite.report](), exit, [...leftBehind(output), ...hostChanges]),
     output,
     seconds: (performance.now() - startedMs) / 1_000,
   };

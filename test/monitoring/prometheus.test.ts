@@ -219,9 +219,11 @@ journey(
       for (const { api } of cluster.peers) {
         const input = await clusterText(api);
         expect(input).toContain('orion_node_ready{node="node-2"} ');
-        expect(
-          spawnSync(join(programs, 'promtool'), ['check', 'metrics'], { input, encoding: 'utf8' }),
-        ).toMatchObject({ status: 0, stdout: '', stderr: '' });
+        expect(spawnSync('promtool', ['check', 'metrics'], { input, encoding: 'utf8' })).toMatchObject({
+          status: 0,
+          stdout: '',
+          stderr: '',
+        });
       }
     });
 

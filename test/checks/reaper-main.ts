@@ -1,0 +1,54 @@
+// Runs a command, and then reports and kills the processes that it left behind: `tini -s -- node reaper-main.js COMMAND...`.
+// tini is a subreaper, so every process that the command started stays below it, also one that became a daemon.
+
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readdirSync, readFileSync } from 'node:fs';
+import { constants } from 'node:os';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** A proxy or a helper exits by itself some seconds after its agent's directory is gone. */
+const graceMs = Number(process.env['ORION_CHECK_GRACE_MS'] ?? 30_000);
+const pollMs = 100;
+
+function read(pid: number, file: string): string {
+  try {
+    return readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  } catch {
+    return ''; // It has exited.
+  }
+}
+
+/** The processes that tini has adopted. The children of each are adopted in turn when it dies. */
+const orphans = (): number[] =>
+  readdirSync('/proc')
+    .map(Number)
+    .filter((pid) => pid !== process.pid && read(pid, 'status').includes(`\nPPid:\t${process.ppid}\n`));
+
+const [program = '', ...args] = process.argv.slice(2);
+const child = spawn(program, args, { stdio: 'inherit' });
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill());
+const [status, signal] = (await once(child, 'exit')) as [number | null, NodeJS.Signals];
+
+const endedMs = performance.now();
+while (orphans().length > 0 && performance.now() - endedMs < graceMs) await sleep(pollMs);
+
+const killed = new Set<number>();
+const survivors = (): number[] => orphans().filter((pid) => !killed.has(pid));
+for (let pids = survivors(); pids.length > 0; pids = survivors()) {
+  for (const pid of pids) {
+    process.stdout.write(
+      `\nleft behind: ${read(pid, 'cmdline')
+        .replaceAll(/[\0\n]/g, ' ')
+        .trim()}\n`,
+    );
+    killed.add(pid);
+    try {
+      process.kill(pid, 'SIGKILL');
+    } catch {
+      // It has exited.
+    }
+  }
+  await sleep(pollMs);
+}
+process.exitCode = status ?? 128 + constants.signals[signal];
