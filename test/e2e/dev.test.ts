@@ -2,7 +2,7 @@
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
@@ -10,6 +10,7 @@ import { readDevState, type DevState } from '../../src/cli/dev/dev-state.ts';
 import { isAlive as lives } from '../../src/cli/dev/process-identity.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment } from '../../src/model/objects.ts';
+import { canHost } from '../hosts/hosts.ts';
 import { killHard, pidsWritingBelow, removeTestDirectory } from './leftovers.ts';
 import { mainFile } from './program.ts';
 import { echoScript } from './services.ts';
@@ -47,8 +48,10 @@ class Dev {
   readonly exit: Promise<unknown[]>;
   output = '';
 
-  constructor(...args: string[]) {
-    this.process = spawn(process.execPath, [mainFile, 'dev', ...args], { cwd: directory });
+  /** `prefix` runs the command after it under the same pid. */
+  constructor(args: readonly string[], prefix: readonly string[] = ['env']) {
+    const [program = '', ...rest] = [...prefix, process.execPath, mainFile, 'dev', ...args];
+    this.process = spawn(program, rest, { cwd: directory });
     this.exit = once(this.process, 'exit');
     for (const stream of [this.process.stdout, this.process.stderr]) {
       stream?.setEncoding('utf8').on('data', (text: string) => {
@@ -103,7 +106,7 @@ async function servicePids(): Promise<number[]> {
 }
 
 test('dev runs a service, prints how to break it, outlives its leader, and takes everything along at the end', async () => {
-  const dev = new Dev('--apply', 'orion.yaml');
+  const dev = new Dev(['--apply', 'orion.yaml']);
   const url = await dev.printed(/curl (http:\S+)\n/);
   // A replica counts as running once its process lives, which may be before it listens.
   await until('the service answers', async () => (await fetch(url)).status === 200);
@@ -146,7 +149,7 @@ test('a service that crashes is told at once, with what it wrote, the others run
   writeFileSync(manifest, readFileSync(manifest, 'utf8').replace('runtime: node', 'source: .'));
   const bad = '    - { name: bad, runtime: command, command: [sh, -c, "echo no database; exit 3"] }\n';
   writeFileSync(join(directory, 'bad.yaml'), readFileSync(join(directory, 'orion.yaml'), 'utf8') + bad);
-  const dev = new Dev('--peer-count', '1', '--apply', 'bad.yaml', '--watch');
+  const dev = new Dev(['--peer-count', '1', '--apply', 'bad.yaml', '--watch']);
   await dev.printed(/Stop it all/);
   const summary = dev.output.indexOf('PROCESS');
   expect(dev.output.slice(0, summary)).toMatch(
@@ -169,7 +172,7 @@ test('a service that crashes is told at once, with what it wrote, the others run
 });
 
 test('a dev that was killed takes its peers along, leaves services running, and finds them and its data again', async () => {
-  const first = new Dev('--peer-count', '1', '--apply', 'orion.yaml');
+  const first = new Dev(['--peer-count', '1', '--apply', 'orion.yaml']);
   await first.printed(/Stop it all/);
   const { peers, agents } = first.state;
   const before = await servicePids();
@@ -177,19 +180,19 @@ test('a dev that was killed takes its peers along, leaves services running, and 
   await until('its children have ended', () => ![...peers, ...agents].some(({ pid }) => isAlive(pid)));
   expect(before.filter(isAlive)).toEqual(before);
 
-  const second = new Dev();
+  const second = new Dev([]);
   await second.printed(/Stop it all/);
   expect(second.state.peers.map((peer) => peer.api)).toEqual(peers.map((peer) => peer.api));
   expect(await servicePids()).toEqual(before);
   expect(before.filter(isAlive)).toEqual(before);
 
-  const third = new Dev();
+  const third = new Dev([]);
   expect(await third.exit).toEqual([5, null]);
   expect(third.output).toContain('orion dev runs in .orion/dev already');
 });
 
 test('a dev whose peers and agents were all killed goes on, and ends in order', async () => {
-  const dev = new Dev('--peer-count', '1');
+  const dev = new Dev(['--peer-count', '1']);
   await dev.printed(/Stop it all/);
   const { peers, agents } = dev.state;
   const lost = [...peers, ...agents];
@@ -202,7 +205,7 @@ test('a dev whose peers and agents were all killed goes on, and ends in order', 
 });
 
 test('the services of a killed agent end with dev, too', async () => {
-  const dev = new Dev('--peer-count', '1', '--apply', 'orion.yaml');
+  const dev = new Dev(['--peer-count', '1', '--apply', 'orion.yaml']);
   await dev.printed(/Stop it all/);
   const services = await servicePids();
   process.kill(dev.state.agents[0]?.pid ?? 0, 'SIGKILL');
@@ -211,4 +214,20 @@ test('the services of a killed agent end with dev, too', async () => {
   dev.process.kill('SIGTERM');
   expect(await dev.exit).toEqual([0, null]);
   expect(services.filter(isAlive)).toEqual([]);
+});
+
+test.skipIf(!canHost).each([
+  ['leaves the hosts file alone', '-u ORION_NAMES', false],
+  ['writes names to the hosts file on request', 'ORION_NAMES=on', true],
+])('dev as root %s', async (_, variable, isWritten) => {
+  const hostsFile = join(directory, 'hosts');
+  writeFileSync(hostsFile, '127.0.0.1 localhost\n');
+  const before = statSync(hostsFile).ctimeMs;
+  const script = `ip link set lo up && mount --bind hosts /etc/hosts && exec env ${variable} "$@"`;
+  const dev = new Dev(['--apply', 'orion.yaml'], ['unshare', '--net', '--mount', 'sh', '-c', script, 'sh']);
+  await dev.printed(/curl http:/);
+  if (isWritten) await until('it has the name', () => readFileSync(hostsFile, 'utf8').includes('echo.orion'));
+  dev.process.kill('SIGINT');
+  expect(await dev.exit).toEqual([0, null]);
+  expect(statSync(hostsFile).ctimeMs !== before).toBe(isWritten);
 });

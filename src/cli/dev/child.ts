@@ -17,6 +17,8 @@ export interface ChildOptions {
   readonly mainFile: string;
   /** Arguments after it. */
   readonly args: readonly string[];
+  /** Variables besides those of `dev`. */
+  readonly env?: Readonly<Record<string, string>>;
   readonly dataDir: string;
   readonly logFile: string;
   /** Called with each exit: `SIGKILL`, `exit code 1`. */
@@ -50,10 +52,11 @@ export class Child {
 
   start(): void {
     assert(!this.running, 'a child is started once at a time');
-    const { mainFile, args, logFile, onExit } = this.#options;
+    const { mainFile, args, env, logFile, onExit } = this.#options;
     const log = openSync(logFile, 'a');
     const child = spawn(process.execPath, [...process.execArgv, mainFile, ...args], {
       stdio: ['ignore', log, log, 'ipc'],
+      env: { ...process.env, ...env },
       detached: true, // H1
     });
     closeSync(log);
@@ -82,10 +85,11 @@ export class Child {
 
   /** The command that restarts it from a shell in the current directory. */
   command(): string {
-    const { mainFile, args } = this.#options;
+    const { mainFile, args, env = {} } = this.#options;
     const isInstalled = /(^|\/)orion$/.test(process.argv[1] ?? '');
     const program = isInstalled ? ['orion'] : ['node', ...process.execArgv, mainFile];
-    return [...program, ...args].map(shorten).map(quote).join(' ');
+    const variables = Object.entries(env).map(([name, value]) => `${name}=${quote(value)}`);
+    return [...variables, ...[...program, ...args].map(shorten).map(quote)].join(' ');
   }
 
   /** The last lines of its log. */

@@ -28,6 +28,11 @@ export interface DevClusterOptions {
   readonly onLost: (child: Child, how: string) => void;
 }
 
+/** An agent that is root would write the names of services to the hosts file, routes and firewall of the user's own machine. */
+function agentEnv(): Record<string, string> {
+  return process.getuid?.() === 0 ? { ORION_NAMES: process.env['ORION_NAMES'] ?? 'off' } : {};
+}
+
 export class DevCluster {
   readonly peers: readonly Child[];
   readonly agents: readonly Child[];
@@ -46,16 +51,17 @@ export class DevCluster {
     this.agents = Array.from({ length: options.agentCount }, (_, i) => {
       const id = `node-${i + 1}`;
       const place = ['--node-id', id, '--data-dir', join(path, id)];
-      return this.#child(id, ['agent', 'start', '--peers', urls.join(','), ...place]);
+      return this.#child(id, ['agent', 'start', '--peers', urls.join(','), ...place], agentEnv());
     });
   }
 
-  #child(id: string, args: readonly string[]): Child {
+  #child(id: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): Child {
     const { directory, mainFile, onLost } = this.#options;
     const child: Child = new Child({
       id,
       mainFile,
       args,
+      env,
       dataDir: join(directory.path, id),
       logFile: join(directory.path, 'logs', `${id}.log`),
       onExit: (how) => {
