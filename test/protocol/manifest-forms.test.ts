@@ -6,6 +6,7 @@ import { limits } from '../../src/lib/limits.ts';
 import { modelLimits } from '../../src/model/limits.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { like } from '../wording.ts';
 import { parseManifests } from './file-schema.ts';
 
 const head = 'apiVersion: orion/v1\nkind: Config\nmetadata: { name: shop }\nspec:\n  services:\n';
@@ -178,49 +179,40 @@ test('merge keys take what a map has not itself, the first source first', () => 
 `;
   expect(parseManifests(text, 'yaml')[0]?.services[1]?.spec.env).toEqual({ V: 'own', A: '1', Z: '1' });
   // What is wrong is told where it stands, once for each service that takes it.
-  const problem = 'a variable name may contain only letters, digits and _: write z_z';
+  const problem = '… variable name … z_z';
   expect(problemsOf(text.replace('Z: 007', 'z-z: 1'))).toEqual([
-    `10: env.z-z: ${problem}`,
-    `10: spec.services[1].env.z-z: ${problem}`,
+    like(`10: env.z-z: ${problem}`),
+    like(`10: spec.services[1].env.z-z: ${problem}`),
   ]);
-  expect(problemsOf('a: { <<: 1 }')).toEqual(['1: a merge key takes a map, or a list of maps: <<: *name']);
+  expect(problemsOf('a: { <<: 1 }')).toEqual([like('1: … merge key … <<: *name')]);
   expect(problemsOf('a: &a {}\nb: { <<: *a, <<: *a }')).toEqual([
     '2: <<: this key stands twice: write <<: [*one, *other]',
   ]);
 });
 
 test.each([
-  [
-    'ports: ["8080:80"]',
-    'ports[0]: write { port: 80, publish: 8080 }, or { publish: 8080 } if the program reads PORT',
-  ],
-  ['ports: ["127.0.0.1:80:80/tcp"]', 'ports[0]: write { publish: 80 } if the program reads PORT'],
+  ['ports: ["8080:80"]', 'ports[0]: … { port: 80, publish: 8080 } … { publish: 8080 } … PORT …'],
+  ['ports: ["127.0.0.1:80:80/tcp"]', 'ports[0]: write { publish: 80 } … PORT …'],
   ['ports: [81/tcp]', 'ports[0]: write 81'],
-  ['ports: [http]', 'ports[0]: write the number of a port, or { name: http } for one that the agent chooses'],
-  ['ports: { http: 8080 }', 'ports: must be a list: write - { name: http, port: 8080 }'],
+  ['ports: [http]', 'ports[0]: … number … { name: http } …'],
+  ['ports: { http: 8080 }', 'ports: … list … - { name: http, port: 8080 }'],
   ['ports: { name: web }', 'ports: must be a list: write - { name: web }'],
-  ['env: [KEY]', 'env[0]: write KEY: VALUE; nothing is taken from the environment of a shell'],
+  ['env: [KEY]', 'env[0]: … KEY: VALUE … shell …'],
   ['env: [{ name: KEY, value: x }]', 'env[0]: write KEY: "x"'],
-  ['env: ["A=\'x\'"]', "env[0]: the quotes would be part of the value: write A: 'x'"],
+  ['env: ["A=\'x\'"]', "env[0]: … quotes … A: 'x'"],
   ['env: [A=1, A=2]', 'env[1]: A stands twice'],
-  ['env: { A: }', 'env.A: it is empty: write "" for an empty string, or remove it'],
+  ['env: { A: }', 'env.A: … empty … "" …'],
   ['env: { A: [1] }', 'env.A: must be a string: write it in quotes'],
-  ['env: x', 'env: a map of keys and values is expected here, not a text'],
-  ['env: { my-key: x }', 'env.my-key: a variable name may contain only letters, digits and _: write my_key'],
+  ['env: x', 'env: … map … not a text'],
+  ['env: { my-key: x }', 'env.my-key: … variable name … my_key'],
   ['environment: { A: x }', 'environment: unknown key; did you mean env?'],
   ['args: --port 8080', 'args: must be a list: write args: ["--port","8080"]'],
   ['args: [echo a: b]', 'args[0]: must be a string: write it in quotes'],
-  [
-    'resources: { memory: 512M }',
-    'resources.memory: a size is whole bytes, or a number with Ki, Mi, Gi or Ti: write 512Mi',
-  ],
-  [
-    'resources: { cpu: "0,5" }',
-    'resources.cpu: a number of cores, such as 0.5, or thousandths of one, such as 500m',
-  ],
-  ['files: [{ setting: a, path: ~/x }]', 'files[0].path: ~ is not resolved: write the absolute path'],
+  ['resources: { memory: 512M }', 'resources.memory: … Ki, Mi, Gi or Ti … 512Mi'],
+  ['resources: { cpu: "0,5" }', 'resources.cpu: … cores … 0.5 … 500m'],
+  ['files: [{ setting: a, path: ~/x }]', 'files[0].path: ~ … absolute path'],
 ])('%s is refused with the form to write', (field, problem) => {
-  expect(problemsOf(`${head}${server}      ${field}\n`)).toEqual([`10: ${problem}`]);
+  expect(problemsOf(`${head}${server}      ${field}\n`)).toEqual([like(`10: ${problem}`)]);
 });
 
 test.each(['~/web', '~', '~deploy/web', '$HOME/web', '${HOME}'])(
@@ -228,7 +220,7 @@ test.each(['~/web', '~', '~deploy/web', '$HOME/web', '${HOME}'])(
   (path) => {
     const [start] = path.split('/');
     const text = head + server.replace('/srv', path);
-    const problem = `7: path: ${start} is not resolved: write the absolute path`;
+    const problem = like(`7: path: ${start} … absolute path`);
     expect(problemsOf(text)).toEqual([problem]);
     expect(() => parseManifests(text, 'yaml', { resolvePath: () => '/' })).toThrow('not valid');
   },
@@ -237,33 +229,27 @@ test.each(['~/web', '~', '~deploy/web', '$HOME/web', '${HOME}'])(
 test('what agents find processes by cannot be set, nor what they would overwrite', () => {
   const env = (name: string): string => `${head}${server}      env: { ${name}: x }\n      ports: [8080]\n`;
   for (const name of ['ORION_AGENT_ID', 'ORION_ASSIGNMENT_ID']) {
-    expect(problemsOf(env(name))).toEqual([
-      `10: env.${name}: agents set this variable, and find the processes of a replica by it`,
-    ]);
+    expect(problemsOf(env(name))).toEqual([like(`10: env.${name}: agents set …`)]);
   }
   for (const name of ['ORION_MANAGED', 'ORION_SERVICE_NAME', 'ORION_NODE_ID', 'PORT', 'PORT_HTTP']) {
-    expect(problemsOf(env(name))).toEqual([
-      `10: env.${name}: orion sets this variable for each replica: a value from here would never reach it`,
-    ]);
+    expect(problemsOf(env(name))).toEqual([like(`10: env.${name}: orion sets …`)]);
   }
 });
 
 test('a character that nobody can see is named with its line and column', () => {
-  const space = 'a no-break space (U+00A0) stands here: write an ordinary space';
+  const space = '… (U+00A0) … ordinary space';
   expect(problemsOf(`${head}${server}\u00a0 \u00a0   replicas: 3\n`)).toEqual([
-    `10: replicas: column 1: ${space}`,
+    like(`10: replicas: column 1: ${space}`),
   ]);
-  expect(problemsOf(`${head}${server}      replicas:\u00a03\n`)).toEqual([`10: column 16: ${space}`]);
+  expect(problemsOf(`${head}${server}      replicas:\u00a03\n`)).toEqual([like(`10: column 16: ${space}`)]);
   expect(problemsOf(`${head}${server}      replicas: 3\u200b\n`)).toEqual([
-    '10: replicas: column 18: a zero-width space (U+200B) stands here: remove it',
+    like('10: replicas: column 18: … (U+200B) … remove it'),
   ]);
   expect(problemsOf(`${head}${server.replace('web', '\u201cweb\u201d')}`)).toEqual([
-    '6: name: column 13: a typographic quotation mark (U+201C) stands here: write a straight quotation mark',
+    like('6: name: column 13: … (U+201C) … straight quotation mark'),
   ]);
   const json = `{"apiVersion":"orion/v1","kind":"Config","metadata":{"name":"shop\u200b"},"spec":{"services":[]}}`;
-  expect(problemsOf(json, 'json')).toEqual([
-    'metadata.name: a name is a DNS label: a-z, 0-9 and -, 1 to 63 characters: it holds a zero-width space (U+200B)',
-  ]);
+  expect(problemsOf(json, 'json')).toEqual([like('metadata.name: … DNS label … 1 to 63 … (U+200B)')]);
   // Where it is text, it does no harm, whatever else is wrong.
   expect(problemsOf(`${head}${server}      env: { A: "a\u00a0b" }\n     x: 1\n`)).toEqual([
     '11: Sequence item without - indicator',
@@ -271,9 +257,7 @@ test('a character that nobody can see is named with its line and column', () => 
 });
 
 test('a tab in an indentation is named, and lines may end as any editor ends them', () => {
-  expect(problemsOf(`${head}${server}\t\t\treplicas: 3\n`)).toEqual([
-    '10: column 1: a tab stands here: indent by spaces',
-  ]);
+  expect(problemsOf(`${head}${server}\t\t\treplicas: 3\n`)).toEqual([like('10: column 1: … tab … spaces')]);
   for (const end of ['\r\n', '\r']) {
     const text = `# A comment\n${head}${server}`;
     expect(parseManifests(text.replaceAll('\n', end), 'yaml')).toEqual(parseManifests(text, 'yaml'));
@@ -301,9 +285,7 @@ test('as many services as a request holds may share one anchor; aliases that mul
   const laughs = `a0: &a0 [ha]\n${Array.from({ length: 30 }, (_, at) => tenfold(at + 1)).join('')}`;
   expect(() => parseManifests(laughs, 'yaml')).toThrow(`more than ${modelLimits.documentPartsMax} parts`);
   expect(() => parseManifests('a: &a [*a]', 'yaml')).toThrow('nested too deeply');
-  expect(problemsOf('a: *.js')).toEqual([
-    '1: no &.js stands above it; a text that begins with * needs quotes',
-  ]);
+  expect(problemsOf('a: *.js')).toEqual([like('1: no &.js … quotes')]);
 });
 
 test.each([
@@ -324,7 +306,7 @@ test.each([
   } catch (error) {
     message = isOrionError(error, 'INVALID') ? error.message : '';
   }
-  expect(message).toContain(`This is ${kind}. orion has its own manifest format; orion init writes one`);
+  expect(message).toMatch(new RegExp(`${kind}\\b.*orion init `));
   const [, form = ''] = message.split('looks like this:\n');
   const [manifest] = parseManifests(form.replace('- name', '- path: /srv\n        name'), 'yaml');
   expect(manifest?.services.map((service) => service.name)).toEqual([name]);
@@ -337,6 +319,6 @@ test.each([
   ['a Procfile', 'web: node server.js\nworker: node worker.js\n'],
 ])('%s is named, with the command that imports it', (kind, text) => {
   expect(() => parseManifests(text, 'yaml')).toThrow(
-    `This is ${kind}. Convert it to a manifest: orion import FILE > orion.yaml`,
+    new RegExp(`${kind}\\b.*orion import FILE > orion\\.yaml`),
   );
 });

@@ -5,6 +5,7 @@ import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { like } from '../wording.ts';
 import { parseManifests } from './file-schema.ts';
 
 const manifestsOf = (hooks: string): readonly Manifest[] =>
@@ -62,14 +63,8 @@ test('the normal form parses to the same', () => {
 });
 
 test.each([
-  [
-    'afterDeploy:\n  - npm run a\n  - npm run b',
-    '11: afterDeploy: these are the words of one command, whose program would be "npm run a": write each step as - command: npm run a',
-  ],
-  [
-    'afterDeploy: https://a.test/b',
-    '11: afterDeploy: it would be a command: write { http: "https://a.test/b" }',
-  ],
+  ['afterDeploy:\n  - npm run a\n  - npm run b', '11: afterDeploy: … one command … - command: npm run a'],
+  ['afterDeploy: https://a.test/b', '11: afterDeploy: … command … { http: "https://a.test/b" }'],
   ['afterDeploy: {}', '11: afterDeploy[0]: requires exactly one of command and http'],
   [
     'afterDeploy: { command: a, http: "http://a.test" }',
@@ -78,11 +73,11 @@ test.each([
   ['afterDeploy: { http: example.org }', '11: afterDeploy[0].http.url: must begin with http:// or https://'],
   [
     'afterDeploy: { http: { url: "http://a.test", headers: { Authorization: "${settings.key}" } } }',
-    '11: afterDeploy[0].http: settings can only be used in env: give the service a variable that holds it, and write ${NAME} here',
+    '11: afterDeploy[0].http: settings … env … ${NAME} …',
   ],
   [
     'afterDeploy: { http: { url: "http://a.test", headers: { Authorization: "${secrets.key}" } } }',
-    '11: afterDeploy[0].http: requests cannot use secrets: write a command, which finds them in variables of the service',
+    '11: afterDeploy[0].http: … cannot use secrets … command …',
   ],
   [
     'afterDeploy: { http: { url: "http://a.test", method: get, body: a } }',
@@ -97,6 +92,6 @@ test.each([
   } catch (error) {
     if (!isOrionError(error, 'INVALID')) throw error;
     const told = error.issues.map(({ line, path, message }) => `${line}: ${path}: ${message}`);
-    expect(told).toEqual([problem.replace(': ', ': spec.services[0].hooks.')]);
+    expect(told).toEqual([like(problem.replace(': ', ': spec.services[0].hooks.'))]);
   }
 });

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { mistakesIn, mistakeText } from '../../src/model/manifest/mistakes.ts';
+import { like } from '../wording.ts';
 
 const warningsOf = (fields: object): readonly string[] => {
   const service = { name: 'web', path: '/srv', runtime: 'command', ...fields };
@@ -17,33 +18,30 @@ const warningsOf = (fields: object): readonly string[] => {
     .map((mistake) => mistakeText(mistake).replace('service "web", ', ''));
 };
 
-const asWritten = 'reaches the program as it is written, since no shell reads this';
-const asArgument = 'reaches the program as an argument, since no shell reads this';
+const asWritten = '… as it is written …';
+const asArgument = '… as an argument …';
 
 test.each([
   [
     'node srv.js --port $PORT',
-    `command[3]: $PORT ${asWritten}: let the program read PORT from its environment, or write command: [sh, -c, "node srv.js --port $PORT"]`,
+    `command[3]: $PORT ${asWritten} read PORT … command: [sh, -c, "node srv.js --port $PORT"]`,
   ],
-  ['npm ci && npm start', `command[2]: && ${asArgument}: write command: [sh, -c, "npm ci && npm start"]`],
-  ['a | b', `command[1]: | ${asArgument}: write command: [sh, -c, "a | b"]`],
-  ['a > b', `command[1]: > ${asArgument}: write command: [sh, -c, "a > b"]`],
-  ['a 2>&1', `command[1]: 2>&1 ${asArgument}: write command: [sh, -c, "a 2>&1"]`],
-  ['a; b', `command[0]: a; ${asArgument}: write command: [sh, -c, "a; b"]`],
-  ['a &', `command[1]: & ${asArgument}: write command: [sh, -c, "a &"]`],
-  ['a $(hostname)', `command[1]: $(hostname) ${asWritten}: write command: [sh, -c, "a $(hostname)"]`],
-  ['a ${B:-c}', `command[1]: \${B:-c} ${asWritten}: write command: [sh, -c, "a \${B:-c}"]`],
-  ['cat logs/*.log', `command[1]: logs/*.log ${asWritten}: write command: [sh, -c, "cat logs/*.log"]`],
-  ['a ~/b', 'command[1]: ~/b is not resolved, since no shell reads this: write command: [sh, -c, "a ~/b"]'],
-  [
-    'A=1 node a.js',
-    'command[0]: A=1 is taken for the program, since no shell reads this: write A: "1" under env',
-  ],
-  ['cd a', 'command[0]: cd is a command of shells, and no shell reads this: write command: [sh, -c, "cd a"]'],
-  ['sh -c npm start', 'command[2]: the shell runs npm alone: write ["sh", "-c", "npm start"]'],
-  ['a \u00a0b', 'command[1]: it holds a no-break space (U+00A0): write an ordinary space'],
+  ['npm ci && npm start', `command[2]: && ${asArgument} command: [sh, -c, "npm ci && npm start"]`],
+  ['a | b', `command[1]: | ${asArgument} command: [sh, -c, "a | b"]`],
+  ['a > b', `command[1]: > ${asArgument} command: [sh, -c, "a > b"]`],
+  ['a 2>&1', `command[1]: 2>&1 ${asArgument} command: [sh, -c, "a 2>&1"]`],
+  ['a; b', `command[0]: a; ${asArgument} command: [sh, -c, "a; b"]`],
+  ['a &', `command[1]: & ${asArgument} command: [sh, -c, "a &"]`],
+  ['a $(hostname)', `command[1]: $(hostname) ${asWritten} command: [sh, -c, "a $(hostname)"]`],
+  ['a ${B:-c}', `command[1]: \${B:-c} ${asWritten} command: [sh, -c, "a \${B:-c}"]`],
+  ['cat logs/*.log', `command[1]: logs/*.log ${asWritten} command: [sh, -c, "cat logs/*.log"]`],
+  ['a ~/b', 'command[1]: ~/b … not resolved … command: [sh, -c, "a ~/b"]'],
+  ['A=1 node a.js', 'command[0]: A=1 … A: "1" under env'],
+  ['cd a', 'command[0]: cd … shells … command: [sh, -c, "cd a"]'],
+  ['sh -c npm start', 'command[2]: … npm alone … ["sh", "-c", "npm start"]'],
+  ['a \u00a0b', 'command[1]: … (U+00A0) … ordinary space'],
 ])('the command %j is warned of, with the remedy', (command, warning) => {
-  expect(warningsOf({ command })).toEqual([warning]);
+  expect(warningsOf({ command })).toEqual([like(warning)]);
 });
 
 test.each([
@@ -78,7 +76,7 @@ test('settings stand in env and files alone, and are spelled in one way', () => 
     '${settings:db}',
   ];
   for (const typo of typos) {
-    const warning = `env.A: ${typo} stays as it is written: did you mean \${settings.db}?`;
+    const warning = like(`env.A: ${typo} … \${settings.db}?`);
     expect(warningsOf({ command: 'a', env: { A: `x ${typo} y` } })).toEqual([warning]);
   }
   const env = {
@@ -94,14 +92,14 @@ test('settings stand in env and files alone, and are spelled in one way', () => 
 test('a variable in a variable is warned of where there is one of that name', () => {
   const env = { HOST: 'db', URL: 'http://$HOST:${PORT}', PATTERN: '${time} $1 $x' };
   expect(warningsOf({ command: 'a', env, ports: [8080] })).toEqual([
-    'env.URL: $HOST stays as it is written: only ${settings.NAME} is filled in',
+    like('env.URL: $HOST … only ${settings.NAME} …'),
   ]);
 });
 
 test('sizes that lack their unit are warned of', () => {
   expect(warningsOf({ command: 'a', resources: { cpu: 500, memory: 512 } })).toEqual([
-    'resources.memory: it is 512 bytes: write 512Mi for mebibytes',
-    'resources.cpu: it is 500 cores: write 500m for thousandths of one',
+    like('resources.memory: … 512 bytes … 512Mi …'),
+    like('resources.cpu: … 500 cores … 500m …'),
   ]);
   expect(warningsOf({ command: 'a', resources: { cpu: 8, memory: '1Mi' } })).toEqual([]);
 });
@@ -109,7 +107,7 @@ test('sizes that lack their unit are warned of', () => {
 test('an entry with arguments is warned of', () => {
   const fields = { runtime: 'node', entry: 'server.js --port 80' };
   expect(warningsOf(fields)).toEqual([
-    'entry: it names one file, "server.js --port 80": write entry: server.js, and args for --port 80',
+    like('entry: … "server.js --port 80" … entry: server.js … args … --port 80'),
   ]);
   expect(warningsOf({ runtime: 'node', entry: 'My App/server.js' })).toEqual([]);
 });

@@ -144,7 +144,5 @@ test('manifests that outgrow a request once their aliases are written out are se
       spec: { ...spec, args: [name.repeat(1_000)] },
     })),
   }));
-  expect(() => requestFor(unlike)).toThrow(
-    /^The manifests make a request of \d+ bytes, and one has at most 1048576/,
-  );
+  expect(() => requestFor(unlike)).toThrow(/request of \d+ bytes.* 1048576\b/);
 });

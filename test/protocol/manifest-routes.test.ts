@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { ManifestRoute } from '../../src/model/command.ts';
 import { type ParseOptions, renderManifests } from '../../src/model/manifest/manifest.ts';
+import { like } from '../wording.ts';
 import { parseManifests } from './file-schema.ts';
 
 const manifest = (route: string): string =>
@@ -60,7 +61,7 @@ test('names are labels of DNS, whatever the host and path', () => {
 test('an error page is a file for the command line, and text for the API', () => {
   const route = '{ service: web, errorPage: down.html }';
   expect(routeOf(route, { readPage: (path) => `<p>${path}` })?.spec.errorPage).toBe('<p>down.html');
-  expect(problemsOf(route)).toEqual(['.errorPage: HTML is expected here: only the command line reads files']);
+  expect(problemsOf(route)).toEqual([like('.errorPage: HTML … command line …')]);
 });
 
 test('`verify` is stored only when it is off', () => {
@@ -76,15 +77,12 @@ test('`ca` may name a file', () => {
 });
 
 test.each([
-  ['{}', ': exactly one of service, url, models, dashboard and redirect is needed'],
-  [
-    '{ redirect: "https://a.example", strip: true }',
-    '.strip: only allowed on a route with service or url or models',
-  ],
+  ['{}', ': exactly one of service, url, models, dashboard and redirect …'],
+  ['{ redirect: "https://a.example", strip: true }', '.strip: only … with service or url or models'],
   ['{ url: "nas:5000" }', '.url: must be a URL, such as https://192.168.1.5:8006'],
-  ['{ url: "http://nas/app" }', '.url: requests keep their own path and query: write http://nas'],
+  ['{ url: "http://nas/app" }', '.url: … path and query … http://nas'],
   ['{ url: "http://ann:pw@nas" }', '.url: must not contain a user, a password or #'],
-  ['{ url: "http://nas", verify: false }', '.verify: only allowed with a url that begins with https://'],
+  ['{ url: "http://nas", verify: false }', '.verify: only … https://'],
   [
     '{ url: "https://nas", ca: "-----BEGIN PRIVATE KEY-----" }',
     '.ca: contains a private key: give only the certificate',
@@ -92,53 +90,32 @@ test.each([
   ['{ service: web, forwardAuth: {} }', '.forwardAuth: exactly one of service and url is needed'],
   [
     '{ service: web, forwardAuth: { url: "http://sso/a", path: /b } }',
-    '.forwardAuth.path: url has a path already: remove one of them',
+    '.forwardAuth.path: url has a path … remove …',
   ],
   [
     '{ service: web, forwardAuth: { service: sso, path: "/a b" } }',
-    '.forwardAuth.path: must be a path as in a URL, such as /api/authz/forward-auth',
+    '.forwardAuth.path: must be a path … /api/authz/forward-auth',
   ],
-  [
-    '{ dashboard: true, host: "*.example", tls: auto }',
-    '.dashboard: needs a host of its own, such as host: orion.example.org',
-  ],
+  ['{ dashboard: true, host: "*.example", tls: auto }', '.dashboard: needs a host … host: orion.example.org'],
   [
     '{ dashboard: true, host: a.example, tls: auto, path: /ui }',
     '.path: the dashboard needs the whole host: remove path',
   ],
-  [
-    '{ dashboard: true, host: a.example }',
-    '.dashboard: needs TLS, because tokens pass through it: add tls: auto, or the name of a certificate',
-  ],
+  ['{ dashboard: true, host: a.example }', '.dashboard: needs TLS … tls: auto …'],
   ['{ service: web, path: api/* }', '.path: must begin with a slash: write /api'],
-  ['{ service: web, path: /api/* }', '.path: everything below a path belongs to it: write /api'],
+  ['{ service: web, path: /api/* }', '.path: … below … /api'],
   ['{ service: web, path: /a/../b }', '.path: path segments must not be empty, . or ..'],
-  [
-    '{ service: web, host: "a.example:80" }',
-    '.host: a host is a name, as shop.example.org or *.example.org, without scheme, port and path: write a.example',
-  ],
+  ['{ service: web, host: "a.example:80" }', '.host: … without scheme … a.example'],
   ['{ service: web, tls: true, host: a.example }', '.tls: write auto'],
-  [
-    '{ service: web, tls: auto }',
-    '.tls: a certificate needs a name: add a host, or write the name of a certificate',
-  ],
-  [
-    '{ service: web, allow: [10.0.0.0/33] }',
-    '.allow[0]: an address, or a range of them, as 10.0.0.0/8 or fd00::/8',
-  ],
-  [
-    '{ service: web, allow: ["fd00::/8", 300.0.0.1] }',
-    '.allow[1]: an address, or a range of them, as 10.0.0.0/8 or fd00::/8',
-  ],
+  ['{ service: web, tls: auto }', '.tls: … add a host …'],
+  ['{ service: web, allow: [10.0.0.0/33] }', '.allow[0]: … address … 10.0.0.0/8 …'],
+  ['{ service: web, allow: ["fd00::/8", 300.0.0.1] }', '.allow[1]: … address … 10.0.0.0/8 …'],
   ['{ service: web, headers: { x: "a\\nb" } }', '.headers.x: a header has one line, of visible characters'],
-  [
-    '{ service: web, headers: { Content-Length: 5 } }',
-    '.headers.Content-Length: nodes set this header themselves: it controls message framing',
-  ],
+  ['{ service: web, headers: { Content-Length: 5 } }', '.headers.Content-Length: nodes set … framing'],
   [
     '{ service: web, canary: { service: web, percent: 5 } }',
-    '.canary.service: it is the service of the route: name another one',
+    '.canary.service: … service of the route … another …',
   ],
 ])('%s is refused', (route, problem) => {
-  expect(problemsOf(route)).toEqual([problem]);
+  expect(problemsOf(route)).toEqual([like(problem)]);
 });

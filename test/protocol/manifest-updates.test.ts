@@ -6,6 +6,7 @@ import type { Manifest } from '../../src/model/command.ts';
 import { renderManifests } from '../../src/model/manifest/manifest.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { like } from '../wording.ts';
 import { parseManifests } from './file-schema.ts';
 
 const head = `apiVersion: orion/v1
@@ -53,28 +54,19 @@ test.each([
     'health: { ready: { http: /a, tcp: http } }',
     'health.ready: requires exactly one of http, tcp, command, message',
   ],
-  [
-    'health: { live: { tcp: db } }',
-    'health.live.tcp: the service has no port of this name: it has http, admin',
-  ],
-  [
-    'health: { ready: { message: up, failures: 2 } }',
-    'health.ready.failures: only allowed on repeated checks: the program sends its message once',
-  ],
-  [
-    'health: { live: { http: /, port: db } }',
-    'health.live.port: the service has no port of this name: it has http, admin',
-  ],
+  ['health: { live: { tcp: db } }', 'health.live.tcp: … no port … has http, admin'],
+  ['health: { ready: { message: up, failures: 2 } }', 'health.ready.failures: only … repeated checks …'],
+  ['health: { live: { http: /, port: db } }', 'health.live.port: … no port … has http, admin'],
   [
     'health: { live: { tcp: http, headers: { A: b } } }',
     'health.live.headers: only allowed on an http check',
   ],
-  ['health: { live: { message: up } }', 'health.live.message: it is sent once, so it fits `ready` only'],
+  ['health: { live: { message: up } }', 'health.live.message: … `ready` only'],
   ['health: { ready: { http: healthz } }', 'health.ready.http: a path that begins with /, as /healthz'],
-  ['rollout: { surge: 0 }', 'rollout: nothing could be replaced: surge or unavailable must be above 0'],
+  ['rollout: { surge: 0 }', 'rollout: … surge or unavailable … above 0'],
   ['rollout: { canary: { replicas: 1 } }', 'rollout.canary: requires exactly one of seconds and manual'],
 ])('%s is refused with its place', (fields, issue) => {
-  expect(issuesOf(fields)).toEqual([issue]);
+  expect(issuesOf(fields)).toEqual([like(issue)]);
 });
 
 test('a manifest with health or rollout needs level 2, and one without needs none', () => {

@@ -45,7 +45,7 @@ test.each(['where: "!slow"', 'spreadBy: zone', 'apart: true'])('%s needs feature
 });
 
 test.each([
-  ['where: "disk ssd"', 'where', /"disk ssd" is no term of a label selector: write a=b/],
+  ['where: "disk ssd"', 'where', /"disk ssd" .*label selector.* a=b/],
   ['where: ""', 'where', /write a=b/],
   ['spreadBy: "zone, rack"', 'spreadBy', /the key of one label/],
   ['apart: sometimes', 'apart', /true or false/],

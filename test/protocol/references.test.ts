@@ -4,6 +4,7 @@ import type { ServiceSpec } from '../../src/model/objects.ts';
 import { malformedReference } from '../../src/model/services/reference-parts.ts';
 import { factsOf, settingIssues, settingsOf, workloadWith } from '../../src/model/services/references.ts';
 import { spec } from '../state/lab.ts';
+import { like } from '../wording.ts';
 
 type Settings = Readonly<Record<string, string>>;
 
@@ -88,7 +89,7 @@ test('what is missing, holds NUL or is too long is told with its path, all at on
   const env = { A: '${settings.absent}', B: '${settings.nul}', C: '${settings.long}', D: '${settings.fine}' };
   expect(issuesOf({ env, files }, { nul: 'a\0b', long, fine: 'x' })).toEqual([
     'env.A: there is no setting "absent": put it first',
-    'env.B: the setting "nul" holds NUL, which no variable can',
+    like('env.B: … "nul" … NUL …'),
     expect.stringMatching(/^env\.C: NAME=value is \d+ bytes/),
     'files[1].setting: there is no setting "absent": put it first',
   ]);

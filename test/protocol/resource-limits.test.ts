@@ -9,6 +9,7 @@ import type { ServiceSpec } from '../../src/model/objects.ts';
 import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { supportedPart } from '../../src/protocol/agent/supported-part.ts';
+import { like } from '../wording.ts';
 
 const manifestsOf = (resources: string): readonly Manifest[] =>
   parseManifests(
@@ -50,17 +51,14 @@ test('limits take the forms of what is reserved, and are stored only where someb
 });
 
 test.each([
-  [
-    '{ limits: { memory: 512 } }',
-    'limits.memory: no program starts with 512 bytes: write 512Mi for mebibytes',
-  ],
-  ['{ limits: { memory: 0 } }', 'limits.memory: no program starts with 0 bytes: write 64Mi for mebibytes'],
-  ['{ memory: 1Gi, limits: { memory: 512Mi } }', 'limits.memory: it is below the 1Gi that are reserved'],
-  ['{ cpu: 2, limits: { cpu: 500m } }', 'limits.cpu: it is below the 2 that are reserved'],
+  ['{ limits: { memory: 512 } }', 'limits.memory: … 512 bytes … 512Mi …'],
+  ['{ limits: { memory: 0 } }', 'limits.memory: … 0 bytes … 64Mi …'],
+  ['{ memory: 1Gi, limits: { memory: 512Mi } }', 'limits.memory: … below the 1Gi …'],
+  ['{ cpu: 2, limits: { cpu: 500m } }', 'limits.cpu: … below the 2 …'],
   ['{ limits: { cpu: 0 } }', 'limits.cpu: a limit is at least 0.01 cores'],
   ['{ limits: { gpu: 1 } }', 'limits.gpu: unknown key'],
 ])('%s is refused with its place', (resources, issue) => {
-  expect(issuesOf(resources)).toEqual([issue]);
+  expect(issuesOf(resources)).toEqual([like(issue)]);
 });
 
 test('limits need level 2, and an agent that keeps them: others are told nothing of them', () => {

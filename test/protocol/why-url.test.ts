@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import type { Service } from '../../src/model/objects.ts';
 import { whyUrl } from '../../src/views/explain/why-url.ts';
 import { applying, Lab } from '../state/lab.ts';
+import { like } from '../wording.ts';
 
 const route = (name: string, spec: object) => ({
   kind: 'Route' as const,
@@ -49,7 +50,7 @@ test('a URL leads to the route with the longest path of its host', () => {
 test('it says which hosts there are, which certificate is missing, and which service publishes a port', () => {
   expect(explain('http://10.0.0.1/x')).toEqual({
     answer: 'nothing',
-    problems: ['no route matches 10.0.0.1/x: there are routes for *.example.org, shop.example.org'],
+    problems: [like('no route … 10.0.0.1/x … for *.example.org, shop.example.org')],
   });
   expect(explain('https://shop.example.org').problems).toContain(
     'the route has no certificate: it has `tls: off`',

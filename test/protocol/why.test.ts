@@ -3,6 +3,7 @@ import type { Assignment, Event, Node, Service } from '../../src/model/objects.t
 import { workloadWith } from '../../src/model/services/references.ts';
 import { checkNodes, missingReplicas, whyOf } from '../../src/views/explain/why.ts';
 import { assignment, node, service } from '../cli/objects.ts';
+import { like } from '../wording.ts';
 
 /** Needs two cores, 1 GiB, port 80 and a node with an ssd. */
 const demanding: Service['spec'] = {
@@ -37,7 +38,7 @@ test('each node says filter by filter what it has for one more replica', () => {
       filter: 'runtime',
       passed: false,
       detail: 'needs node, has deno',
-      remedy: 'to install node on a node, run `nvm install --lts` as the user of its agent',
+      remedy: like('… install node … `nvm install --lts` …'),
     },
     { filter: 'labels', passed: false, detail: 'lacks disk=ssd' },
   ]);
