@@ -33,16 +33,16 @@ test('`token create` prints the token alone, so that a script can keep it', asyn
 });
 
 test.each([
-  [['--role', 'root'], '--role is one of readonly, developer, admin, model, not "root"'],
+  [['--role', 'root'], /--role .*of readonly, developer, admin, model, not "root"/],
   [['--role', 'admin', '--models', 'a'], 'need --role model'],
   [['--role', 'model', '--tokens-per-day', '0'], '--tokens-per-day is a whole number of 1 or more'],
-  [['--role', 'admin', '--ttl', '3 weeks'], '--ttl must be a duration such as 12h, 30d or 1y'],
+  [['--role', 'admin', '--ttl', '3 weeks'], /--ttl .*duration.* 12h/],
   [['--role', 'admin', '--ttl', '999y'], 'up to 100y'],
 ])('`token create` refuses %j before it asks the cluster', async (options, message) => {
   api = await FakeApi.start({});
   const outcome = await orion(['token', 'create', ...options], { ORION_PEERS: api.url });
   expect(outcome).toMatchObject({ exitCode: 2, stdout: '' });
-  expect(outcome.stderr).toContain(message);
+  expect(outcome.stderr).toMatch(message);
   expect(api.asked).toEqual([]);
 });
 

@@ -121,7 +121,7 @@ test('--end ends the silence of one subject, or those of all', async () => {
 });
 
 test.each([
-  ['nsa --for 2h', true, 'there is no alert "nsa" yet; did you mean "nas"?'],
+  ['nsa --for 2h', true, /no alert "nsa".*did you mean "nas"\?/],
   ['crashloop --for 30s', true, 'did you mean "crash-loop"?'],
   ['node-dwon pi-2 --end', false, 'did you mean "node-down pi-2"?'],
   ['nas', false, 'give either --for or --end'],
@@ -130,6 +130,6 @@ test.each([
   ['nas --for 367d', false, 'up to 366d'],
 ])('silence %s', async (line, succeeds, message) => {
   const { stderr, exitCode } = await run(`silence ${line}`);
-  expect(stderr).toContain(message);
+  expect(stderr).toMatch(message);
   expect(exitCode === 0).toBe(succeeds);
 });

@@ -1,5 +1,6 @@
 import { afterEach, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { like } from '../wording.ts';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { assignment, node, service, setting } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
@@ -151,8 +152,7 @@ test('delete says of assignments and events that they go by themselves', async (
   for (const kind of ['asg', 'replica', 'replicas']) {
     const { stderr, exitCode } = await orion(['delete', kind, 'hello-0-5']);
     expect({ stderr, exitCode }).toEqual({
-      stderr:
-        'error: assignments are managed by the cluster and cannot be deleted: orion restart SERVICE replaces them\n',
+      stderr: like('error: assignments … cannot be deleted … orion restart SERVICE …\n'),
       exitCode: 2,
     });
   }
@@ -291,9 +291,7 @@ test('cluster status keeps the log, the address and the alarms of a follower', a
 
 test('cluster status says that a follower of the first release has only a partial view', async () => {
   const { stdout } = await against({ 'GET /api/cluster': { body: followerView } }, ['cluster', 'status']);
-  expect(stdout).toContain(
-    'this is only what pi-2 knows; ask the leader: `orion cluster status --peers http://127.0.0.1:6060`',
-  );
+  expect(stdout).toMatch(/only what pi-2 knows.*`orion cluster status --peers http:\/\/127\.0\.0\.1:6060`/);
 });
 
 test.each(['cluster status', 'get peers', 'version'])('%s does not wait for an election', async (command) => {

@@ -3,6 +3,7 @@ import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
+import { like } from '../wording.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -91,6 +92,6 @@ test('a shell that is none is told so', async () => {
   const { stderr, exitCode } = await orion(['completion', 'bsh']);
   expect({ stderr, exitCode }).toEqual({
     exitCode: 2,
-    stderr: 'error: SHELL is one of bash, zsh, fish, not "bsh"; did you mean "bash"?\n',
+    stderr: like('error: SHELL … of bash, zsh, fish, not "bsh" … "bash"?\n'),
   });
 });

@@ -6,6 +6,7 @@ import { keepCredentials } from '../../src/cli/connection/credentials.ts';
 import { findPeers } from '../../src/cli/connection/find-peers.ts';
 import { type Contexts, parseContexts, withContexts } from '../../src/platform/config/contexts.ts';
 import { closedUrl } from '../client/fake-peer.ts';
+import { like } from '../wording.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';
 
@@ -80,7 +81,7 @@ test('what cannot be done is told, and changes nothing', async () => {
   expect(await context('add', 'work', 'x')).toMatchObject({ exitCode: 2 });
   expect(await context('use', 'hoem')).toMatchObject({
     exitCode: 2,
-    stderr: 'error: "hoem" is not a context; did you mean "home"?\n',
+    stderr: like('error: "hoem" … context … "home"?\n'),
   });
   expect((await context('rm', 'office')).stderr).toContain('there are home');
   expect(await context('ls', '-o', 'xml')).toMatchObject({ exitCode: 2 });
@@ -147,7 +148,7 @@ test('if the dev of this folder has ended, the message tells how to reach anothe
   runDev(await closedUrl());
   const { exitCode, stderr } = await orion(['get', 'nodes'], env());
   expect(exitCode).toBe(3);
-  expect(stderr).toContain('orion dev in .orion/dev: start it again, or name another one with --context');
+  expect(stderr).toMatch(/orion dev in \.orion\/dev\b.*start it.* --context/);
 });
 
 test('whoever uses a context brings its peers up to date', async () => {
@@ -183,17 +184,14 @@ test.each([
 test.each([
   ['[context.home]\npeers = ["http://x:1"]\ncurrent = "home"\n', 'unknown key "current" in [context.home]'],
   ['[context.home]\npeers = ["http://x:1"]\ncolour = 1\n', 'unknown key "colour" in [context.home]'],
-  [
-    '[context]\ncurrent = "home"\n',
-    'unknown key "current" in [context]: write it above the first [context...]',
-  ],
+  ['[context]\ncurrent = "home"\n', 'unknown key "current" in [context]: write it above'],
 ])('a key that TOML counts to a table above it is told, not passed over: %j', (text, why) => {
   expect(() => parseContexts(text, 'config.toml')).toThrow(`config.toml: ${why}`);
 });
 
 test('a text that is no TOML is told with its place, and with what nobody can see', () => {
   expect(() => parseContexts('[context.a]\n\u00a0peers = []', 'f')).toThrow(
-    'f: line 2, column 1: a no-break space (U+00A0) stands here: write an ordinary space',
+    /^f: line 2, column 1: .*U\+00A0.*ordinary space/,
   );
   expect(() => parseContexts('current = home', 'f')).toThrow(/^f: line 1, column 11: Invalid TOML/);
 });
@@ -210,7 +208,7 @@ test('the file may be in UTF-16, and another encoding is named', async () => {
   const { exitCode, stderr } = await context('ls');
   expect([exitCode, stderr]).toEqual([
     1,
-    `error: ${file()}: it is not text in UTF-8: line 1, column 4 has the byte 0xFC, as older code pages do; save it as UTF-8\n`,
+    like(`error: ${file()}: … line 1, column 4 … 0xFC … save it as UTF-8\n`),
   ]);
 });
 

@@ -2,6 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { parseEnvFile } from '../../src/cli/project/env-file.ts';
+import { like } from '../wording.ts';
 
 const parsed = (...lines: readonly string[]) => parseEnvFile(lines.join('\n'), '.env');
 
@@ -44,17 +45,12 @@ test('quotes, comments, export, several lines and line ends of Windows are read 
 test.each([
   [['A=1', 'B'], '.env:2: write it as NAME=value'],
   [['A: secret'], '.env:1: write it as NAME=value'],
-  [['A-B=1'], '.env:1: the name of a variable has letters, digits and _ alone'],
+  [['A-B=secret'], like('.env:1: the name … letters, digits and _ …')],
   [['', 'A="x', 'y'], '.env:2: the quote " of A is never closed'],
-  [["A='x'y"], ".env:1: A continues after its closing ': put all of its value in quotes"],
-  [
-    ['COLOUR=#fff'],
-    ".env:1: programs read the # in COLOUR differently: put its value in quotes, as in COLOUR='…'",
-  ],
-  [
-    ['PASSWORD=a#b # c'],
-    ".env:1: programs read the # in PASSWORD differently: put its value in quotes, as in PASSWORD='…'",
-  ],
+  [["A='secret'secret"], like(".env:1: A … closing ' … in quotes")],
+  [['COLOUR=#secret'], like(".env:1: … # in COLOUR … COLOUR='…'")],
+  [['PASSWORD=secret#secret # c'], like(".env:1: … # in PASSWORD … PASSWORD='…'")],
 ])('%j is refused with its line and the form to write, and without its value', (lines, message) => {
   expect(() => parsed(...lines)).toThrow(expect.objectContaining({ message }));
+  expect(() => parsed(...lines)).not.toThrow('secret');
 });

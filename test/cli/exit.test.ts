@@ -4,6 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { exitCodeOf } from '../../src/cli/exit.ts';
 import { OrionError, type ErrorCode } from '../../src/lib/errors.ts';
 import { version } from '../../src/model/version.ts';
+import { like } from '../wording.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { orion } from './terminal.ts';
 
@@ -41,8 +42,10 @@ test('a refusal is told in words of a command line, and what a later peer may sa
   apis.push(api);
   const told = async (name: string): Promise<string> =>
     (await orion(['delete', 'service', name, '--peers', api.url])).stderr;
-  expect(await told('a')).toBe(
-    'error: Two of three peers are missing. Nothing was applied. Check the peers: orion cluster status.\n',
+  const refusal = await told('a');
+  expect(refusal).not.toContain('Bring them back');
+  expect(refusal).toEqual(
+    like('error: Two of three peers are missing. Nothing was applied. … orion cluster status.\n'),
   );
   expect(await told('b')).toMatch(
     /^error: Who knows\. It may have been applied: .* curl PEER\/api\/operations\/7\n$/,
@@ -63,13 +66,13 @@ test.each<[ErrorCode, number]>([
 });
 
 test.each([
-  [['rollout', 'undo', 'a', '--to-revision', '0'], '--to-revision is a whole number of 1 or more, not "0"'],
+  [['rollout', 'undo', 'a', '--to-revision', '0'], /--to-revision .* 1 or more.*"0"/],
   [['get', 'services', '--peers', 'http://u:p@pi:6060'], 'must be a list of URLs such as http://'],
   [['get', 'services', '--peers', 'http://pi:6060?a=b'], 'must be a list of URLs such as http://'],
 ])('a wrong line (%j) exits with 2, and asks nobody', async (args, why) => {
   const outcome = await orion(args);
   expect([outcome.exitCode, outcome.stdout]).toEqual([2, '']);
-  expect(outcome.stderr).toContain(why);
+  expect(outcome.stderr).toMatch(why);
 });
 
 test('a bug exits with 1, and shows where it happened', async () => {

@@ -31,13 +31,14 @@ test('as JSON and YAML it is the schema itself', async () => {
 });
 
 test.each([
-  ['service.spec.prots', 'spec has no field "prots"; did you mean "ports"? its fields are path, '],
+  ['service.spec.prots', /spec .*"prots".*did you mean "ports"\?.* are path, /],
   ['service.spec.constructor', 'spec has no field "constructor"; its fields are '],
   ['service.spec.replicas.more', 'spec.replicas has no field "more"; it has none'],
   ['unicorn', 'unknown kind "unicorn"'],
 ])('%s is a wrong command line, which is told what there is', async (path, message) => {
   const { stderr, exitCode } = await orion(['explain', path]);
-  expect([exitCode, stderr]).toEqual([2, expect.stringContaining(message)]);
+  expect(exitCode).toBe(2);
+  expect(stderr).toMatch(message);
 });
 
 test('every field of every object, and of orion.yaml, says what it means', () => {

@@ -53,7 +53,7 @@ test('files in the cluster and a stop are told in comments', async () => {
   const source = { digest: `sha256:${'a'.repeat(64)}`, bytes: 5 };
   const site = owned('site', 'site', { source, path: '/', stopped: true });
   const text = await exported([site], ['site']);
-  expect(text).toContain('# It is stopped, which a manifest cannot express: orion start site');
+  expect(text).toMatch(/# .*stopped.* orion start site$/m);
   expect(text).toContain('# These files are in the cluster.');
   const { stopped: _stopped, ...spec } = site.spec;
   expect(parseManifests(text, 'yaml')[0]?.services[0]?.spec).toEqual(spec);

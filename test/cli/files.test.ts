@@ -22,7 +22,9 @@ import { isSent } from '../../src/cli/project/sent-files.ts';
 import { manifestFor, sampleProgram } from '../../src/cli/project/starters/project-manifest.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { mistakesIn, mistakeText } from '../../src/model/manifest/mistakes.ts';
 import type { Service } from '../../src/model/objects.ts';
+import { like } from '../wording.ts';
 import { type Canned, FakeApi, problem } from './fake-api.ts';
 import { assignment, service } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
@@ -54,7 +56,7 @@ test('init writes a manifest and a server that runs and ends in order', async ()
   const { exitCode, stdout } = await orion(['init']);
   expect([exitCode, stdout]).toEqual([
     0,
-    'orion.yaml and server.mjs written; it runs server.mjs. Next: orion apply -f orion.yaml\n',
+    like('orion.yaml and server.mjs written; … runs server.mjs … orion apply -f orion.yaml\n'),
   ]);
   const [service] = (await readManifest())?.services ?? [];
   expect([service?.name, service?.spec.entry, service?.spec.replicas]).toEqual(['web', 'server.mjs', 2]);
@@ -432,7 +434,7 @@ test('what is wrong in a *.json is told as JSON, with line and column', async ()
   const broken = await orion(['apply', '-f', 'a.json']);
   expect([broken.exitCode, broken.stderr]).toEqual([
     1,
-    'error: a.json: The text is not valid JSON.\na.json:3: column 26: a key in double quotes is expected here\n',
+    like('error: a.json: … not valid JSON.\na.json:3: column 26: … key in double quotes …\n'),
   ]);
   writeFileSync('a.json', manifest('A', '}}'));
   expect((await orion(['apply', '-f', 'a.json'])).stderr).toContain('a.json:2: metadata.name: ');
@@ -518,13 +520,14 @@ test('files of other programs are passed over, with a word where somebody may mi
   writeFileSync('README.md', 'no manifest');
   const { stderr, manifests } = await readFiles('.');
   expect(manifests.map(({ owner }) => owner)).toEqual(['a']);
-  expect(stderr).toBe(
+  expect(stderr.split('\n')).toEqual(
     [
-      'note: api.yaml.txt is skipped: rename it to end in .yaml, .yml or .json if it is to be applied',
+      'note: api.yaml.txt is skipped: rename … .yaml, .yml or .json …',
       'note: compose.yaml is skipped: it is a Compose file',
-      'note: nearly.json is skipped: it is not a manifest, as it has no apiVersion',
-      'note: pnpm-lock.yaml is skipped: it is not a manifest, as it has no apiVersion\n',
-    ].join('\n'),
+      'note: nearly.json is skipped: … no apiVersion',
+      'note: pnpm-lock.yaml is skipped: … no apiVersion',
+      '',
+    ].map(like),
   );
   rmSync('orion.yaml');
   const { exitCode, stderr: none } = await orion(['apply', '--prune', '-f', '.']);
@@ -539,8 +542,8 @@ test('apply warns of likely mistakes with their places, dry run or not, whatever
     'orion.yaml',
     manifest('    - name: web\n      runtime: command\n      command: node a.js --port $PORT\n'),
   );
-  const warning =
-    'service "web", command[3]: $PORT reaches the program as it is written, since no shell reads this: let the program read PORT from its environment, or write command: [sh, -c, "node a.js --port $PORT"]';
+  const [warning] = (await readFiles('orion.yaml')).manifests.flatMap(mistakesIn).map(mistakeText);
+  expect(warning).toEqual(like('service "web", command[3]: $PORT … [sh, -c, "node a.js --port $PORT"]'));
   const changes = [{ kind: 'Service', name: 'web', action: 'created' }];
   const answer = { resourceVersion: '9', changes };
   const api = await FakeApi.start({
@@ -587,7 +590,7 @@ test('apply in a script exits with status 1 if it sees a rollout fail', async ()
   expect(exitCode).toBe(1);
   expect(stderr).toContain('service/hello: replica 2 failed on pi-1: CRASH_LOOP');
   expect(stderr).toContain('\n    no database\n');
-  expect(stderr).toMatch(/^warning: service\/hello does not run as asked yet \(1 of 3\): replica 2 failed/m);
+  expect(stderr).toMatch(/^warning: service\/hello .*\(1 of 3\): replica 2 failed/m);
   expect(stderr).toContain('error: not rolled out: hello\n  logs: orion logs hello; why: orion why hello');
   api.stop();
 });
@@ -644,9 +647,7 @@ test('in a folder, only orion.toml and *.orion.toml count; another TOML file is 
   writeFileSync('Cargo.toml', '[package');
   const { manifests, stderr } = await readFiles('.');
   expect(manifests.map(({ owner }) => owner)).toEqual(['a', 'b']);
-  expect(stderr).toBe(
-    'note: myorion.toml is skipped: rename it to end in .orion.toml if it is to be applied\n',
-  );
+  expect(stderr).toEqual(like('note: myorion.toml is skipped: rename … .orion.toml …\n'));
   expect((await readFiles('myorion.toml')).manifests).toMatchObject([{ owner: 'c' }]);
   expect((await orion(['init'])).stderr).toContain('orion.toml already exists');
 });

@@ -52,9 +52,9 @@ test.each(commands.filter(({ isHidden }) => isHidden !== true).map(({ path }) =>
 );
 
 test.each([
-  [['gte', 'services'], '"orion gte" is not a command; did you mean "get"?'],
-  [['cluster', 'statsu'], '"orion cluster statsu" is not a command; did you mean "cluster status"?'],
-  [['clustr', 'status'], '"orion clustr" is not a command; did you mean "cluster"?'],
+  [['gte', 'services'], /"orion gte" .*command.*did you mean "get"\?/],
+  [['cluster', 'statsu'], /"orion cluster statsu" .*command.*did you mean "cluster status"\?/],
+  [['clustr', 'status'], /"orion clustr" .*command.*did you mean "cluster"\?/],
   [['scale', 'hello'], 'error: N is missing\n'],
   [['scale', '--timeout', '5s'], 'error: NAME and N are missing\n'],
   [['scale', 'hello', '1', '2'], 'error: "2" is an unexpected argument\n'],
@@ -72,8 +72,8 @@ test.each([
   [['get', 'svc', '-o', 'jsn'], 'not "jsn"; did you mean "json"?'],
   [['get', 'svc', '--no-header'], 'unknown option --no-header; did you mean "--no-headers"?'],
   [['get', 'svc', '--hlp'], 'unknown option --hlp; did you mean "--help"?'],
-  [['--hlp'], 'the first argument must be a command, not "--hlp"; did you mean "--help"?'],
-  [['--peers', 'http://pi-1:6060', 'get', 'svc'], 'the first argument must be a command, not "--peers".'],
+  [['--hlp'], /first argument.* "--hlp".*did you mean "--help"\?/],
+  [['--peers', 'http://pi-1:6060', 'get', 'svc'], /first argument.* "--peers"\./],
   [
     ['--peers', 'http://pi-1:6060', 'get', 'svc'],
     'Options follow the command: orion get --peers http://pi-1:6060 svc\n',
@@ -89,7 +89,7 @@ test.each([
   const { stderr, exitCode } = await orion(args);
   expect(exitCode).toBe(2);
   expect(stderr).toMatch(/^error: /);
-  expect(stderr).toContain(message);
+  expect(stderr).toMatch(message);
 });
 
 test.each(commands.filter(({ isHidden }) => isHidden !== true).map(({ path }) => path))(

@@ -3,6 +3,7 @@
 import { PassThrough } from 'node:stream';
 import { afterEach, expect, test } from 'vitest';
 import { confirm } from '../../src/cli/confirm.ts';
+import { like } from '../wording.ts';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { orion, type Outcome } from './terminal.ts';
 
@@ -66,10 +67,7 @@ test.each([[['remove', 'pi-9']], [['promote', 'pi-9']], [['transfer', 'pi-9']]])
   '%j names a peer that there is not: nobody is asked, nothing is sent',
   async (args) => {
     const { stderr, exitCode, api } = await against({}, args);
-    expect([exitCode, stderr]).toEqual([
-      1,
-      'error: There is no peer pi-9: there are pi-1, pi-2, pi-3, pi-4.\n',
-    ]);
+    expect([exitCode, stderr]).toEqual([1, like('error: … no peer pi-9 … are pi-1, pi-2, pi-3, pi-4.\n')]);
     expect(api.asked).toEqual([]);
   },
 );

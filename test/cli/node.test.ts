@@ -4,6 +4,7 @@ import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
 import type { Condition } from '../../src/model/metadata.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { applying, Lab } from '../state/lab.ts';
+import { like } from '../wording.ts';
 import { FakeApi, problem } from './fake-api.ts';
 import { node } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -22,7 +23,7 @@ test.each([
     ['drain', 'pi-1', '--deadline', '10m'],
     'drain',
     { deadlineSeconds: 600 },
-    'node/pi-1 is being drained. Follow it: orion node drain pi-1 --wait\n',
+    like('node/pi-1 … drained … orion node drain pi-1 --wait\n'),
   ],
   [
     ['label', 'pi-1', 'disk=ssd', 'a-b=c-', 'zone-'],

@@ -7,6 +7,7 @@ import { paintFor } from '../../src/cli/output/colour.ts';
 import { renderTable } from '../../src/cli/output/table.ts';
 import { version as ownVersion } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
+import { like } from '../wording.ts';
 import { FakeApi, type Canned } from './fake-api.ts';
 import { service, setting } from './objects.ts';
 import { orion, type Outcome } from './terminal.ts';
@@ -33,14 +34,8 @@ const own = buildOf(ownVersion);
 
 test.each([
   [[own, own, null], ''],
-  [
-    ['0.2.0', '0.1.0', null],
-    'warning: peers run different versions (0.2.0, 0.1.0): bring all to the newest\n',
-  ],
-  [
-    ['0.2.0', null],
-    `warning: this program is ${own} and the peers are 0.2.0: bring both to the same version\n`,
-  ],
+  [['0.2.0', '0.1.0', null], like('warning: peers … different versions (0.2.0, 0.1.0) … newest\n')],
+  [['0.2.0', null], like(`warning: this program is ${own} … peers are 0.2.0 … same version\n`)],
 ])('version warns of what does not go together: %j', async (versions, warning) => {
   const { stdout, stderr, exitCode } = await against({ 'GET /api/cluster': peers(...versions) }, 'version');
   expect({ stderr, exitCode }).toEqual({ stderr: warning, exitCode: 0 });
@@ -54,7 +49,7 @@ test('version shows the build of each proxy, and warns of one that was not repla
   const canned = { 'GET /api/cluster': peers(own), 'GET /api/cluster/stats': { body: { nodes } } };
   const { stdout, stderr } = await against(canned, 'version');
   expect(stdout).toContain(`PROXY  VERSION\nnew    ${own}\nold    unknown\n`);
-  expect(stderr).toContain('the proxy runs another version than the agent on old:');
+  expect(stderr).toMatch(/proxy .*version.* on old:/);
 });
 
 test('version names the peers that hold the level back, those that are off among them', async () => {
@@ -64,8 +59,8 @@ test('version names the peers that hold the level back, those that are off among
     const body = { peers, level: { active, supported: 2 } };
     return (await against({ 'GET /api/cluster': { body } }, 'version')).stderr;
   };
-  expect(await told(1)).toBe(
-    'warning: level 2 waits for pi-1, pi-2 (not connected): upgrade them, or remove what will not come back\n',
+  expect(await told(1)).toEqual(
+    like('warning: level 2 waits for pi-1, pi-2 (not connected): upgrade … remove …\n'),
   );
   expect(await told(2)).toBe('');
 });

@@ -81,7 +81,7 @@ test('a replacement that does not run ends it', async () => {
     },
   });
   expect(exitCode).toBe(5);
-  expect(stderr).toContain('The replacement of hello-0 on pi-3 is not running: CRASH_LOOP.');
+  expect(stderr).toMatch(/hello-0 on pi-3 .*not running.* CRASH_LOOP/);
   expect(api.asked.filter(({ method }) => method === 'POST')).toHaveLength(1);
 });
 

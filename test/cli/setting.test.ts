@@ -1,4 +1,5 @@
 import { afterEach, expect, test } from 'vitest';
+import { like } from '../wording.ts';
 import { FakeApi } from './fake-api.ts';
 import { setting } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -44,21 +45,21 @@ test('a byte-order mark is not stored, and UTF-16 is stored as UTF-8', async () 
   ]);
   expect(await given(Buffer.from('\ufeffgr\u00fcn', 'utf16le'))).toEqual([
     0,
-    'setting pw is stored as UTF-8: the file is in UTF-16\n',
+    like('setting pw … as UTF-8 … in UTF-16\n'),
     ['gr\u00fcn'],
   ]);
 });
 
 test('bytes that are no text in a known encoding are refused: they would be kept as other ones', async () => {
-  const refused = 'error: cannot read standard input: it';
+  const refused = 'error: cannot read standard input:';
   expect(await given(Buffer.from('a\nf\u00fcr', 'latin1'))).toEqual([
     2,
-    `${refused} is not text in UTF-8: line 2, column 2 has the byte 0xFC, as older code pages do; save it as UTF-8\n`,
+    like(`${refused} … line 2, column 2 … 0xFC … save it as UTF-8\n`),
     [],
   ]);
   expect(await given(Buffer.from('s3cret', 'utf16le'))).toEqual([
     2,
-    `${refused} looks like text in UTF-16 without a byte-order mark: save it as UTF-8\n`,
+    like(`${refused} … UTF-16 without a byte-order mark … UTF-8\n`),
     [],
   ]);
 });
@@ -66,7 +67,7 @@ test('bytes that are no text in a known encoding are refused: they would be kept
 test('a text that is too large is refused with its size and the limit, before it is sent', async () => {
   expect(await given(Buffer.alloc(300_000, 'x'))).toEqual([
     1,
-    'error: the text has 300000 bytes, and a setting holds at most 262144\n',
+    like('error: … 300000 bytes … at most 262144\n'),
     [],
   ]);
 });

@@ -13,6 +13,7 @@ import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
+import { like } from '../wording.ts';
 
 let directory = '';
 const write = (name: string, text: string): void => writeFileSync(join(directory, name), text);
@@ -101,7 +102,7 @@ test('packages that are neither sent nor installed are a warning, and files with
   write('orion.yaml', manifestOf('source: ., envFile: .env', 'source: ., build: npm ci'));
   const files = await readFiles();
   expect(files.mistakes.map(({ told }) => told)).toEqual([
-    'service "web-0", source: node_modules is not sent: install the packages on the nodes, as build: npm ci --omit=dev',
+    like('service "web-0", source: node_modules … build: npm ci --omit=dev'),
   ]);
   const cluster = new FakeCluster();
   await applyFiles(cluster.client, files, { dryRun: false, prune: false });

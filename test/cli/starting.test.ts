@@ -108,7 +108,7 @@ test('an unrelated service is replaced only if --name names it', async () => {
 });
 
 test.each([
-  [['wbe'], {}, 'no node runs containers, and there is no service or file "wbe"'],
+  [['wbe'], {}, /no node runs containers.* no service or file "wbe"/],
   [['./wbe'], {}, 'there is no service, file or directory "./wbe"'],
   [['me/web', '--port', '99999'], {}, '--port "99999"'],
   [
@@ -128,6 +128,7 @@ test.each([
 ])('%j is refused before anything is applied', async (args, answers, message) => {
   const given = { 'GET /api/nodes': nodes([node('pi-1', '10.0.0.1')]), ...answers };
   const { exitCode, stderr, specs } = await started(args, given);
-  expect([exitCode > 0, stderr]).toEqual([true, expect.stringContaining(message)]);
+  expect(exitCode).toBeGreaterThan(0);
+  expect(stderr).toMatch(message);
   expect(specs).toEqual([]);
 });

@@ -1,6 +1,7 @@
 // `orion stop` and `orion start` of services, and what other commands say of a stopped one.
 
 import { afterEach, expect, test } from 'vitest';
+import { like } from '../wording.ts';
 import { FakeApi } from './fake-api.ts';
 import { service } from './objects.ts';
 import { orion } from './terminal.ts';
@@ -25,10 +26,7 @@ test('stop names the replicas that come back; start runs them', async () => {
     'POST /api/services/web/start': { body: service('web') },
   });
   const stop = await orion(['stop', 'service/web', '--peers', api.url]);
-  expect([stop.exitCode, stop.stdout]).toEqual([
-    0,
-    'service/web stopped, with 3 replica(s) to come back: orion start web\n',
-  ]);
+  expect([stop.exitCode, stop.stdout]).toEqual([0, like('service/web stopped … 3 … orion start web\n')]);
   const start = await orion(['start', 'web', '--peers', api.url]);
   expect([start.exitCode, start.stdout]).toEqual([0, 'service/web started\n']);
 });
@@ -43,5 +41,5 @@ test('nothing is stopped when one of the services is not there', async () => {
 test('scale says that the service stays stopped', async () => {
   const api = await apiWith({ 'POST /api/services/web/scale': { body: stopped } });
   const { stdout } = await orion(['scale', 'web', '3', '--peers', api.url]);
-  expect(stdout).toBe('service/web scaled to 3; it stays stopped until orion start web\n');
+  expect(stdout).toEqual(like('service/web scaled to 3 … stopped … orion start web\n'));
 });

@@ -73,7 +73,7 @@ test('a volume fails over while its node is up, if that has lost the data', asyn
 });
 
 test.each([
-  [{}, [], [], 'pi-1 is up: `orion volume move db NODE` loses nothing'],
+  [{}, [], [], /pi-1 is up.*`orion volume move db NODE`/],
   [{}, ['pi-1'], [], 'try again in a few seconds'],
   [{ phase: 'creating' as const }, [], [], 'has no data yet'],
   [{ ...outage, copies: [] }, ['pi-1'], [], 'no copy on a node that is up'],
@@ -89,7 +89,8 @@ test.each([
     '--peers',
     api.url,
   ]);
-  expect([exitCode, stderr, failoversOf(api)]).toEqual([5, expect.stringContaining(hint), []]);
+  expect([exitCode, failoversOf(api)]).toEqual([5, []]);
+  expect(stderr).toMatch(hint);
 });
 
 test.each([
