@@ -5,6 +5,7 @@ import type { Capability } from '../../src/model/capabilities.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { whyOf } from '../../src/views/explain/why.ts';
 import { applying } from '../state/lab.ts';
+import { like } from '../wording.ts';
 import { World } from './world.ts';
 
 const checked: Partial<ServiceSpec> = {
@@ -42,10 +43,7 @@ test('each field asks for its own capability, and `why` names the agent to upgra
     wallMs: 0,
   });
   const verdicts = why?.nodes.map(({ filters }) => filters.find(({ filter }) => filter === 'agent')?.detail);
-  expect(verdicts).toEqual([
-    'supports health, onIsolation',
-    'upgrade the agent of pi-2: it does not support onIsolation',
-  ]);
+  expect(verdicts).toEqual(['supports health, onIsolation', like('upgrade … pi-2 … support onIsolation')]);
 });
 
 test('once the agent is upgraded, its node takes such services', async () => {

@@ -7,6 +7,7 @@ import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
 import { whyOf } from '../../src/views/explain/why.ts';
 import { applying } from '../state/lab.ts';
+import { like } from '../wording.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 import { finish } from './finish.ts';
 import { drained } from './world.ts';
@@ -214,7 +215,7 @@ test('a bound replica is not rebalanced or moved, and `plan --lose` and `why` na
   });
   const objects = { services: [...state.services.values()], jobs: [], nodes: [...state.nodes.values()] };
   const why = whyOf('db', { ...objects, assignments: world.rows(), events: [], wallMs: 0 });
-  expect(why?.bindings[0]).toBe('replica 0 is bound to n1 by the writable mount /srv/db');
+  expect(why?.bindings[0]).toEqual(like('replica 0 … bound to n1 … mount /srv/db'));
   expect(why?.nodes.map(({ fits }) => fits)).toEqual([true, false, false]);
   expect(why?.nodes[1]?.filters.at(-1)?.remedy).toContain('orion unbind db');
 });

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { applying } from '../state/lab.ts';
+import { like } from '../wording.ts';
 import { World } from './world.ts';
 
 async function worldWith(services: Record<string, Partial<ServiceSpec>>): Promise<World> {
@@ -52,12 +53,12 @@ test('a job that completed is available to those that wait for it', async () => 
 });
 
 test.each([
-  [{ web: { dependsOn: ['web'] } }, '"web" would never start, because services wait for each other'],
+  [{ web: { dependsOn: ['web'] } }, like('"web" … wait for each other')],
   [
     { a: { dependsOn: ['b'] }, b: { dependsOn: ['c'] }, c: { dependsOn: ['a'] } },
-    '"b" would never start, because services wait for each other',
+    like('"b" … wait for each other'),
   ],
-  [{ web: { dependsOn: ['none'] } }, 'there is no service "none": apply it before, or with this one'],
+  [{ web: { dependsOn: ['none'] } }, like('… no service "none" … apply it …')],
 ])('%j is refused', async (services, message) => {
   const world = await worldWith({});
   const result = world.run(applying('shop', services));

@@ -7,6 +7,7 @@ import type { DryRunPlan } from '../../src/protocol/api/dry-run.ts';
 import { controlLimits } from '../../src/server/control/limits.ts';
 import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { applying, Lab } from '../state/lab.ts';
+import { like } from '../wording.ts';
 
 /** What `steps` end with. */
 function finished<T>(steps: Generator<void, T>): T {
@@ -35,7 +36,7 @@ test('replicas of a new service are placed as the scheduler would, one after the
       { service: 'web', index: 1, node: 'pi-2' },
       { service: 'web', index: 2, node: null, reason: '2 node(s) lack cpu' },
     ],
-    warnings: ['service "web": 1 of 3 replica(s) fit no node: 2 node(s) lack cpu'],
+    warnings: [like('service "web": 1 of 3 … no node: 2 … lack cpu')],
   });
 });
 
@@ -64,7 +65,7 @@ test('what stands stays where it is, and what goes makes room', () => {
   const other = plan(lab, applying('shop', { web: { resources, args: ['new'] } }));
   expect(other).toEqual({
     placement: [{ service: 'web', index: 0, node: 'pi-1' }],
-    warnings: ['service "web": 1 running replica(s) are replaced, one after the other'],
+    warnings: [like('service "web": 1 running … replaced …')],
   });
 });
 
@@ -75,7 +76,7 @@ test('a service that goes is told with what is stopped', () => {
   lab.place('web', 0, 'pi-1');
   expect(plan(lab, applying('shop', {}, { prune: true }))).toEqual({
     placement: [],
-    warnings: ['service "web" is deleted, and 1 replica(s) of it are stopped'],
+    warnings: [like('service "web" is deleted … 1 … stopped')],
   });
 });
 

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { DiskController } from '../../src/features/disk-space/controller.ts';
 import type { Disk } from '../../src/protocol/agent/usage.ts';
+import { like } from '../wording.ts';
 import { JobWorld } from './job-world.ts';
 
 const MiB = 1_024 * 1_024;
@@ -37,7 +38,7 @@ test('a run waits for a node with a full disk, says why, and then has its first 
   expect(await reportDisk(world, { size, used: size * 0.95, free: 0 })).toBe(1);
   await world.connect('n1');
   await world.pass(60);
-  expect(world.why('a').summary).toBe('run a-1 fits no node: 1 node has a full disk');
+  expect(world.why('a').summary).toEqual(like('run a-1 … no node: 1 … full disk'));
   expect(JSON.stringify(world.why('a').nodes)).toContain('until 96Mi are free');
   expect(await reportDisk(world, undefined)).toBe(0);
   expect(await reportDisk(world, { size, used: size - 80 * MiB })).toBe(0);

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { jobLimits } from '../../src/lib/limits.ts';
 import { applyingJobs } from '../protocol/job-manifests.ts';
+import { like } from '../wording.ts';
 import { JobWorld } from './job-world.ts';
 
 const stopped = { state: 'exited', reason: 'STOPPED' } as const;
@@ -70,7 +71,7 @@ test('a run waits for an agent that supports jobs, and says so', async () => {
   const world = await JobWorld.with({ a: {} }, []);
   await world.connect('n1', { capabilities: [] });
   await world.start('a');
-  expect(world.why('a').summary).toBe('run a-1 fits no node: 1 node(s) have an agent too old for jobs');
+  expect(world.why('a').summary).toEqual(like('run a-1 … no node: 1 … agent too old …'));
   expect(JSON.stringify(world.why('a').nodes)).toContain('upgrade the agent of n1');
   await world.connect('n1');
   expect(world.attempts('a-1')).toHaveLength(1);

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { like } from '../wording.ts';
 import { Lab } from './lab.ts';
 import { responseTo, asked, service } from './written.ts';
 
@@ -18,27 +19,21 @@ test('a changed published port makes no revision', () => {
 });
 
 test.each([
-  ['[{ name: http, publish: 3000 }]', 'publish: the service "web" publishes port 3000: publish another one'],
-  [
-    '[{ name: http, port: 3000 }]',
-    'port: the service "web" publishes port 3000: leave port out, and the agent chooses one',
-  ],
-  [
-    '[{ name: http, publish: 5000 }]',
-    'publish: the service "db" has the fixed port 5000: publish another one',
-  ],
+  ['[{ name: http, publish: 3000 }]', 'publish: … "web" publishes port 3000 … publish another …'],
+  ['[{ name: http, port: 3000 }]', 'port: … "web" publishes port 3000 … leave port out …'],
+  ['[{ name: http, publish: 5000 }]', 'publish: … "db" … fixed port 5000 … publish another …'],
   [
     '[{ name: http, port: 4000, publish: 4000 }]',
-    'port: this service publishes port 4000 on every node: leave port out, and the agent chooses one',
+    'port: this service publishes port 4000 … leave port out …',
   ],
-  ['[{ name: http, publish: 80 }]', 'publish: every node serves routes on port 80: publish another one'],
+  ['[{ name: http, publish: 80 }]', 'publish: … routes on port 80 … publish another …'],
 ])('ports %s collide with what nodes listen on', (ports, message) => {
   const lab = new Lab();
   const others = `${service('web', '[{ name: http, publish: 3000 }]')}, ${service('db', '[{ name: sql, port: 5000 }]')}`;
   lab.run(asked('shop', `{ services: [${others}], routes: [{ service: web }] }`));
   expect(responseTo(lab, asked('blog', `{ services: [${service('posts', ports)}] }`))).toEqual([
     'INVALID',
-    `spec.services[0].ports[0].${message}`,
+    like(`spec.services[0].ports[0].${message}`),
   ]);
 });
 

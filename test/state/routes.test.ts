@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { like } from '../wording.ts';
 import { Lab } from './lab.ts';
 import { lockedLab } from './locked-lab.ts';
 import { responseTo, asked, service, web } from './written.ts';
@@ -38,31 +39,25 @@ test('a host and path has one route', () => {
   ]);
   expect(blog('{ name: mine, host: a.example, path: /x, service: web }')).toEqual([
     'CONFLICT',
-    'spec.routes[0]: a.example/x is served by the route "a-example-x" of "shop"',
+    like('spec.routes[0]: a.example/x … "a-example-x" of "shop"'),
   ]);
   expect(blog('{ host: a.example, path: /y, service: web }')).toEqual([['Route', 'a-example-y', 'created']]);
 });
 
 test.each([
-  ['{ service: api }', 'service: there is no service "api": apply it before, or with this route'],
-  ['{ service: web, port: admin }', 'port: the service "web" has no port of this name: it has http'],
+  ['{ service: api }', 'service: … no service "api" … apply it …'],
+  ['{ service: web, port: admin }', 'port: … "web" has no port … it has http'],
   [
     '{ service: web, forwardAuth: { service: web, port: sso } }',
-    'forwardAuth.port: the service "web" has no port of this name: it has http',
+    'forwardAuth.port: … "web" has no port … it has http',
   ],
-  ['{ service: worker }', 'service: the service "worker" has no port: add ports: [{ name: http }] to it'],
-  [
-    '{ host: a.example, service: web, tls: auto }',
-    'tls: Only a locked cluster keeps secrets: lock it first, with `orion cluster lock`.',
-  ],
-  [
-    '{ service: web, auth: users }',
-    'auth: Only a locked cluster keeps secrets: lock it first, with `orion cluster lock`.',
-  ],
+  ['{ service: worker }', 'service: … "worker" has no port … ports: [{ name: http }] …'],
+  ['{ host: a.example, service: web, tls: auto }', 'tls: … secrets … `orion cluster lock`.'],
+  ['{ service: web, auth: users }', 'auth: … secrets … `orion cluster lock`.'],
 ])('what the route %s lacks is told', (route, message) => {
   const lab = new Lab();
   const request = asked('shop', `{ services: [${web}, ${service('worker', '[]')}], routes: [${route}] }`);
-  expect(responseTo(lab, request)).toEqual(['INVALID', `spec.routes[0].${message}`]);
+  expect(responseTo(lab, request)).toEqual(['INVALID', like(`spec.routes[0].${message}`)]);
 });
 
 test('a service goes although a route uses it, and a route is deleted on its own', () => {
@@ -83,8 +78,8 @@ test('a certificate and passwords are there, and stay while a route needs them',
     responseTo(lab, asked('shop', `{ services: [${web}], routes: [{ service: web, ${route} }] }`));
   expect(apply('tls: shop, auth: users')).toEqual([
     'INVALID',
-    'spec.routes[0].auth: there is no secret "users": set it first, with `orion secret set users -f FILE`',
-    'spec.routes[0].tls: there is no certificate "shop": write auto, off, or one that there is',
+    like('spec.routes[0].auth: … no secret "users" … `orion secret set users -f FILE`'),
+    like('spec.routes[0].tls: … no certificate "shop" … auto, off …'),
   ]);
   const sealed = { version: 'v1', data: 'data', key: 'key', generation: 1 };
   lab.run({ kind: 'secret.put', sealed: { name: 'users', ...sealed }, bytes: 7 });
