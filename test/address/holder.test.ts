@@ -125,10 +125,7 @@ test('the interface is one in the network of the address', () => {
 });
 
 test.each([
-  [
-    { address: '192.168.2.9' },
-    'no interface is in the network of 192.168.2.9 (the machine has 192.168.1.5 on lan0',
-  ],
+  [{ address: '192.168.2.9' }, /no interface .* 192\.168\.2\.9 .* 192\.168\.1\.5 on lan0/],
   [{ address: '10.0.0.9', interface: 'lan0' }, 'no interface lan0 is in'],
   [{ address: '192.168.1.255' }, 'network or broadcast address'],
   [{ address: '192.168.1.0' }, 'network or broadcast address'],

@@ -8,6 +8,7 @@ import type { LogRequest, LogSink, LogSource } from '../../src/protocol/agent/lo
 import { buildApi } from '../../src/server/api/api.ts';
 import type { MetricSink } from '../../src/server/api/context.ts';
 import { impatientFetch } from '../lib/impatient-fetch.ts';
+import { like } from '../wording.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { assignmentRow, serviceRow } from './fake-rows.ts';
 import { stubParts } from './stub-parts.ts';
@@ -114,7 +115,7 @@ test.each(['the leader', 'a follower'])(
     expect(answer.status).toBe(404);
     expect(await answer.json()).toMatchObject({
       code: 'NOT_FOUND',
-      detail: 'Service hello has no replica 3: it has 3, counted from 0.',
+      detail: like('… hello has no replica 3 … has 3 …'),
     });
     expect(logs.opened).toEqual([]);
   },

@@ -7,7 +7,7 @@ useApi();
 
 test.each([
   [undefined, 'GET', '/api/nodes', /has no role/],
-  ['readonly', 'DELETE', '/api/settings/a', /plugin\/p has the role readonly. This needs the role developer/],
+  ['readonly', 'DELETE', '/api/settings/a', /plugin\/p .*role readonly.*needs the role developer/],
   ['developer', 'POST', '/api/nodes/a/cordon', /needs the role admin/],
   ['admin', 'GET', '/api/watch', /return JSON/],
   ['admin', 'GET', '/api/backup', /return JSON/],

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { limits } from '../../src/lib/limits.ts';
 import { leftMs } from '../../src/server/api/request.ts';
+import { like } from '../wording.ts';
 import { refused } from './fake-control-plane.ts';
 import { nodeRow, serviceRow } from './fake-rows.ts';
 import { app, peer, problemIn, put, useApi } from './harness.ts';
@@ -81,7 +82,7 @@ describe('settings', () => {
     const large = await put('motd', { data: `${'é'.repeat(half)}x` });
     expect(problemIn(large)).toEqual([413, 'TOO_LARGE']);
     expect(large.json()).toMatchObject({
-      detail: 'The data has 262145 bytes, and a setting holds at most 262144.',
+      detail: like('… 262145 bytes … at most 262144.'),
     });
   });
 

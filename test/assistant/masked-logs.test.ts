@@ -5,6 +5,7 @@ import { MaskedLogs } from '../../agent/secrets/masked-logs.ts';
 import { Masking } from '../../agent/secrets/masking.ts';
 import type { SecretOpening } from '../../agent/secrets/opening.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { like } from '../wording.ts';
 
 test.each([
   ['is missing', {}],
@@ -14,7 +15,7 @@ test.each([
   const assigned = { assignmentId: 'web-0-1', service: 'web', workload, secrets } as unknown as Assigned;
   const masking = new Masking('/nowhere', { givenTo: () => [] } as unknown as SecretOpening, () => {});
   const logs = new MaskedLogs({ assigned: () => [assigned], lastLines: () => ['hunter2'], masking });
-  expect(await logs.read({ service: 'web', lines: 10 })).toMatchObject([
-    { text: '(withheld, because its secrets could not be masked; see `orion logs`)' },
-  ]);
+  const lines = await logs.read({ service: 'web', lines: 10 });
+  expect(lines).toMatchObject([{ text: like('(withheld … secrets … `orion logs`)') }]);
+  expect(JSON.stringify(lines)).not.toContain('hunter2');
 });

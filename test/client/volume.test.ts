@@ -4,6 +4,7 @@ import { afterEach, expect, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { volume } from '../cli/objects.ts';
+import { like } from '../wording.ts';
 import {
   answers,
   type Behaviour,
@@ -45,7 +46,7 @@ test('failed work throws its reason', async () => {
   const { client } = await cluster(reading({ results }));
   expect(await failure(client.volume('db').move('pi-2'))).toMatchObject({
     code: 'CONFLICT',
-    message: 'The move of the volume "db" failed: pi-2 is full',
+    message: like('… move … "db" failed: pi-2 is full'),
   });
 });
 

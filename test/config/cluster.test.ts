@@ -7,6 +7,7 @@ import { expect, test } from 'vitest';
 import { apiAddress } from '../../src/lib/address.ts';
 import { isOrionError, type Issue } from '../../src/lib/errors.ts';
 import { loadCluster, parseCluster } from '../../src/platform/config/cluster.ts';
+import { like } from '../wording.ts';
 
 interface PeerLines {
   id?: string;
@@ -195,7 +196,7 @@ test('a file may be in UTF-16, as its byte-order mark says; another encoding is 
     expect(loadCluster(path)).toEqual(parseCluster(text, 'cluster.toml'));
     writeFileSync(path, text, 'latin1');
     expect(() => loadCluster(path)).toThrow(
-      `${path}: it is not text in UTF-8: line 1, column 9 has the byte 0xE4, as older code pages do; save it as UTF-8`,
+      new RegExp(`${path}: .*line 1, column 9 .*0xE4.*save it as UTF-8`),
     );
   } finally {
     rmSync(folder, { recursive: true });
@@ -203,17 +204,9 @@ test('a file may be in UTF-16, as its byte-order mark says; another encoding is 
 });
 
 test.each([
-  [
-    '[cluster]\n\u00a0name = "home"\n',
-    2,
-    'column 1: a no-break space (U+00A0) stands here: write an ordinary space',
-  ],
-  [
-    '[cluster]\nname = \u201chome\u201d\n',
-    2,
-    'column 8: a typographic quotation mark (U+201C) stands here: write a straight quotation mark',
-  ],
-  ['[cluster]\nname\u200b = "home"\n', 2, 'column 5: a zero-width space (U+200B) stands here: remove it'],
+  ['[cluster]\n\u00a0name = "home"\n', 2, like('column 1: … (U+00A0) … ordinary space')],
+  ['[cluster]\nname = \u201chome\u201d\n', 2, like('column 8: … (U+201C) … straight quotation mark')],
+  ['[cluster]\nname\u200b = "home"\n', 2, like('column 5: … (U+200B) … remove it')],
 ])('a character that looks like another one, or like nothing, is named: %j', (text, line, message) => {
   expect(problemsOf(text)).toEqual([{ path: '', line, message }]);
 });

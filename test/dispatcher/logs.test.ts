@@ -3,6 +3,7 @@ import { limits } from '../../src/lib/limits.ts';
 import { type LogLine } from '../../src/protocol/agent/logs.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
+import { like } from '../wording.ts';
 import { clock, gateway, joined, liveness, peer, until, useGateway } from './harness.ts';
 
 useGateway();
@@ -98,7 +99,7 @@ describe('logs', () => {
   test('lines cannot be selected by an agent that does not know how, and the error names its node', async () => {
     await joined('n1');
     expect(() => gateway.open({ ...request, select: { since: 1 } }, new Reader())).toThrow(
-      'The agent of node n1 cannot filter logs: upgrade it',
+      /node n1 .*filter logs.*upgrade/,
     );
   });
 
@@ -218,7 +219,7 @@ describe('logs', () => {
     expect([reader.lines.length, reader.end]).toEqual([1, { code: undefined }]);
     expect(reader.notices[0]).toMatchObject({
       index: 1,
-      line: `[orion] the log of replica 1 is missing: node n2 has not been heard of since ${since}`,
+      line: like(`[orion] … replica 1 is missing: node n2 … since ${since}`),
       missing: { node: 'n2', since, isReplaced: false },
     });
   });

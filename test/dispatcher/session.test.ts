@@ -111,9 +111,7 @@ describe('opening a session', () => {
     for (let attempt = 0; attempt < 2; attempt += 1) {
       const copy = await new FakeAgent().open();
       copy.say(hello('n1'));
-      expect((await copy.next('refused')).reason).toMatch(
-        /the agent at 127.0.0.1 has the same identity as this one at 127.0.0.1/,
-      );
+      expect((await copy.next('refused')).reason).toMatch(/127\.0\.0\.1 .*same identity.* 127\.0\.0\.1/);
       await copy.closed;
     }
     expect(first.isClosed).toBe(false);

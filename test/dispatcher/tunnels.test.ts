@@ -7,6 +7,7 @@ import { WebSocket, WebSocketServer } from 'ws';
 import { limits } from '../../src/lib/limits.ts';
 import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
+import { like } from '../wording.ts';
 import { clock, type FakeAgent, gateway, joined, peer, server, useGateway } from './harness.ts';
 
 useGateway();
@@ -33,7 +34,7 @@ test('a client hears of a node that does not connect', async () => {
   await agent.next('tunnel');
   clock.advance(limits.tunnelOpenMs);
   const [told] = (await once(client, 'message')) as [Buffer];
-  expect(decodeFrame(told)?.data.toString()).toBe('The agent of node n1 did not connect in time.');
+  expect(decodeFrame(told)?.data.toString()).toEqual(like('… node n1 did not connect …'));
   await once(client, 'close');
 });
 

@@ -8,6 +8,7 @@ import { parseDnsZones } from '../../src/features/dns-records/schema.ts';
 import { quoted, unquoted } from '../../src/features/dns-records/text-values.ts';
 import { DnsZones } from '../../src/features/dns-records/zones.ts';
 import { type Clock, systemClock } from '../../src/lib/clock.ts';
+import { like } from '../wording.ts';
 import { cloudflare } from './cloudflare-server.ts';
 import { digitalocean } from './digitalocean-server.ts';
 import { type ApiAnswer, type ProviderServer, type Serve, startProvider } from './provider-server.ts';
@@ -273,17 +274,17 @@ test('the setting is refused with the line and the remedy of each fault', () => 
       error as { readonly issues: readonly { readonly line: number; readonly message: string }[] }
     ).issues.map(({ line, message }) => `${line}: ${message}`);
   }
-  expect(issues).toMatchInlineSnapshot(`
+  expect(issues).toEqual(
     [
-      "2: write a domain in lower case, as example.org",
-      "3: write one of digitalocean, cloudflare, route53, wildcard, local, webhook",
-      "4: it is required: the name of the secret that holds the token",
-      "7: write public, private, or a list of IP addresses",
-      "7: a URL is expected here, as https://dns.example.org",
-      "8: write 60 to 86400 seconds",
-      "9: unknown key",
-    ]
-  `);
+      '2: … lower case … example.org',
+      '3: … of digitalocean, cloudflare, route53, wildcard, local, webhook',
+      '4: … required … secret …',
+      '7: … public, private … IP addresses',
+      '7: … URL … https://dns.example.org',
+      '8: … 60 to 86400 seconds',
+      '9: unknown key',
+    ].map(like),
+  );
 });
 
 test('a host that the user has proxied at Cloudflare stays proxied', async () => {

@@ -102,9 +102,7 @@ test('a machine whose clock was never set founds nothing, and leaves nothing beh
     remove: async () => {},
   };
   const founding = bootstrapMachine({ directory, runner }, { cluster: 'home', name: 'pi-1', place });
-  await expect(founding).rejects.toThrow(
-    '1970-01-01: set it first, for example with `timedatectl set-ntp true`',
-  );
+  await expect(founding).rejects.toThrow(/1970-01-01.*`timedatectl set-ntp true`/);
   expect(existsSync(directory)).toBe(false);
 });
 

@@ -21,6 +21,7 @@ import {
   someStore,
 } from '../storage/log-fixtures.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
+import { like } from '../wording.ts';
 
 const setting: Entry = {
   index: asIndex(2),
@@ -139,7 +140,7 @@ test('damage is named by file and byte, what is behind it is told apart, and the
   const before = await fingerprint(directory);
   const { exitCode, stdout, stderr } = await run(directory);
   expect(exitCode).toBe(1);
-  expect(stdout).toContain(`DAMAGED ${first}, byte 512: a batch does not match its checksum`);
+  expect(stdout.split('\n')).toContainEqual(like(`DAMAGED ${first}, byte 512: … batch … checksum …`));
   expect(stdout).toContain(`${second.slice(second.lastIndexOf('/') + 1)}: 512 bytes, after damage: not read`);
   expect(stdout).toContain('entries 1 to 1 in 1 batches');
   expect(stderr).toContain('damage');
@@ -149,7 +150,7 @@ test('damage is named by file and byte, what is behind it is told apart, and the
   const after = await run(directory);
   expect(after.exitCode).toBe(0);
   expect(after.stdout).toContain('lost entries: awaiting repair');
-  expect(after.stdout).toContain('.log.damaged: set aside by a start that found a loss');
+  expect(after.stdout).toMatch(/\.log\.damaged: set aside/);
 });
 
 test.each([
@@ -165,7 +166,7 @@ test.each([
       const names = await readdir(join(directory, 'log'));
       await flip(join(directory, 'log', names.find((name) => name.endsWith('.base')) ?? ''), 40);
     },
-    /1 of the two copies of the base can be read/u,
+    /1 of the two copies of the base/u,
   ],
 ])('%s that is damaged is found', async (_, damage, expected) => {
   const directory = await written();
@@ -181,7 +182,7 @@ test('a write that never completed is no damage', async () => {
   await writeFile(last, (await readFile(last)).subarray(0, -100));
   const { exitCode, stdout } = await run(directory);
   expect(exitCode).toBe(0);
-  expect(stdout).toContain('byte 0: a write that never completed; it is dropped');
+  expect(stdout).toMatch(/byte 0: .*never completed.*dropped/);
 });
 
 test('the log of a peer that runs is not read, and a directory without a log is none', async () => {

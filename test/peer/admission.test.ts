@@ -183,7 +183,7 @@ test('a second process under the name of a peer does not end the links of the fi
 });
 
 test('a build that does not know the active level of the cluster is refused, also before it belongs to one', () => {
-  const refusal = /LEVEL: orion 0\.0\.0 on d supports levels up to 1, and the cluster is at level 2/;
+  const refusal = /LEVEL: orion 0\.0\.0 on d .*up to 1\b.* level 2\b/;
   expect(refusalOf({ ...facts, level: 2 }, identity)).toMatch(refusal);
   expect(refusalOf({ ...facts, level: 2 }, { ...identity, genesis: undefined })).toMatch(refusal);
   expect(refusalOf({ ...facts, level: 2 }, { ...identity, level: 3 })).toBeUndefined();

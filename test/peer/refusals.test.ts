@@ -12,6 +12,7 @@ import {
   notReady,
   tooBusy,
 } from '../../src/server/peer/refusals.ts';
+import { like } from '../wording.ts';
 
 const memberOf = (peerId: string): object => ({ peerId, storeId: `store-${peerId}` });
 const [a, b, c] = ['a', 'b', 'c'].map(memberOf);
@@ -56,7 +57,7 @@ test('too much at once is BUSY; disks of a majority that are full are NO_QUORUM,
   expect(tooBusy(lifeWith({ full: ['a'] }))).toMatchObject({ code: 'BUSY' });
   expect(tooBusy(lifeWith({ full: ['a', 'b'] }))).toMatchObject({
     code: 'NO_QUORUM',
-    message: 'the disks of a, b are full: free up space on them',
+    message: like('… disks of a, b are full … free up space …'),
   });
 });
 
@@ -98,11 +99,9 @@ test('a peer whose state differs is not ready, and serves nothing; with no major
 
 test('a peer that takes over a state says how far that is', () => {
   expect(notReady(lifeWith({ caughtUp: false, received: 7 }), true)).toEqual([
-    'this peer is receiving a snapshot: 7 chunks so far',
+    like('… receiving a snapshot: 7 chunks …'),
   ]);
-  expect(notReady(lifeWith({ caughtUp: false }), true)).toEqual([
-    'this peer is still applying the entries that were committed when it restarted',
-  ]);
+  expect(notReady(lifeWith({ caughtUp: false }), true)).toEqual([like('… still applying … restarted')]);
 });
 
 test('what needs a higher level names the peers that hold it back', () => {

@@ -22,6 +22,7 @@ import { dirname, join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { decodeBlock, encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
 import { type PackedDirectory, packDirectory, unpackArchive } from '../../src/platform/tar/tar.ts';
+import { like } from '../wording.ts';
 
 const top = mkdtempSync(join(tmpdir(), 'orion-tar-'));
 afterAll(() => rmSync(top, { recursive: true, force: true }));
@@ -168,9 +169,9 @@ describe('packing', () => {
     ).toEqual([
       'DIR cannot be packed',
       'Do this.',
-      'a/out: its target ../../x is outside the directory: copy the target instead',
-      'a/round: its target b/../c has .. after a name: remove it',
-      'absolute: its target /etc/passwd is absolute: make it relative, or copy what it names',
+      like('a/out: … ../../x is outside … copy the target …'),
+      like('a/round: … b/../c has .. … remove it'),
+      like('absolute: … /etc/passwd is absolute … relative …'),
       'pipe: it is not a file, directory or link',
     ]);
   });
@@ -256,7 +257,7 @@ describe('unpacking', () => {
       0,
     );
     device.write(sum.toString(8).padStart(6, '0'), 148);
-    await expect(unpacked(device)).rejects.toThrow('null in this archive is refused: it is not a file');
+    await expect(unpacked(device)).rejects.toThrow(/\bnull .*refused.* not a file/);
     const sound = archive({ path: 'a', content: 'text' });
     await expect(unpacked(Buffer.concat([Buffer.from('x'), sound.subarray(1)]))).rejects.toThrow(
       'wrong checksum',

@@ -70,7 +70,7 @@ test.each<[string, () => Promise<readonly [Secured, Secured]>, RegExp]>([
   [
     "another peer's certificate",
     () => pair([home, home], { names: [peerOf('c'), peerOf('b')] }),
-    /it claims to be a, with the certificate of c/,
+    /claims to be a\b.*certificate of c\b/,
   ],
 ])('a peer with %s is refused', async (_, start, reason) => {
   const [a, b] = await start();

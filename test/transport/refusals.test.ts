@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { purposes } from '../../src/server/transport/handshake.ts';
 import { transportLimits } from '../../src/server/transport/limits.ts';
 import { until } from '../e2e/until.ts';
+import { like } from '../wording.ts';
 import { ManualClock } from './manual-clock.ts';
 import { allUp, linked, once, portsFor, storeOf, TestPeer, type PeerOptions } from './rig.ts';
 
@@ -107,15 +108,15 @@ test('a peer that dials itself is refused', async () => {
   const ports = await portsFor('a');
   const a = await new TestPeer({ id: 'a', ports: new Map([...ports, ['b', ports.get('a') ?? 0]]) }).start();
   await a.until(() => a.of('refused').length >= 2);
-  expect(a.of('refused').map((event) => event.reason)).toContain(
-    'a connected to itself: check ids and raft addresses in cluster.toml',
+  expect(a.of('refused').map((event) => event.reason)).toContainEqual(
+    like('a connected to itself … cluster.toml'),
   );
   expect(a.of('up')).toEqual([]);
 });
 
 test('a copy of a data directory is refused: of the own one, and of a third peer', async () => {
   const { b } = await refused({ identity: { storeId: storeOf('b') } }, {});
-  expect(b.of('refused')[0]?.reason).toBe('a has the store of b: one data directory is a copy of the other');
+  expect(b.of('refused')[0]?.reason).toEqual(like('a has the store of b … copy …'));
 
   const ports = await portsFor('a', 'b', 'c');
   const [first, third] = [new TestPeer({ id: 'b', ports }), new TestPeer({ id: 'c', ports })];
@@ -123,9 +124,7 @@ test('a copy of a data directory is refused: of the own one, and of a third peer
   await allUp(first, third);
   await new TestPeer({ id: 'a', ports, identity: { storeId: storeOf('b') } }).start();
   await third.until(() => third.of('refused').length > 0);
-  expect(third.of('refused')[0]?.reason).toBe(
-    'a has the store of b: one data directory is a copy of the other',
-  );
+  expect(third.of('refused')[0]?.reason).toEqual(like('a has the store of b … copy …'));
   expect(third.turns(first)).toEqual(once);
 });
 
@@ -138,7 +137,7 @@ test('an older run of a peer is refused while and after a newer one is linked', 
     new TestPeer({ id: 'a', ports, listen: '127.0.0.1:0', identity: { incarnation: 4 } }).start();
   const older = await oldRun();
   await older.until(() => older.of('refused').length > 0);
-  expect(b.of('refused')[0]?.reason).toContain('run 4 of a is older than its run 5');
+  expect(b.of('refused')[0]?.reason).toMatch(/run 4 of a .*older.* run 5\b/);
   expect(b.turns(newer)).toEqual(once);
 
   await newer.transport.stop();

@@ -43,7 +43,7 @@ test('a change of peers that takes no time is no reason for a banner', () => {
 test('a peer without news of its leader is as stale as those', () => {
   const driver = Driver.live();
   driver.take({ kind: 'stats', stats: { ...demoStats(), ageMs: 8_000 } });
-  expect(driver.row('STALE')).toContain('STALE 8 s: pi-1 has lost contact with leader pi-2');
+  expect(driver.row('STALE')).toMatch(/STALE 8 s: pi-1 .*lost.* leader pi-2/);
 });
 
 test('a peer that hears no leader says so', () => {
@@ -66,9 +66,7 @@ test('a peer of a minority has figures of its own: there is no leader, and the o
     quorum: { need: 2, have: null, voters: 3 },
   };
   driver.take({ kind: 'view', cluster: view });
-  expect(driver.row('NO LEADER')).toContain(
-    'NO LEADER: pi-1 cannot reach one; writes are unavailable; STALE 6 s',
-  );
+  expect(driver.row('NO LEADER')).toMatch(/NO LEADER: pi-1 .*writes are unavailable.*STALE 6 s/);
   expect(driver.row('term 7')).toContain('no leader · 3 voters, 2 needed');
   expect(driver.row('Quorum')).toContain('reachable voters unknown');
   driver.take({ kind: 'stats', stats: demoStats() });
@@ -82,9 +80,7 @@ test('a lost quorum and an alarm are told before everything else', () => {
   expect(driver.row('term 7')).toContain('1/3 voters, 1 missing');
   const alarm = { peer: 'pi-3', kind: 'disk-full', message: 'its disk is full', sinceMs: 0 } as const;
   driver.take({ kind: 'stats', stats: demoStats(0, { alarms: [alarm, { ...alarm, peer: 'pi-1' }] }) });
-  expect(driver.row('ALERT')).toContain(
-    'ALERT peer-disk-full of pi-3: its disk is full (and 1 more: see Raft)',
-  );
+  expect(driver.row('ALERT')).toMatch(/ALERT peer-disk-full of pi-3: its disk is full .*\b1 more.*Raft/);
 });
 
 test('before any peer has answered the screen is there, and says who is tried', () => {

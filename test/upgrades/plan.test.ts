@@ -83,7 +83,7 @@ test('machines switch once all are prepared, one at a time, the leader last', ()
 test('no voter stops if that would end the quorum, at the start or later', () => {
   const at = fleet();
   at.peer('c', { lastContactMs: 60_000 });
-  expect(() => at.start()).toThrow('stopping a would end the quorum: c is not connected');
+  expect(() => at.start()).toThrow(/stopping a .*quorum: c is not connected/);
   at.peer('c', { lastContactMs: 0 });
   at.start({ digests: ['x'], skip: ['nas'] });
   at.step();

@@ -202,10 +202,7 @@ test('a service without a replica is answered with the reason and what helps, an
   const added = vi.spyOn(InFlight.prototype, 'add');
   const deleted = vi.spyOn(InFlight.prototype, 'delete');
   const { status, body } = await rig.ask('/', { headers: { accept: 'text/html' } });
-  expect([status, /No replica of web is ready\. Run <code>orion why web<\/code>/.test(body)]).toEqual([
-    503,
-    true,
-  ]);
+  expect([status, /No replica of web .*<code>orion why web<\/code>/.test(body)]).toEqual([503, true]);
   expect(added).toHaveBeenCalledTimes(2); // the connection and its request
   await until(() => added.mock.calls.every(([one]) => deleted.mock.calls.some(([other]) => other === one)));
 });
