@@ -7,7 +7,7 @@ import { hasLlama, llamaService } from '../test/models/rig.ts';
 import { apply, startTwoNodes } from '../test/models/two-nodes.ts';
 
 export async function benchModels(pairs: number): Promise<void> {
-  assert(canHost && hasLlama, 'this benchmark needs root, and the llama-server that .ci/run installs');
+  assert(canHost && hasLlama, 'this benchmark needs root, and the llama-server of `.ci/install llama`');
   const hosts = await Hosts.start(['near', 'far']);
   try {
     const cluster = await startTwoNodes(hosts);

@@ -3,7 +3,7 @@
 //
 //   loadImage(lab.node.engine, postgresImage, 'docker.io/library/postgres:17');
 //
-// PostgreSQL is that of this machine. `.ci/run` puts Redis and Gitea below ORION_TEST_PROGRAMS.
+// PostgreSQL is that of this machine. `.ci/install` puts Redis and Gitea below ORION_TEST_PROGRAMS.
 
 import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';

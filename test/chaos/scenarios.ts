@@ -39,16 +39,6 @@ const common: readonly FaultName[] = [
   'loss',
 ];
 
-const withVolumes = (volumeSteps: readonly Step[]): Scenario => ({
-  ...base,
-  agents: 3,
-  rate: 0.2,
-  watchers: 0,
-  setups: ['open', 'locked'],
-  faults: [...new Set(volumeSteps.flat())],
-  volumeSteps,
-});
-
 export const scenarios = {
   mix: {
     ...base,
@@ -136,13 +126,15 @@ export const scenarios = {
     hasAlerts: true,
     faults: Object.keys(alertFaults) as FaultName[],
   },
-  volumes: withVolumes(volumeMatrix),
-  'volumes-brief': withVolumes([
-    ['copy-pause', 'kill-sender-agent'],
-    ['copy-send', 'kill-receiver'],
-    ['move-finish', 'kill-leader'],
-    ['failover-start', 'kill-receiver-agent'],
-  ]),
+  volumes: {
+    ...base,
+    agents: 3,
+    rate: 0.2,
+    watchers: 0,
+    setups: ['open', 'locked'],
+    faults: [...new Set(volumeMatrix.flat())],
+    volumeSteps: volumeMatrix,
+  },
   certificates: { ...base, agents: 2, setups: ['locked'], faults: ['renew-certificates'], partners: common },
   upgrade: {
     ...base,

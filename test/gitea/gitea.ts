@@ -1,4 +1,4 @@
-// A real Gitea on loopback, with its built-in SSH server and LFS. `.ci/run` puts the program below ORION_TEST_PROGRAMS.
+// A real Gitea on loopback, with its built-in SSH server and LFS. `.ci/install` puts the program below ORION_TEST_PROGRAMS.
 //
 //   const gitea = await Gitea.start();
 //   const shop = await gitea.createRepository('shop');

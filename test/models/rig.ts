@@ -1,5 +1,5 @@
 // Real counterparts for tests of models: llama-server with a tiny model, and the official OpenAI client.
-// `.ci/run` puts llama.cpp below ORION_TEST_PROGRAMS.
+// `.ci/install` puts llama.cpp below ORION_TEST_PROGRAMS.
 
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

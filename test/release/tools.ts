@@ -13,7 +13,7 @@ import { projectRoot } from '../e2e/program.ts';
 
 export const examples = join(projectRoot, 'examples/deploy');
 
-/** A program that `.ci/run` installs from conda-forge. */
+/** A program that `.ci/install` installs from conda-forge. */
 export const condaProgram = (directory: string, name: string): string =>
   join(process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes'), directory, 'bin', name);
 

@@ -1,4 +1,4 @@
-// restic in the version of this machine and in a current one, and an S3 server. `.ci/run` installs them.
+// restic in the version of this machine and in a current one, and an S3 server. `.ci/install` installs them.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

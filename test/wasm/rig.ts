@@ -1,4 +1,4 @@
-// Builds components with jco, which `.ci/run` puts below ORION_TEST_PROGRAMS, and serves them with the agent's command.
+// Builds components with jco, which `.ci/install` puts below ORION_TEST_PROGRAMS, and serves them with the agent's command.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
