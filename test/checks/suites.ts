@@ -19,6 +19,9 @@ const simWhole = (seeds: number) =>
 const simVolumes = (seeds: number) => search('sim-volumes', `sim/whole/volumes/main.js --seeds ${seeds}`);
 const crash = (size: string) => search('crash', `crash/main.js ${size} --seed $ORION_TEST_SEED`);
 
+/** Two run at once. */
+const journey = (name: string) => tests(`journey-${name}`, filesIn('journeys', name), slotsMax / 2);
+
 /** The budget of `.ci/run` for `npm ci`, the build and the programs of the landing tier. */
 export const installBudgetMinutes = 3;
 
@@ -51,7 +54,16 @@ export const landingTier: readonly Stage[] = [
     budgetMinutes: 2,
     suites: [simVolumes(54), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')],
   },
-  { name: 'journeys', budgetMinutes: 5, repeatsFailures: true, suites: [] },
+  {
+    name: 'journeys',
+    budgetMinutes: 5,
+    repeatsFailures: true,
+    suites: [
+      needing('podman postgres restic', journey('data')),
+      journey('control'),
+      needing('chromium podman', journey('delivery')),
+    ],
+  },
   {
     name: 'upgrade',
     budgetMinutes: 3,

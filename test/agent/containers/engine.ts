@@ -17,7 +17,7 @@ import {
 import { tmpdir } from 'node:os';
 import { basename, delimiter, join } from 'node:path';
 import { removeTestDirectory } from '../../e2e/leftovers.ts';
-import { until } from '../../e2e/until.ts';
+import { timeoutWithin, until } from '../../e2e/until.ts';
 
 /** Its root file system is busybox, with a user `app` beside root. */
 export const image = 'localhost/orion-test/busybox:1';
@@ -83,7 +83,8 @@ export class TestEngine {
   /** `podman ARGS`, with the storage of this engine. */
   podman(...args: readonly string[]): string {
     const [program = '', ...rest] = [...this.#command, ...args];
-    return execFileSync(program, rest, { env: this.#environment, encoding: 'utf8', stdio: 'pipe' });
+    const limit = { timeout: timeoutWithin(600_000), killSignal: 'SIGKILL' } as const;
+    return execFileSync(program, rest, { env: this.#environment, encoding: 'utf8', stdio: 'pipe', ...limit });
   }
 
   /** The same, for tests that also run on Docker. */
