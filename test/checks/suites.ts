@@ -204,5 +204,6 @@ export const groups: readonly Stage[] = [
     needing('restic', tests('releases', filesIn('e2e', 'released-installed releases upgrades'))),
     machines('machines', 'fresh upgrade release'),
     machines('getting-started', 'getting-started'),
+    needing('debootstrap postgres uml', machines('kernel', 'kernel')),
   ]),
 ];

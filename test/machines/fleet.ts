@@ -34,6 +34,11 @@ export const dataOf = (machine: Machine): string => (machine === third ? '/mnt/s
 
 const prefixOf = (machine: Machine): string => (machine === first ? '/home/tester/.nvm' : '/usr/local');
 
+export const importDatabaseImage = (machine: Machine): Promise<string> =>
+  machine.root(
+    `podman import -q -c 'CMD ["/start"]' -c 'STOPSIGNAL SIGINT' -c 'VOLUME /data' /share/postgres.tar localhost/postgres`,
+  );
+
 /** Boots empty machines, and installs Node, a build of orion and the image of the database. */
 export async function provision(build: 'current' | 'released'): Promise<void> {
   await onAll((machine) => machine.power('wipe'));
@@ -42,8 +47,8 @@ export async function provision(build: 'current' | 'released'): Promise<void> {
     `echo 'PATH=${prefixOf(first)}/bin:$PATH' >> /home/tester/.profile; chmod 700 /home/tester`,
   );
   await onAll(async (machine) => {
-    await machine.root(`mkdir -p ${prefixOf(machine)}; cp -R /share/node/. ${prefixOf(machine)}
-      podman import -q -c 'CMD ["/start"]' -c 'STOPSIGNAL SIGINT' -c 'VOLUME /data' /share/postgres.tar localhost/postgres`);
+    await machine.root(`mkdir -p ${prefixOf(machine)}; cp -R /share/node/. ${prefixOf(machine)}`);
+    await importDatabaseImage(machine);
     await installBuild(machine, build);
   });
 }

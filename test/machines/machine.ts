@@ -1,6 +1,7 @@
 // A machine with a real systemd (machines.sh), and programs of the host in the machines' network.
 
 import { type ChildProcessWithoutNullStreams, execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { join } from 'node:path';
 import { projectRoot } from '../e2e/program.ts';
 
@@ -48,6 +49,20 @@ export const inNetwork = [script, 'lan'] as const;
 export const spawnInNetwork = (...argv: readonly string[]): ChildProcessWithoutNullStreams =>
   spawn(script, ['lan', ...argv]);
 
+/** Whether `runContained` has started this program. */
+export const isContained = process.env['MACHINES_CONTAINED'] !== undefined;
+
+/** Runs this program again, so that it leaves nothing behind however it ends. Returns its exit status. */
+export async function runContained(): Promise<number> {
+  const child = spawn('setpriv', ['--pdeathsig', 'TERM', script, 'contain', ...process.argv], {
+    env: { ...process.env, MACHINES_CONTAINED: '1' },
+    stdio: 'inherit',
+  });
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) process.on(signal, () => child.kill());
+  await once(child, 'exit');
+  return child.exitCode ?? 1;
+}
+
 export class Machine {
   readonly name: string;
   readonly address: string;
@@ -59,7 +74,7 @@ export class Machine {
     this.address = `10.77.0.${10 + number}`;
   }
 
-  power(verb: 'up' | 'off' | 'pull' | 'wipe'): Promise<string> {
+  power(verb: 'kernel' | 'up' | 'off' | 'pull' | 'wipe'): Promise<string> {
     return control(verb, this.#number);
   }
 

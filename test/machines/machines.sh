@@ -3,18 +3,20 @@
 # /dev, cgroup subtree and network. They share a bridge that has no route out. Needs root, debootstrap, util-linux and iproute2.
 #
 #   machines.sh build           create the base file system, once; the only step that uses the network
+#   machines.sh kernel N...     empty the disk, and give the machine a kernel of its own (own-kernel.sh) until it is wiped
 #   machines.sh up N...         power on; machine N is "pi-N" at 10.77.0.1N, with the user tester (sudo without password)
 #   machines.sh root N CMD...   run CMD on machine N as root
 #   machines.sh user N 'LINE'   run a line in a login shell of tester; without LINE, an interactive shell
 #   machines.sh lan CMD...      run a program of the host in the machines' network, at 10.77.0.1
 #   machines.sh off N...        shut down cleanly
-#   machines.sh pull N...       pull the plug: the link goes down, then PID 1 is killed (the page cache survives)
+#   machines.sh pull N...       pull the plug: the link goes down, then PID 1 is killed (a shared kernel keeps its page cache)
 #   machines.sh wipe N...       pull the plug, and empty the disk
 #   machines.sh down            pull all plugs, and remove network and cgroups; disks stay
+#   machines.sh contain CMD...  run CMD in namespaces of its own; however it ends, its processes, machines and their disks are gone
 #
 # MACHINES_DIR (default /var/tmp/orion-machines) holds all files; its directory `share` is /share on every machine, and `nas` the writable /nas.
 # MACHINES_SUITE is bookworm (default, systemd 252) or trixie (systemd 257).
-# The machines share the host's kernel and have real root: they contain mistakes, not attackers.
+# Machines that share the host's kernel have real root: they contain mistakes, not attackers.
 set -euo pipefail
 self=$(readlink -f "$0")
 dir=${MACHINES_DIR:-/var/tmp/orion-machines}
@@ -23,8 +25,12 @@ lan=$name-lan
 cg=$(findmnt -n -t cgroup2 -o TARGET | head -1)$(sed -n 's/^0:://p' /proc/self/cgroup | sed "s,/$name-machines/.*,,; s,/$,,")/$name-machines
 clean_env=(env -i PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=/root LANG=C.UTF-8 "TERM=${TERM:-dumb}")
 packages=systemd,systemd-sysv,dbus,dbus-user-session,libpam-systemd,sudo,iproute2,procps,curl,ca-certificates,less,login,jq,git,libstdc++6,busybox-static
-packages+=,podman,netavark,aardvark-dns,nftables,iptables,runc,uidmap,slirp4netns,iputils-arping,attr,openssh-server
+packages+=,podman,netavark,aardvark-dns,nftables,iptables,runc,uidmap,slirp4netns,iputils-arping,attr,openssh-server,kmod
 
+source "$(dirname "$self")/own-kernel.sh"
+
+address_of() { echo "10.77.0.$((10 + $1))"; }
+mac_of() { printf '02:77:00:00:00:%02x' "$1"; }
 host_mirror() { apt-get indextargets --format '$(REPO_URI)' 'Origin: Debian' 'Label: Debian' | sed -n 1p; }
 
 build() {
@@ -66,16 +72,21 @@ pid1() {
 }
 drop_cgroup() { for _ in $(seq 50); do [ -d "$1" ] || return 0; find "$1" -depth -type d -exec rmdir {} + 2>/dev/null || sleep 0.1; done; }
 
+# Mounts the root file system of machine $1, and changes to it.
+mount_root() {
+  local n=$1 files=$dir/$1
+  mount -t overlay overlay -o "lowerdir=$dir/base,upperdir=$files/disk,workdir=$files/work" "$files/root"; cd "$files/root"
+  [ ! -e etc/systemd/network/eth0.network ] || return 0
+  echo "pi-$n" > etc/hostname; printf '127.0.0.1 localhost\n::1 localhost\n127.0.1.1 pi-%s\n' "$n" > etc/hosts
+  printf '[Match]\nName=eth0\n[Network]\nAddress=%s/24\nGateway=10.77.0.1\nIPv6AcceptRA=no\nLinkLocalAddressing=no\n' "$(address_of "$n")" > etc/systemd/network/eth0.network
+}
+
 # Runs as PID 1 of the new namespaces: mounts the machine, and becomes its systemd.
 boot() {
-  local n=$1 files=$dir/$1; local root=$files/root
-  ip link add eth0 address "02:77:00:00:00:$(printf %02x "$n")" type veth peer name "pi$n" netns "$lan"
+  local n=$1 files=$dir/$1
+  ip link add eth0 address "$(mac_of "$n")" type veth peer name "pi$n" netns "$lan"
   ip -n "$lan" link set "pi$n" master br0 up
-  mount -t overlay overlay -o "lowerdir=$dir/base,upperdir=$files/disk,workdir=$files/work" "$root"; cd "$root"
-  if [ ! -e etc/systemd/network/eth0.network ]; then
-    echo "pi-$n" > etc/hostname; printf '127.0.0.1 localhost\n::1 localhost\n127.0.1.1 pi-%s\n' "$n" > etc/hosts
-    printf '[Match]\nName=eth0\n[Network]\nAddress=10.77.0.%s/24\nGateway=10.77.0.1\nIPv6AcceptRA=no\nLinkLocalAddressing=no\n' $((10 + n)) > etc/systemd/network/eth0.network
-  fi
+  mount_root "$n"
   mkdir -p share "$dir/share"; mount --bind -o ro "$dir/share" share
   mkdir -p nas "$dir/nas"; mount --bind "$dir/nas" nas
   mount -t proc proc proc; mount --bind proc/sys/net proc/sys/net
@@ -99,16 +110,18 @@ boot() {
 
 # Runs while machine $1 has power. The kernel ends PID 1 of a namespace with SIGHUP (129) if it asks for a reboot.
 power() {
-  local n=$1 code=129
+  local n=$1 code=129 group=$cg/$1 boot=_boot
+  if has_kernel "$n"; then group+=/init.scope boot=_boot_kernel; fi # systemd moves itself there
   while [ $code = 129 ]; do
-    drop_cgroup "$cg/$n"; mkdir -p "$cg/$n"; ip -n "$lan" link del "pi$n" 2>/dev/null || true; code=0
-    (echo "$BASHPID" > "$cg/$n/cgroup.procs"; exec unshare --pid --fork --mount --net --uts --ipc --cgroup "$self" _boot "$n") || code=$?
+    drop_cgroup "$cg/$n"; mkdir -p "$group"; ip -n "$lan" link del "pi$n" 2>/dev/null || true; code=0
+    (echo "$BASHPID" > "$group/cgroup.procs"; exec unshare --pid --fork --mount --net --uts --ipc --cgroup "$self" $boot "$n") || code=$?
   done
   ip -n "$lan" link del "pi$n" 2>/dev/null || true; drop_cgroup "$cg/$n"
 }
 
 enter() {
   local n=$1 p; shift; p=$(pid1 "$n") || { echo "machine $n is off" >&2; return 1; }
+  if has_kernel "$n"; then (enter_kernel "$n" "${clean_env[@]}" "$@"); return; fi
   (mkdir -p "$cg/$n/visitors"; echo "$BASHPID" > "$cg/$n/visitors/cgroup.procs"; exec nsenter -t "$p" -a "${clean_env[@]}" "$@")
 }
 wait_off() { flock -w 150 "$dir/$1/power" true; }
@@ -119,15 +132,29 @@ pull() {
   for n; do [ ! -d "$dir/$n" ] || wait_off "$n"; done
 }
 known() { find "$dir" -mindepth 1 -maxdepth 1 -name '[0-9]*' -printf '%f\n' | sort -n; }
+wipe() { local n; pull "$@"; for n; do rm -rf "${dir:?}/${n:?}"; done; }
+
+# The kernel ends all processes of a PID namespace with its PID 1, and their mounts and networks with them.
+contain() {
+  mkdir -p "$dir" /run/netns; exec 8> "$dir/run.lock"; flock 8
+  "$self" down # what a run with --keep has left
+  export TMPDIR=$dir/tmp; mkdir -p "$TMPDIR"
+  trap 'trap "" INT TERM HUP; kill -9 $(jobs -p) 2>/dev/null || true; wait 2>/dev/null; pull $(known); drop_cgroup "$cg"; wipe $(known); rm -rf "$TMPDIR"' EXIT
+  trap 'exit 1' INT TERM HUP
+  setpriv --pdeathsig KILL unshare --pid --kill-child --mount-proc bash -ec 'mount -t tmpfs tmpfs /run/netns; "$@"; exit' contained "$@" &
+  wait $!
+}
 
 verb=${1:-help}; shift || true
 case $verb in
   build) build ;;
+  kernel) wipe "$@"; for n; do unshare --mount "$self" _format "$n"; done ;;
   up)
     network
     for n; do mkdir -p "$dir/$n"/{disk,work,root}; setsid flock -n -o "$dir/$n/power" "$self" _power "$n" < /dev/null >> "$dir/$n/power.log" 2>&1 & done
     for n; do
-      for _ in $(seq 900); do state=$(enter "$n" systemctl is-system-running 2>/dev/null) || true; [[ $state =~ running|degraded ]] && break; sleep 0.2; done
+      SECONDS=0
+      while [ $SECONDS -lt 300 ]; do state=$(enter "$n" systemctl is-system-running 2>/dev/null) || true; [[ $state =~ running|degraded ]] && break; sleep 0.2; done
       [[ $state =~ running|degraded ]] || { echo "pi-$n did not boot ($state): see $dir/$n/power.log" >&2; exit 1; }
     done ;;
   root) enter "$@" ;;
@@ -135,9 +162,12 @@ case $verb in
   lan) network; exec nsenter "--net=/run/netns/$lan" "$@" ;;
   off) for n; do enter "$n" systemctl poweroff || true; done; for n; do wait_off "$n"; done ;;
   pull) pull "$@" ;;
-  wipe) pull "$@"; for n; do rm -rf "${dir:?}/${n:?}"; done ;;
+  wipe) wipe "$@" ;;
   down) pull $(known); drop_cgroup "$cg"; ip netns del "$lan" 2>/dev/null || true ;;
+  contain) contain "$@" ;;
+  _format) format "$1" ;;
   _boot) boot "$1" ;;
+  _boot_kernel) boot_kernel "$1" ;;
   _power) power "$1" ;;
   *) sed -n '2,/^set /s/^# \?//p' "$self" ;;
 esac

@@ -1,15 +1,17 @@
 // Installs orion on three machines with a real systemd, and runs an Express app, PostgreSQL and a Compose app on them:
-//   npm run test:machines [-- fresh | upgrade | release | getting-started] [--keep]
-// Needs root, and the Debian packages debootstrap and postgresql. `--keep` leaves the machines on, for test/machines/machines.sh.
+//   npm run test:machines [-- fresh | upgrade | release | getting-started | kernel] [--keep]
+// Needs root, and the Debian packages debootstrap and postgresql; `kernel` also needs `.ci/install uml`.
+// `--keep` leaves the machines on, for test/machines/machines.sh.
 // Ends with a line "N passed, N failed", and exits with status 1 after a failure.
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
-import { computer, databasePort, machines, writerAt } from './fleet.ts';
+import { databasePort, machines, writerAt } from './fleet.ts';
 import { gettingStarted } from './getting-started.ts';
-import { control, directory, hostAddress, spawnInNetwork } from './machine.ts';
+import { kernel } from './kernel.ts';
+import { control, directory, hostAddress, isContained, runContained, spawnInNetwork } from './machine.ts';
 import { releaseGit, releaseGitRestored } from './release-git.ts';
 import { releaseInstall } from './release-install.ts';
 import { releaseRestore } from './release-restore.ts';
@@ -19,6 +21,8 @@ import { prepareSupplies, registryDirectory, registryPort } from './supplies.ts'
 import { ledgerWriter } from './volume.ts';
 
 const { values, positionals } = parseArgs({ options: { keep: { type: 'boolean' } }, allowPositionals: true });
+if (values.keep !== true && !isContained) process.exit(await runContained());
+
 const counts = { passed: 0, failed: 0 };
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
@@ -54,8 +58,9 @@ async function writeJournals(): Promise<void> {
 }
 
 await control('build');
-// `getting-started` supplies its own files.
-if (positionals.join() === 'getting-started') mkdirSync(registryDirectory, { recursive: true });
+// These supply their own files.
+if (['getting-started', 'kernel'].includes(positionals.join()))
+  mkdirSync(registryDirectory, { recursive: true });
 else await prepareSupplies();
 // `npm ci` asks a registry only for the tarballs in its lock file.
 const registry = spawnInNetwork(
@@ -73,15 +78,12 @@ try {
     upgrade,
     release,
     'getting-started': gettingStarted,
+    kernel,
   })) {
     if (positionals.length === 0 || positionals.includes(title)) await play(title, scenario);
   }
 } finally {
   registry.kill();
-  if (values.keep !== true) {
-    await Promise.all([...machines, computer].map((machine) => machine.power('wipe')));
-    await control('down');
-  }
 }
 write(`${counts.passed} passed, ${counts.failed} failed`);
 process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1;

@@ -140,7 +140,7 @@ exec $as ${bin}/postgres -D /data -c listen_addresses='*' -c unix_socket_directo
 `;
 
 /** The root file system of the image: PostgreSQL, its libraries, and busybox. */
-async function supplyImage(): Promise<void> {
+export async function supplyImage(): Promise<void> {
   const root = join(directory, 'image');
   const bin = postgresPrograms();
   rmSync(root, { recursive: true, force: true });
