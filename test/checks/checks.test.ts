@@ -24,7 +24,7 @@ import { suiteLines, timeLine, totals } from './report.ts';
 import { runStage, type StageOutcome, type StageRun } from './run-stage.ts';
 import { runSuite } from './run-suite.ts';
 import { schedule } from './schedule.ts';
-import type { Suite } from './suite.ts';
+import { type Suite, withSizes } from './suite.ts';
 import { groups, landingTier } from './suites.ts';
 
 const builtPath = (path: string): string => join(projectRoot, 'dist', path);
@@ -40,6 +40,7 @@ const runIn = (logDirectory: string): StageRun => ({
   logDirectory,
   env: process.env,
   signal: new AbortController().signal,
+  isFull: false,
   reaper: 'env',
   watchHost: () => () => [],
   print: () => undefined,
@@ -102,6 +103,16 @@ describe('counting', () => {
       expect(outcome).toMatchObject({ passed, failed, problems });
     },
   );
+});
+
+test.each([
+  [false, {}, 2],
+  [true, {}, 9],
+  [true, { SIZE: '4' }, 4],
+])('with full sizes %s and the variables %j, a suite has the size %i', async (isFull, variables, passed) => {
+  const suite = withSizes({ SIZE: [2, 9] }, shellSuite('a', 'echo $SIZE passed, 0 failed', 'printed'));
+  const run = { ...runIn(temporaryDirectory()), isFull, env: { ...process.env, ...variables } };
+  expect(await runSuite(suite, run)).toMatchObject({ passed });
 });
 
 describe('what a suite leaves on the machine', () => {

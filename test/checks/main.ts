@@ -16,7 +16,7 @@ import { groups, installBudgetMinutes, landingTier } from './suites.ts';
 
 const usage = `bash .ci/run                       the landing tier, with a fixed seed
 npm run check -- GROUP|SUITE...    these groups and suites, with a fresh seed; records passes in ${recordFile}
-npm run check:full                 all groups
+npm run check:full [-- SUITE...]   all groups or these suites, at the full sizes that a release needs
 npm run check -- --status          the last pass of each suite, the oldest group first
 
   groups             ${groups.map(({ name }) => name).join(', ')}
@@ -89,6 +89,7 @@ async function main(): Promise<number> {
     // Agents under test must not find the containers of this machine.
     env: { ...process.env, ORION_TEST_SEED: seed, CONTAINER_HOST: 'unix:///nonexistent/engine.sock' },
     signal: interruption.signal,
+    isFull: values.full,
     reaper: 'tini -s -- node dist/test/checks/reaper-main.js',
     watchHost,
     print,

@@ -12,6 +12,7 @@ export interface Run {
   readonly logDirectory: string;
   readonly env: NodeJS.ProcessEnv;
   readonly signal: AbortSignal;
+  readonly isFull: boolean;
   /** A command that runs the rest of its arguments, and reports the processes that they leave behind. */
   readonly reaper: string;
   /** Starts to watch the machine. The returned function stops, and gives what has changed. */
@@ -63,7 +64,15 @@ export async function runSuite(suite: Suite, run: Run, logName = suite.name): Pr
   rmSync(json, { force: true });
   const reporters = ' --reporter=default --reporter=json --outputFile.json="$ORION_CHECK_REPORT"';
   const command = withTimeLimit(suite.command + (suite.report === 'vitest' ? reporters : ''), suite);
-  const env = { ...run.env, ...(suite.usesRegistry ? {} : withoutAuthorities), ORION_CHECK_REPORT: json };
+  const sizes = Object.entries(suite.sizes ?? {}).map(
+    ([name, [usual, full]]) => [name, String(run.isFull ? full : usual)] as const,
+  );
+  const env = {
+    ...Object.fromEntries(sizes),
+    ...run.env,
+    ...(suite.usesRegistry ? {} : withoutAuthorities),
+    ORION_CHECK_REPORT: json,
+  };
   const stopWatching = run.watchHost();
   const exit = await execute(`${run.reaper} ${command}`, logName, { ...run, env });
   const hostChanges = stopWatching().map((change) => `this machine changed during the suite: ${change}`);

@@ -1,5 +1,8 @@
 // What a suite and a stage are, and the builders that the table in suites.ts uses.
 
+/** By the name of a variable: its usual value, and the one for `--full`. The caller's own variables come first. */
+type Sizes = Readonly<Record<string, readonly [usual: number, full: number]>>;
+
 export interface Suite {
   readonly name: string;
   /** How many of the runner's slots it occupies. A `background` suite takes none, and must not depend on time. */
@@ -10,6 +13,8 @@ export interface Suite {
   readonly command: string;
   /** The files and directories of vitest's project `long` that it runs. */
   readonly files?: readonly string[];
+  /** The variables from which the command or its tests take their size. */
+  readonly sizes?: Sizes;
   /** The arguments of `.ci/install`, besides `base`. */
   readonly programs?: readonly string[];
   /** A shell command that starts with the stage, and must finish before the suite starts. */
@@ -54,10 +59,8 @@ export function search(name: string, main: string): Suite {
   return program(name, main, 'background');
 }
 
-/** Sets the variables from which the tests take their size, unless the caller has set them. */
-export function withSizes(sizes: Readonly<Record<string, number>>, suite: Suite): Suite {
-  const variables = Object.entries(sizes).map(([name, size]) => `${name}=\${${name}:-${size}}`);
-  return { ...suite, command: `env ${variables.join(' ')} ${suite.command}` };
+export function withSizes(sizes: Sizes, suite: Suite): Suite {
+  return { ...suite, sizes };
 }
 
 /** `programs` are names for `.ci/install`, separated by spaces. */

@@ -16,7 +16,8 @@ import {
 const sim = (seeds: number) => search('sim', `sim/main.js --fresh --seeds ${seeds}`);
 const simWhole = (seeds: number) =>
   search('sim-whole', `sim/whole/main.js --seeds ${seeds} --from $ORION_TEST_SEED`);
-const simVolumes = (seeds: number) => search('sim-volumes', `sim/whole/volumes/main.js --seeds ${seeds}`);
+const simVolumes = (seeds: number | string) =>
+  search('sim-volumes', `sim/whole/volumes/main.js --seeds ${seeds}`);
 const crash = (size: string) => search('crash', `crash/main.js ${size} --seed $ORION_TEST_SEED`);
 
 /** Two run at once. */
@@ -109,13 +110,16 @@ export const groups: readonly Stage[] = [
     program('chaos-volumes', 'chaos/main.js --scenario volumes'),
     needing(
       'file-systems',
-      withSizes({ COPIER_RUNS: 150, CRASH_STRIDE: 1 }, tests('copier', ['test/copier/'])),
+      withSizes({ COPIER_RUNS: [16, 150], CRASH_STRIDE: [10, 1] }, tests('copier', ['test/copier/'])),
     ),
-    needing('file-systems podman postgres', withSizes({ COPIES: 200 }, tests('pausing', ['test/pausing/']))),
+    needing(
+      'file-systems podman postgres',
+      withSizes({ COPIES: [24, 200] }, tests('pausing', ['test/pausing/'])),
+    ),
     needing('restic restic-current', tests('volumes', ['test/volumes/'])),
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
     tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
-    simVolumes(324),
+    withSizes({ SEEDS: [108, 324] }, simVolumes('$SEEDS')),
     search('bitflip', 'bitflip/main.js --seed $ORION_TEST_SEED'),
     crash('--scripts 2 --cuts 100'),
   ]),
@@ -140,15 +144,16 @@ export const groups: readonly Stage[] = [
   ]),
 
   group('network', [
-    // It takes no slot: the other suites are its load. A release needs SOAK_MINUTES=60.
+    // It takes no slot: the other suites are its load.
     {
-      ...program('soak', 'hosts/soak-main.js --minutes ${SOAK_MINUTES:-10} --seed $ORION_TEST_SEED', 0),
+      ...program('soak', 'hosts/soak-main.js --minutes $SOAK_MINUTES --seed $ORION_TEST_SEED', 0),
+      sizes: { SOAK_MINUTES: [5, 60] },
       timeout: '75m',
     },
     program('chaos-alerts', 'chaos/main.js --scenario alerts'),
     program('chaos-address', 'chaos/main.js --scenario shared-address'),
-    withSizes({ ROLLOUTS: 5 }, tests('hosts-rollouts', filesIn('hosts', 'rollouts'))),
-    withSizes({ CHANGES: 1 }, tests('hosts-changes', filesIn('hosts', 'changes'))),
+    withSizes({ ROLLOUTS: [2, 5] }, tests('hosts-rollouts', filesIn('hosts', 'rollouts'))),
+    tests('hosts-changes', filesIn('hosts', 'changes')),
     needing(
       'delay podman',
       tests('hosts', [
@@ -181,7 +186,7 @@ export const groups: readonly Stage[] = [
         'cli-edit cli-env cli-jobs cli-members cli-reading cli-writes dev output tui tui-failures',
       ),
     ),
-    needing('chromium llama', withSizes({ FILE_MIB: 1024 }, tests('models', ['test/models/']))),
+    needing('chromium llama', withSizes({ FILE_MIB: [64, 1024] }, tests('models', ['test/models/']))),
     needing(
       'git-lfs gitea',
       tests('git', ['test/gitea/', ...filesIn('e2e', 'git-agent git-follow git-push git-sources')]),

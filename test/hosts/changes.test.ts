@@ -1,7 +1,5 @@
 // One cluster on three boxes, and what may change while it works: addresses, its protection, and its authority. Nothing that was acknowledged
 // is lost.
-//   CHANGES=1 npx vitest run --config test/vitest.config.ts test/hosts/changes.test.ts
-// It runs only when it is asked for: addresses.test.ts and e2e/lock.test.ts have such changes, too.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -159,5 +157,5 @@ journey(
       expect([...failures, ...(await lost())]).toEqual([]);
     });
   },
-  { skip: !canHost || process.env['CHANGES'] === undefined },
+  { skip: !canHost },
 );

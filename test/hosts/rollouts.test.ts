@@ -1,6 +1,5 @@
 // Rollouts on three boxes under constant requests to ready replicas, while a leader and an agent are killed in each.
 //   ROLLOUTS=10 npx vitest run --config test/vitest.config.ts test/hosts/rollouts.test.ts     rolls out ten versions
-// It runs only when it is asked for: traffic.test.ts has a rollout and such failures, too, and e2e/rollouts.test.ts one that is reverted.
 
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -16,7 +15,7 @@ import { canHost, Hosts } from './hosts.ts';
 import { BoxLoad } from './load.ts';
 
 /** Each takes about half a minute. */
-const rollouts = Number(process.env['ROLLOUTS'] ?? 0);
+const rollouts = Number(process.env['ROLLOUTS'] ?? 1);
 const replicas = 4;
 
 let hosts: Hosts | undefined;
@@ -62,7 +61,7 @@ async function strike(cluster: Cluster, revision: number): Promise<void> {
   agent.start();
 }
 
-test.skipIf(!canHost || rollouts === 0)(
+test.skipIf(!canHost)(
   `no request fails in ${rollouts} rollout${rollouts === 1 ? '' : 's'} and a reverted one, though leaders and agents are killed`,
   async () => {
     hosts = await Hosts.start(['pi-1', 'pi-2', 'pi-3']);
