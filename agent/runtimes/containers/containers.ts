@@ -147,22 +147,39 @@ export class Containers {
 
   /** The user of its program; undefined for root. Only a container shows the files of an image, so one is created for a moment. */
   async ownerOf(assigned: Assigned): Promise<Owner | undefined> {
-    const { Id, Config } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
+    const { Id, Config } = await this.#factsOf(assigned, this.useOf(assigned.assignmentId)?.image);
     const user = assigned.workload.container?.user ?? Config?.User ?? '';
     if (user === '') return undefined;
-    const body = { Image: Id, Entrypoint: ['true'], Labels: this.#scratchLabels };
-    const made = await this.#engine.ask<Made>({ method: 'POST', path: '/containers/create', body });
-    try {
-      return await resolveUser(this.#engine, made.Id, user);
-    } finally {
-      await this.remove(made.Id);
-    }
+    return this.#withScratch(Id, (container) => resolveUser(this.#engine, container, user));
   }
 
   async copyFromImage(assigned: Assigned, copy: ImageCopy): Promise<boolean> {
     const { Id } = await this.#images.resolve(assigned, this.useOf(assigned.assignmentId)?.image);
     const scratch = { Image: Id, Labels: this.#scratchLabels, remove: (id: string) => this.remove(id) };
     return copyImagePath(this.#engine, scratch, copy);
+  }
+
+  /**
+   * containerd's image store does not pull a layer that it has unpacked for another image. If that one was compressed differently,
+   * Docker describes the image without its configuration, but still applies it to containers.
+   */
+  async #factsOf(assigned: Assigned, last: ImageUse['image'] | undefined): Promise<ImageFacts> {
+    const facts = await this.#images.resolve(assigned, last);
+    if (facts.Architecture !== '') return facts;
+    const { Config = null } = await this.#withScratch(facts.Id, (container) =>
+      this.#engine.ask<ImageFacts>({ path: `/containers/${container}/json` }),
+    );
+    return { ...facts, Config };
+  }
+
+  async #withScratch<T>(image: string, use: (container: string) => Promise<T>): Promise<T> {
+    const body = { Image: image, Entrypoint: ['true'], Labels: this.#scratchLabels };
+    const made = await this.#engine.ask<Made>({ method: 'POST', path: '/containers/create', body });
+    try {
+      return await use(made.Id);
+    } finally {
+      await this.remove(made.Id);
+    }
   }
 
   /** Of a container that never runs. The next agent removes it, if this one could not. */
@@ -177,7 +194,7 @@ export class Containers {
   async #baseOf(assigned: Assigned): Promise<Base> {
     await this.#adopt();
     const use = this.useOf(assigned.assignmentId);
-    const facts = await this.#images.resolve(assigned, use?.image);
+    const facts = await this.#factsOf(assigned, use?.image);
     return { facts, volumes: await this.#volumes.provide(assigned, facts, use?.volumes) };
   }
 
