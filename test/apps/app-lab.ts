@@ -7,42 +7,28 @@
 //   await lab.fetch(lab.stranger, `http://${lab.node.box.address}:8080/`);
 //   await lab.close();
 //
-// The engine is Podman. With ORION_TEST_DOCKER it is Docker: the variable names the directory in which the Debian packages docker.io,
-// containerd and tini are unpacked, or `/`.
+// ORION_TEST_ENGINE picks the engine (engine-name.ts).
 
-import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment } from '../../src/model/objects.ts';
 import { isReady } from '../../src/model/services/replica.ts';
-import { findProgram, noContainers, TestEngine } from '../agent/containers/engine.ts';
 import type { Outcome } from '../cli/terminal.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { mainFile, type Program } from '../e2e/program.ts';
 import type { Box } from '../hosts/box.ts';
 import { startCluster } from '../hosts/cluster.ts';
 import { Hosts } from '../hosts/hosts.ts';
-import { whyNoNamespaces } from '../hosts/namespace.ts';
-import { TestDocker } from './docker.ts';
+import { isDocker } from './engine-name.ts';
+import { type LabEngine, packBusybox, startEngine, whyNoEngine } from './engines.ts';
 
-/** All of busybox. It serves /www/index.html ("hello") on port 80, and has /state/first.txt ("seed") of the user 1000. */
-export const image = 'localhost/busybox:1';
+export { image } from './engines.ts';
 
-const dockerRoot = process.env['ORION_TEST_DOCKER'];
-export const isDocker = dockerRoot !== undefined;
-
-const obstacle = noContainers() ?? whyNoNamespaces;
+const obstacle = whyNoEngine();
 /** Tests that need the lab are skipped where this is false. */
 export const canRunApps = obstacle === undefined;
 if (!canRunApps) process.stderr.write(`${obstacle}: skipping tests of apps\n`);
-
-export interface LabEngine {
-  readonly socket: string;
-  /** `podman ARGS` or `docker ARGS`. Throws if it fails. */
-  cli(...args: readonly string[]): string;
-  remove(): Promise<void>;
-}
 
 export interface LabNode {
   readonly box: Box;
@@ -71,18 +57,11 @@ export class AppLab {
   /** Resolves when every node is ready and has {@link image}. `hasNames`: the agents provide NAME.orion. */
   static async start({ nodes: count = 1, hasNames = false } = {}): Promise<AppLab> {
     const names = Array.from({ length: count }, (_, at) => `pi-${at + 1}`);
-    const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: hasNames });
+    const hosts = await Hosts.start([...names, 'laptop'], { ownHostsFiles: hasNames || isDocker });
     const engines = new Map<Box, LabEngine>();
     try {
-      const files = packImage(hosts.directory);
-      for (const box of names.map((name) => hosts.box(name))) {
-        const { prefix } = box;
-        const engine = await (dockerRoot === undefined
-          ? TestEngine.start(prefix)
-          : TestDocker.start(prefix, dockerRoot));
-        engines.set(box, engine);
-        engine.cli('import', '-c', 'ENV PATH=/bin', '-c', 'CMD ["httpd","-f","-h","/www"]', files, image);
-      }
+      const files = packBusybox(hosts.directory);
+      for (const box of names.map((name) => hosts.box(name))) engines.set(box, await startEngine(box, files));
       const cluster = await startCluster(hosts, {
         peers: [hosts.box('laptop')],
         nodes: [...engines.keys()],
@@ -165,23 +144,4 @@ export class AppLab {
       await this.#hosts.close();
     }
   }
-}
-
-/** Returns the path of a tar file with the files of {@link image}. */
-function packImage(directory: string): string {
-  const root = join(directory, 'image');
-  const busybox = present(findProgram('busybox'), 'busybox is installed');
-  for (const name of ['bin', 'etc', 'tmp', 'www', 'state'])
-    fs.mkdirSync(join(root, name), { recursive: true });
-  fs.chmodSync(join(root, 'tmp'), 0o1777);
-  fs.copyFileSync(busybox, join(root, 'bin/busybox'));
-  for (const applet of execFileSync(busybox, ['--list'], { encoding: 'utf8' }).trim().split('\n')) {
-    if (applet !== 'busybox') fs.symlinkSync('busybox', join(root, 'bin', applet));
-  }
-  fs.writeFileSync(join(root, 'etc/nsswitch.conf'), 'hosts: files dns\n');
-  fs.writeFileSync(join(root, 'www/index.html'), 'hello\n');
-  fs.writeFileSync(join(root, 'state/first.txt'), 'seed\n');
-  for (const path of ['state', 'state/first.txt']) fs.chownSync(join(root, path), 1_000, 1_000);
-  execFileSync('tar', ['-C', root, '-cf', `${root}.tar`, '.']);
-  return `${root}.tar`;
 }

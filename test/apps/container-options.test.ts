@@ -5,7 +5,8 @@ import { cpus } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Service } from '../../src/model/objects.ts';
-import { AppLab, canRunApps, image, isDocker } from './app-lab.ts';
+import { AppLab, canRunApps, image } from './app-lab.ts';
+import { isDocker } from './engine-name.ts';
 
 const idle = { image, stop: { graceSeconds: 0 }, command: 'sleep 9999' };
 

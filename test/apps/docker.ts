@@ -1,90 +1,105 @@
-// A Docker engine with its own containerd and directories, in a box. It changes only the firewall of that box.
+// A current Docker in a box, from the packages that `.ci/install docker` unpacks.
+//
+// D1. It uses no program, setting or socket of a Docker that this machine may have.
+// D2. It changes only the network and the mounts of its box, and `remove` deletes its files and cgroups.
 
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { closeSync, mkdtempSync, openSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { unmountBelow } from '../agent/containers/engine.ts';
+import * as fs from 'node:fs';
+import { basename, join } from 'node:path';
+import { assert } from '../../src/lib/assert.ts';
+import { removeTestDirectory } from '../e2e/leftovers.ts';
+import { projectRoot } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
+import type { Box } from '../hosts/box.ts';
+
+const packages = join(process.env['ORION_TEST_PROGRAMS'] ?? join(projectRoot, '.orion/runtimes'), 'docker');
+
+const cgroupRoot = '/sys/fs/cgroup';
+
+export const hasDocker = fs.existsSync(join(packages, 'usr/sbin/dockerd'));
+
+/**
+ * The packages need their own C library, so they lie over /usr, in a mount namespace that only Docker has. It still sees what the
+ * agent mounts in the box. dockerd would raise the kernel's key limits, and containerd would create /opt/containerd.
+ */
+const startScript = `mount -t overlay -o "lowerdir=$0/usr:/usr" none /usr
+mount --bind -o ro /proc/sys/kernel /proc/sys/kernel
+for directory in /opt /usr/local /etc/docker; do [ ! -d $directory ] || mount -t tmpfs none $directory; done
+exec dockerd "$@"`;
 
 export class TestDocker {
-  readonly directory = mkdtempSync(join(tmpdir(), 'orion-docker-'));
-  readonly socket = join(this.directory, 'docker.sock');
-  readonly #prefix: readonly string[];
-  readonly #environment: NodeJS.ProcessEnv;
-  readonly #daemons: ChildProcess[] = [];
+  readonly directory: string;
+  readonly socket: string;
+  readonly #daemon: ChildProcess;
 
-  private constructor(prefix: readonly string[], root: string) {
-    const PATH = [join(root, 'usr/bin'), join(root, 'usr/sbin'), process.env['PATH']].join(':');
-    this.#prefix = prefix;
-    this.#environment = { PATH, HOME: this.directory, DOCKER_HOST: `unix://${this.socket}` };
+  private constructor(box: Box, usesContainerdStore: boolean) {
+    this.directory = fs.mkdtempSync(join(box.directory, 'orion-docker-'));
+    this.socket = join(this.directory, 'socket');
+    const [program = '', ...args] = [
+      ...box.prefix,
+      ...['unshare', '--mount', '--propagation=slave', 'sh', '-ec', startScript, packages],
+      `--host=unix://${this.socket}`,
+      `--data-root=${join(this.directory, 'root')}`,
+      `--feature=containerd-snapshotter=${usesContainerdStore}`,
+      '--exec-opt=native.cgroupdriver=cgroupfs',
+      `--cgroup-parent=/${basename(this.directory)}`,
+    ];
+    const log = fs.openSync(join(this.directory, 'log'), 'a');
+    this.#daemon = spawn(program, args, { env: this.#environment, stdio: ['ignore', log, log] });
+    fs.closeSync(log);
   }
 
-  /** `root`: where docker.io, containerd and tini are installed or unpacked, such as `/`. */
-  static async start(prefix: readonly string[], root: string): Promise<TestDocker> {
-    const engine = new TestDocker(prefix, root);
+  /** `box` must have its own mounts. It gets an empty /run. */
+  static async start(box: Box, usesContainerdStore: boolean): Promise<TestDocker> {
+    const mounts = '/proc/self/ns/mnt';
+    assert(
+      box.inside.do('readlink', mounts).trim() !== fs.readlinkSync(mounts),
+      'the box has its own mounts',
+    );
+    box.inside.do('sh', '-ec', 'mount -t tmpfs none /run; mount --make-rshared /');
+    const engine = new TestDocker(box, usesContainerdStore);
     try {
-      await engine.#serve();
+      await until('Docker responds', () => fs.existsSync(engine.socket) && engine.cli('version'), 60_000);
       return engine;
     } catch (error) {
-      const log = readFileSync(join(engine.directory, 'log'), 'utf8');
+      const log = fs.readFileSync(join(engine.directory, 'log'), 'utf8');
       await engine.#close();
       throw new Error(`Docker did not start:\n${log}`, { cause: error });
     }
   }
 
-  /** `docker ARGS`. */
+  /** `docker ARGS`. Paths must be absolute. */
   cli(...args: readonly string[]): string {
-    return execFileSync('docker', args, { env: this.#environment, encoding: 'utf8', stdio: 'pipe' });
+    const command = [`--target=${this.#daemon.pid}`, '--mount', '--net', '/usr/bin/docker', ...args];
+    return execFileSync('nsenter', command, { env: this.#environment, encoding: 'utf8', stdio: 'pipe' });
   }
 
   async remove(): Promise<void> {
-    const containers = this.cli('ps', '--all', '--quiet').split('\n').filter(Boolean);
     try {
-      if (containers.length > 0) this.cli('rm', '--force', ...containers);
+      const containers = this.cli('ps', '--all', '--quiet').match(/\w+/g);
+      if (containers !== null) this.cli('rm', '--force', ...containers);
     } finally {
       await this.#close();
     }
   }
 
-  async #serve(): Promise<void> {
-    const at = (name: string): string => join(this.directory, name);
-    writeFileSync(
-      at('containerd.toml'),
-      `version = 2
-root = "${at('containerd')}"
-state = "${at('state')}"
-disabled_plugins = ["io.containerd.grpc.v1.cri", "io.containerd.internal.v1.opt"]
-[grpc]
-address = "${at('containerd.sock')}"
-`,
-    );
-    const settings = {
-      hosts: [`unix://${this.socket}`],
-      containerd: at('containerd.sock'),
-      'data-root': at('root'),
-      'exec-root': at('run'),
-      pidfile: at('pid'),
-      'deprecated-key-path': at('key.json'),
-      'exec-opts': ['native.cgroupdriver=cgroupfs'],
+  get #environment(): NodeJS.ProcessEnv {
+    return {
+      PATH: '/usr/sbin:/usr/bin:/sbin:/bin',
+      HOME: this.directory,
+      DOCKER_HOST: `unix://${this.socket}`,
+      container: 'orion', // Keeps dockerd from loading an AppArmor profile into the kernel.
     };
-    writeFileSync(at('daemon.json'), JSON.stringify(settings));
-    this.#spawn('containerd', '--config', at('containerd.toml'));
-    this.#spawn('dockerd', '--config-file', at('daemon.json'));
-    await until('Docker responds', () => this.cli('version'), 60_000);
-  }
-
-  #spawn(...command: readonly string[]): void {
-    const [program = '', ...args] = [...this.#prefix, ...command];
-    const log = openSync(join(this.directory, 'log'), 'a');
-    this.#daemons.unshift(spawn(program, args, { env: this.#environment, stdio: ['ignore', log, log] }));
-    closeSync(log);
   }
 
   async #close(): Promise<void> {
-    for (const daemon of this.#daemons) if (daemon.kill('SIGTERM')) await once(daemon, 'exit');
-    unmountBelow(this.directory);
-    rmSync(this.directory, { recursive: true, force: true });
+    if (this.#daemon.kill('SIGTERM')) await once(this.#daemon, 'exit');
+    // cgroup v1 has a tree for each controller.
+    for (const tree of ['', ...fs.readdirSync(cgroupRoot)]) {
+      const own = join(cgroupRoot, tree, basename(this.directory));
+      if (fs.existsSync(own)) execFileSync('find', [own, '-type', 'd', '-delete']);
+    }
+    await removeTestDirectory(this.directory);
   }
 }

@@ -12,7 +12,7 @@ import { dirname, join } from 'node:path';
 import { present } from '../../src/lib/assert.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { projectRoot } from '../e2e/program.ts';
-import type { LabEngine } from './app-lab.ts';
+import type { LabEngine } from './engines.ts';
 
 export interface TestImage {
   /** Whether this machine has its programs. */

@@ -122,12 +122,11 @@ journey(
       expect(untouched).toBe('127.0.0.1 localhost\n127.0.1.1 pi-2\n');
     });
 
-    for (const client of ['own', 'shared', 'plain'])
-      step(`${client} reaches services by their names and URLs`, async () => {
-        const urls = 'db.orion:5432 db.orion:18000 rival.orion:5432 own.orion own.orion:8080';
-        const script = `for url in $ORION_URL_DB ${urls.replaceAll(/\S+/g, 'http://$&')}; do busybox wget -qO- $url; done`;
-        expect((await lab.exec(client, script)).stdout).toBe('rows\nrows\nrows\nrival\nhello\nhello\n');
-      });
+    step.each(['own', 'shared', 'plain'])('%s reaches services by their names and URLs', async (client) => {
+      const urls = 'db.orion:5432 db.orion:18000 rival.orion:5432 own.orion own.orion:8080';
+      const script = `for url in $ORION_URL_DB ${urls.replaceAll(/\S+/g, 'http://$&')}; do busybox wget -qO- $url; done`;
+      expect((await lab.exec(client, script)).stdout).toBe('rows\nrows\nrows\nrival\nhello\nhello\n');
+    });
 
     step('in the containers of a preview, the names of production lead to the preview', async () => {
       const [db, , , shared] = services;

@@ -6,9 +6,11 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import type { Image } from '../../src/model/objects.ts';
 import { blobsOf } from '../../src/model/services/stored-image.ts';
+import { allowingKnownFault } from '../builds/known-faults.ts';
 import { mainFile } from '../e2e/program.ts';
 import { journey } from '../journey.ts';
-import { AppLab, canRunApps, image, isDocker } from './app-lab.ts';
+import { AppLab, canRunApps, image } from './app-lab.ts';
+import { isDocker } from './engine-name.ts';
 
 journey(
   'pushed images',
@@ -77,7 +79,7 @@ journey(
       expect(await orion('logs', 'shop')).toMatch(/after fetching [\d.]+ ?K/);
     });
 
-    step('a Dockerfile can build on a pushed image', async () => {
+    step('a Dockerfile can build on a pushed image', async (context) => {
       lab.node.engine.cli('tag', image, 'base');
       await orion('image', 'push', 'base');
       const source = fs.mkdtempSync(join(lab.directory, 'job-'));
@@ -94,9 +96,14 @@ journey(
       };
       fs.writeFileSync(join(source, 'orion.json'), JSON.stringify(manifest));
       await orion('apply', '-f', join(source, 'orion.json'));
-      expect(await orion('run', 'derived', '--follow')).toMatch(/\btwo\b/);
-      await orion('delete', 'job', 'derived');
-      await orion('delete', 'image', 'base-latest');
+      try {
+        await allowingKnownFault(context, async () => {
+          expect(await orion('run', 'derived', '--follow')).toMatch(/\btwo\b/);
+        });
+      } finally {
+        await orion('delete', 'job', 'derived');
+        await orion('delete', 'image', 'base-latest');
+      }
     });
 
     step('revisions keep their layers after the image is deleted, for backups and for an undo', async () => {

@@ -84,17 +84,19 @@ journey(
       expect(await isOpenToLan(6379)).toBe(false);
     });
 
-    step('gitea is installed, and keeps its first user in PostgreSQL', async ({ skip }) => {
-      skip(!giteaImage.isAvailable);
-      const { directory, next } = await start('gitea');
-      await run(directory, ...next);
-      expect(JSON.parse(await responseAt('/api/v1/users/owner'))).toMatchObject({ login: 'owner' });
-      expect((await lab.exec('gitea-db', `psql -U gitea -Atc 'select name from "user"'`)).stdout).toBe(
-        'owner\n',
-      );
-      expect([await isOpenToLan(2222), await isOpenToLan(5432)]).toEqual([true, false]);
-      await run(directory, 'delete', 'service', 'gitea', '--yes');
-    });
+    step.skipIf(!giteaImage.isAvailable)(
+      'gitea is installed, and keeps its first user in PostgreSQL',
+      async () => {
+        const { directory, next } = await start('gitea');
+        await run(directory, ...next);
+        expect(JSON.parse(await responseAt('/api/v1/users/owner'))).toMatchObject({ login: 'owner' });
+        expect((await lab.exec('gitea-db', `psql -U gitea -Atc 'select name from "user"'`)).stdout).toBe(
+          'owner\n',
+        );
+        expect([await isOpenToLan(2222), await isOpenToLan(5432)]).toEqual([true, false]);
+        await run(directory, 'delete', 'service', 'gitea', '--yes');
+      },
+    );
 
     step('node counts visits in its database, with a password that a secure cluster generates', async () => {
       const locking = await run(lab.directory, 'cluster', 'lock');

@@ -5,7 +5,8 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import type { Assignment, Volume } from '../../src/model/objects.ts';
-import { AppLab, canRunApps, image, isDocker } from './app-lab.ts';
+import { AppLab, canRunApps, image } from './app-lab.ts';
+import { isDocker } from './engine-name.ts';
 
 /** Declares /state as a VOLUME, with files of many kinds. /link leads there. */
 const richImage = 'localhost/rich:1';
@@ -140,11 +141,11 @@ describe.skipIf(!canRunApps)('volumes of containers', () => {
     const { agentId } = JSON.parse(
       fs.readFileSync(join(lab.node.agent.dataDir, 'identity.json'), 'utf8'),
     ) as { agentId: string };
+    const pins = join('/run/orion-mounts', agentId);
     await lab.cluster.until(
       'its pins are gone',
-      () => fs.readdirSync(join('/run/orion-mounts', agentId)).length === 0,
+      async () => (await lab.node.box.run('rmdir', [pins])).exitCode === 0,
     );
-    fs.rmdirSync(join('/run/orion-mounts', agentId));
   });
 
   test('a volume of the engine is imported once no container writes to it, and keeps its owners', async () => {

@@ -1,12 +1,15 @@
-// The agent's builder on a real engine: Podman, or Docker with ORION_TEST_DOCKER (test/apps/app-lab.ts).
+// The agent's builder on a real engine (test/apps/engines.ts).
 
+import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Builder } from '../../agent/builds/builder.ts';
 import { markOf, namesIn, readMark } from '../../agent/runtimes/process/process-table.ts';
 import { SecretOpening } from '../../agent/secrets/opening.ts';
+import { present } from '../../src/lib/assert.ts';
+import { messageOf } from '../../src/lib/errors.ts';
 import { randomId } from '../../src/lib/hash.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import { Engine } from '../../src/platform/engine/engine.ts';
@@ -14,23 +17,24 @@ import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
 import { packSource } from '../../src/platform/tar/packed-source.ts';
 import type { BuildState } from '../../src/protocol/agent/builds.ts';
-import { image, TestEngine } from '../agent/containers/engine.ts';
-import { Registry } from '../agent/containers/registry.ts';
 import { assigned, script } from '../agent/rig.ts';
-import { canRunApps, isDocker, type LabEngine } from '../apps/app-lab.ts';
-import { TestDocker } from '../apps/docker.ts';
+import { canRunApps } from '../apps/app-lab.ts';
+import { isDocker } from '../apps/engine-name.ts';
+import { image, type LabEngine, type LoneEngine, startLoneEngine } from '../apps/engines.ts';
 import { until } from '../e2e/until.ts';
-import { Hosts } from '../hosts/hosts.ts';
+import { allowingKnownFault } from './known-faults.ts';
+import { startRegistry } from './registry.ts';
 
-let podman: TestEngine;
 let engine: LabEngine;
 
 /** A builder of its own, with the peers' archives in memory. */
 class Rig {
-  readonly directory = fs.mkdtempSync(join(podman.directory, 'agent-'));
+  readonly directory = fs.mkdtempSync(join(engine.directory, 'agent-'));
   readonly agentId = randomId();
   readonly uploaded: Buffer[] = [];
   readonly builder: Builder;
+  readonly #api = new Engine(() => engine.socket);
+  readonly #requests = vi.spyOn(this.#api, 'open');
   output = '';
   #read: ((offset: number) => AsyncIterable<Uint8Array>) | undefined;
 
@@ -42,7 +46,7 @@ class Rig {
       directory: join(directory, 'builds'),
       agentId,
       nodeId: 'pi-1',
-      engine: new Engine(() => engine.socket),
+      engine: this.#api,
       secrets: new SecretOpening(agentId, directory),
       archives: {
         async *read() {
@@ -60,7 +64,7 @@ class Rig {
     fields: Partial<Workload> = {},
     texts: Record<string, string> = {},
   ): Promise<this> {
-    const root = fs.mkdtempSync(join(podman.directory, 'source-'));
+    const root = fs.mkdtempSync(join(engine.directory, 'source-'));
     for (const [path, content] of Object.entries(files)) {
       fs.mkdirSync(dirname(join(root, path)), { recursive: true });
       fs.writeFileSync(join(root, path), content);
@@ -93,13 +97,15 @@ class Rig {
     return state;
   }
 
-  /** The id of the image. Throws the message of a failure. */
+  /** The engine's id of the image that was stored. Throws the message of a failure. */
   async build(...inputs: Parameters<Rig['start']>): Promise<string> {
     await this.start(...inputs);
     await until('the build ends', () => this.poll().kind !== 'running', 300_000);
     const state = this.poll();
-    if (state.kind === 'built') return state.image.config.digest;
-    throw new Error(state.kind === 'failed' ? state.message : state.kind);
+    if (state.kind !== 'built') throw new Error(state.kind === 'failed' ? state.message : state.kind);
+    // With containerd's image store, the id is not the digest of the configuration.
+    const paths = this.#requests.mock.calls.map(([{ path }]) => decodeURIComponent(path));
+    return present(paths.findLast((path) => path.endsWith('/get'))?.split('/')[2], 'it was exported');
   }
 
   get pids(): readonly number[] {
@@ -123,19 +129,13 @@ function procFile(pid: number | string, name: string): string {
 }
 
 describe.skipIf(!canRunApps)('builds in an engine', () => {
-  let hosts: Hosts | undefined;
+  let lone: LoneEngine;
 
   beforeAll(async () => {
-    engine = podman = await TestEngine.start();
-    if (!isDocker) return;
-    hosts = await Hosts.start(['pi-1']);
-    engine = await TestDocker.start(hosts.box('pi-1').prefix, process.env['ORION_TEST_DOCKER'] ?? '');
-    engine.cli('import', podman.files, image);
+    lone = await startLoneEngine();
+    engine = lone.engine;
   });
-  afterAll(async () => {
-    for (const one of new Set([engine, podman])) await one?.remove();
-    await hosts?.close();
-  });
+  afterAll(() => lone?.close());
 
   test('stages, arguments and .dockerignore apply', async () => {
     const id = await new Rig().build(
@@ -240,21 +240,51 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
     const sysAdmin = 1n << 21n;
     expect(BigInt(`0x${/^CapBnd:\s+(\w+)/m.exec(rig.output)?.[1]}`) & sysAdmin).toBe(0n);
     for (const line of [
-      `COPY ../../../../../..${podman.files} /`,
-      `RUN --mount=source=${podman.files},target=/a ls /a`,
+      `COPY ../../../../../..${lone.files} /`,
+      `RUN --mount=source=${lone.files},target=/a ls /a`,
     ])
       await expect(rig.build({ Dockerfile: from(line) })).rejects.toThrow('the build failed');
   });
 
-  test.skipIf(isDocker)('a base image may be private, but may not mount through ONBUILD', async () => {
-    const registry = await Registry.open(podman.files);
-    onTestFinished(() => registry.close());
-    const rig = new Rig();
-    const files = { Dockerfile: `FROM ${registry.address}/private/tool:1\nENV A=b` };
-    await expect(rig.build(files)).rejects.toThrow('container.credentials');
-    const id = await rig.build(files, { container: { credentials: 'login' } }, { login: 'user:password' });
-    expect(run(id, 'echo $A')).toBe('b\n');
-    podman.build('localhost/trigger:1', 'ONBUILD RUN --mount=target=/src true');
-    await expect(rig.build({ Dockerfile: 'FROM localhost/trigger:1' })).rejects.toThrow('ONBUILD');
+  test.for([
+    ['copies several files to "."', ['WORKDIR /app', 'COPY package*.json .']],
+    ['writes to a WORKDIR that follows USER', ['USER 1000', 'WORKDIR /app', 'RUN mkdir node_modules']],
+    ['has an unused stage that would fail', ['RUN false', `FROM ${image}`, 'RUN true']],
+  ] as const)('a Dockerfile that %s is built', async ([, lines], context) => {
+    const files = { Dockerfile: from(...lines), 'package.json': '{}', 'package-lock.json': '{}' };
+    await allowingKnownFault(context, async () => {
+      expect(run(await new Rig().build(files), 'echo runs')).toBe('runs\n');
+    });
   });
+
+  test('a base image may have layers that the engine has from another image', async (context) => {
+    const Dockerfile = `FROM ${await startRegistry(lone.box, lone.files)}/public/tool:1\nRUN echo built > /word`;
+    await allowingKnownFault(context, async () => {
+      expect(run(await new Rig().build({ Dockerfile }), 'cat /word')).toBe('built\n');
+    });
+  });
+
+  test('a base image may be private', async (context) => {
+    const rig = new Rig();
+    const newLayer = join(rig.directory, 'layer.tar');
+    fs.copyFileSync(lone.files, newLayer);
+    execFileSync('tar', ['-C', rig.directory, '-rf', newLayer, 'replicas']);
+    const files = { Dockerfile: `FROM ${await startRegistry(lone.box, newLayer)}/private/tool:1\nENV A=b` };
+    await allowingKnownFault(context, async () => {
+      const refusal = await rig.build(files).catch(messageOf);
+      const id = await rig.build(files, { container: { credentials: 'login' } }, { login: 'user:password' });
+      expect(run(id, 'echo $A')).toBe('b\n');
+      expect(refusal).toContain('container.credentials');
+    });
+  });
+
+  // Only Podman lets such a mount reach files of the node.
+  if (!isDocker) {
+    test('a base image may not mount through ONBUILD', async () => {
+      const context = fs.mkdtempSync(join(engine.directory, 'trigger-'));
+      fs.writeFileSync(join(context, 'Dockerfile'), from('ONBUILD RUN --mount=target=/src true'));
+      engine.cli('build', '--format=docker', '--layers=false', '--tag=localhost/trigger:1', context);
+      await expect(new Rig().build({ Dockerfile: 'FROM localhost/trigger:1' })).rejects.toThrow('ONBUILD');
+    });
+  }
 });

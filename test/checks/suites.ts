@@ -82,6 +82,14 @@ const machines = (name: string, scenarios: string) =>
     usesRegistry: true,
   });
 
+/** Repeats a directory on Docker (test/apps/engine-name.ts), without the file that starts no container. Its files belong to Podman's suite. */
+function onDocker(engine: string, directory: string, slots: number) {
+  const files = new Set([`test/${directory}/`, ...filesIn('apps', 'engine')]);
+  const suite = tests(`${directory}-${engine}`, [...files], slots);
+  const command = `env ORION_TEST_ENGINE=${engine} ${suite.command} --exclude test/apps/processes.test.ts`;
+  return { ...suite, command, files: [] };
+}
+
 /** Suites start in this order, so long ones come before short ones of the same size. */
 export const groups: readonly Stage[] = [
   group('consensus', [
@@ -126,7 +134,13 @@ export const groups: readonly Stage[] = [
 
   group('apps', [
     needing('gitea haproxy podman postgres redis restic', tests('apps-podman', ['test/apps/'], 2)),
+    ...['docker', 'docker-containerd'].map((engine) =>
+      needing('docker gitea haproxy podman postgres redis restic', onDocker(engine, 'apps', 2)),
+    ),
     needing('podman', tests('builds-podman', ['test/builds/'])),
+    ...['docker', 'docker-containerd'].map((engine) =>
+      needing('docker podman', onDocker(engine, 'builds', 1)),
+    ),
     needing('podman runtimes', program('events', 'events/main.js --events 400')),
     needing(
       'chromium podman venv',

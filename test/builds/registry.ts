@@ -1,0 +1,19 @@
+// The registry of test/agent/containers/registry.ts, on the loopback of a box.
+
+import { spawn } from 'node:child_process';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { projectRoot } from '../e2e/program.ts';
+import type { Box } from '../hosts/box.ts';
+
+const module = join(projectRoot, 'dist/test/agent/containers/registry.js');
+const script = `const [module, files] = process.argv.slice(1);
+import(module).then(({ Registry }) => Registry.open(files)).then(({ address }) => console.log(address));`;
+
+/** Serves the tar file `files` as an image until the box is closed. Returns the address with which its names begin. */
+export async function startRegistry(box: Box, files: string): Promise<string> {
+  const [program, ...args] = [...box.prefix, process.execPath, '-e', script, module, files];
+  const { stdout } = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
+  for await (const address of createInterface(stdout)) return address;
+  throw new Error('the registry did not start');
+}
