@@ -36,9 +36,11 @@ export class TestDocker {
   private constructor(box: Box, usesContainerdStore: boolean) {
     this.directory = fs.mkdtempSync(join(box.directory, 'orion-docker-'));
     this.socket = join(this.directory, 'socket');
-    const [program = '', ...args] = [
-      ...box.prefix,
-      ...['unshare', '--mount', '--propagation=slave', 'sh', '-ec', startScript, packages],
+    const shell = [...box.prefix, 'unshare', '--mount', '--propagation=slave', 'sh', '-ec'];
+    const [program, ...args] = [
+      ...shell,
+      startScript,
+      packages,
       `--host=unix://${this.socket}`,
       `--data-root=${join(this.directory, 'root')}`,
       `--feature=containerd-snapshotter=${usesContainerdStore}`,

@@ -57,7 +57,14 @@ export async function startLoneEngine(): Promise<LoneEngine> {
   try {
     const [box, files] = [hosts.box('pi-1'), packBusybox(hosts.directory)];
     const engine = await startEngine(box, files);
-    return { engine, box, files, close: () => engine.remove().finally(() => hosts.close()) };
+    const close = async (): Promise<void> => {
+      try {
+        await engine.remove();
+      } finally {
+        await hosts.close();
+      }
+    };
+    return { engine, box, files, close };
   } catch (error) {
     await hosts.close();
     throw error;

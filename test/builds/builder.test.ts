@@ -269,7 +269,9 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
     const newLayer = join(rig.directory, 'layer.tar');
     fs.copyFileSync(lone.files, newLayer);
     execFileSync('tar', ['-C', rig.directory, '-rf', newLayer, 'replicas']);
-    const files = { Dockerfile: `FROM ${await startRegistry(lone.box, newLayer)}/private/tool:1\nENV A=b` };
+    const files = {
+      Dockerfile: `FROM ${await startRegistry(lone.box, newLayer, { asksForLogin: true })}/private/tool:1\nENV A=b`,
+    };
     await allowingKnownFault(context, async () => {
       const refusal = await rig.build(files).catch(messageOf);
       const id = await rig.build(files, { container: { credentials: 'login' } }, { login: 'user:password' });
@@ -278,7 +280,7 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
     });
   });
 
-  // Only Podman lets such a mount reach files of the node.
+  // oxlint-disable-next-line vitest/no-conditional-tests -- the agent verifies triggers only on Podman
   if (!isDocker) {
     test('a base image may not mount through ONBUILD', async () => {
       const context = fs.mkdtempSync(join(engine.directory, 'trigger-'));

@@ -37,10 +37,19 @@ export const knownFaults: readonly KnownFault[] = [
   },
   { ...sharedLayers, test: /layers that the engine has from another image$/, failure: /has no usable/ },
   { ...sharedLayers, test: /a Dockerfile can build on a pushed image$/, failure: /failed to copy/ },
+  {
+    test: /leaves its secret nowhere$/,
+    engines: ['docker', 'docker-containerd'],
+    failure: /blobs with the secret/,
+    reason: "a secret that a step prints stays in BuildKit's history of builds",
+  },
 ];
 
 /** Runs the part of a test that fails where the list has a fault for it. */
-export async function allowingKnownFault(context: TestContext, run: () => Promise<void>): Promise<void> {
+export async function allowingKnownFault(
+  context: TestContext,
+  run: () => Promise<void> | void,
+): Promise<void> {
   const fault = knownFaults.find(
     ({ test, engines }) => test.test(context.task.name) && engines.includes(engineName),
   );

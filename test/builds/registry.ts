@@ -7,12 +7,24 @@ import { projectRoot } from '../e2e/program.ts';
 import type { Box } from '../hosts/box.ts';
 
 const module = join(projectRoot, 'dist/test/agent/containers/registry.js');
-const script = `const [module, files] = process.argv.slice(1);
-import(module).then(({ Registry }) => Registry.open(files)).then(({ address }) => console.log(address));`;
+const script = `const [module, files, asksForLogin] = process.argv.slice(1);
+import(module).then(async ({ Registry }) => {
+  const registry = await Registry.open(files);
+  registry.asksForLogin = asksForLogin === 'true';
+  console.log(registry.address);
+});`;
 
 /** Serves the tar file `files` as an image until the box is closed. Returns the address with which its names begin. */
-export async function startRegistry(box: Box, files: string): Promise<string> {
-  const [program, ...args] = [...box.prefix, process.execPath, '-e', script, module, files];
+export async function startRegistry(box: Box, files: string, { asksForLogin = false } = {}): Promise<string> {
+  const [program, ...args] = [
+    ...box.prefix,
+    process.execPath,
+    '-e',
+    script,
+    module,
+    files,
+    `${asksForLogin}`,
+  ];
   const { stdout } = spawn(program, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   for await (const address of createInterface(stdout)) return address;
   throw new Error('the registry did not start');

@@ -55,7 +55,7 @@ export function noContainers(): string | undefined {
 }
 
 /** Removes what an engine keeps mounted in its own directories. */
-export function unmountBelow(directory: string): void {
+function unmountBelow(directory: string): void {
   const places = readFileSync('/proc/self/mountinfo', 'utf8')
     .split('\n')
     .map((line) => line.split(' ')[4] ?? '');

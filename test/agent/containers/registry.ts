@@ -24,6 +24,8 @@ export class Registry {
   readonly #manifest: Blob;
   /** How often the files of the image were fetched. */
   fetched = 0;
+  /** While it does, Docker's classic image store pulls nothing without credentials, not even the public image. */
+  asksForLogin = true;
 
   /** `tar`: files of the image. It is `public/tool:1`, and `private/tool:1` for `user:password`. */
   static async open(tar: string): Promise<Registry> {
@@ -57,7 +59,7 @@ export class Registry {
     this.#server = createServer((request, response) => {
       const { url = '', headers, method } = request;
       const isKnown = headers.authorization === `Basic ${Buffer.from('user:password').toString('base64')}`;
-      if (!isKnown && (url === '/v2/' || url.includes('/private/'))) {
+      if (!isKnown && ((url === '/v2/' && this.asksForLogin) || url.includes('/private/'))) {
         response.writeHead(401, { 'www-authenticate': 'Basic realm="test"' }).end();
         return;
       }
