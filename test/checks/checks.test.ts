@@ -126,7 +126,7 @@ describe('what a suite leaves on the machine', () => {
       env: { ...process.env, ORION_CHECK_GRACE_MS: '0' },
       reaper: `tini -s -- node ${builtPath('test/checks/reaper-main.js')}`,
     });
-    expect(outcome).toMatchObject({ failed: 1, problems: ['left behind: sleep 600'] });
+    expect(outcome).toMatchObject({ failed: 1, problems: [`left behind: sleep 600 (in ${projectRoot})`] });
     await until('it is gone', () => !existsSync(`/proc/${readFileSync(pidFile, 'utf8').trim()}`));
   });
 

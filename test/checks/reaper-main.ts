@@ -3,7 +3,7 @@
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { constants } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 
@@ -16,6 +16,16 @@ function read(pid: number, file: string): string {
     return readFileSync(`/proc/${pid}/${file}`, 'utf8');
   } catch {
     return ''; // It has exited.
+  }
+}
+
+/** Its directory usually names the test that started it. */
+function describe(pid: number): string {
+  const command = read(pid, 'cmdline').replaceAll(/[\0\n]/g, ' ');
+  try {
+    return `${command}(in ${readlinkSync(`/proc/${pid}/cwd`)})`;
+  } catch {
+    return command;
   }
 }
 
@@ -37,11 +47,7 @@ const killed = new Set<number>();
 const survivors = (): number[] => orphans().filter((pid) => !killed.has(pid));
 for (let pids = survivors(); pids.length > 0; pids = survivors()) {
   for (const pid of pids) {
-    process.stdout.write(
-      `\nleft behind: ${read(pid, 'cmdline')
-        .replaceAll(/[\0\n]/g, ' ')
-        .trim()}\n`,
-    );
+    process.stdout.write(`\nleft behind: ${describe(pid)}\n`);
     killed.add(pid);
     try {
       process.kill(pid, 'SIGKILL');
