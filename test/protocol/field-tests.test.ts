@@ -41,5 +41,5 @@ test('every field of a service or route has a test of its behaviour', () => {
 });
 
 test.each(rows)('%s: the test is there', (_field, file, name) => {
-  expect(textOf(file)).toContain(`('${name}`);
+  expect(textOf(file).replaceAll(/\(\s+'/g, "('")).toContain(`('${name}`);
 });

@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -125,8 +126,10 @@ describe.skipIf(obstacle !== undefined)(
       handleOf(started);
       await rig.hasWritten('8080\n');
       for (const port of [http, same]) {
-        const answer = await until('it answers', async () =>
-          (await fetch(`http://127.0.0.1:${port}/`)).text(),
+        const get = ['busybox', 'wget', '-qO-', '-Y', 'off', `http://127.0.0.1:${port}/`];
+        const [program = '', ...args] = [...(engine?.networkPrefix ?? []), ...get];
+        const answer = await until('it answers', () =>
+          execFileSync(program, args, { encoding: 'utf8', stdio: 'pipe' }),
         );
         expect(answer).toBe('hello');
       }

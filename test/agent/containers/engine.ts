@@ -1,6 +1,6 @@
 // A container engine of a test file's own: podman with its own storage, on a socket in a temporary folder, and an image without a registry.
 
-import { execFileSync, spawn } from 'node:child_process';
+import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -71,13 +71,26 @@ export class TestEngine {
   #close = (): Promise<void> => Promise.resolve();
 
   #prefix: readonly string[] = [];
+  /** Holds the namespace of the bridges, until its input closes. */
+  #network: ChildProcess | undefined;
 
-  /** `prefix`: a command that runs Podman in a network namespace (test/hosts/box.ts). */
+  /**
+   * `prefix`: a command that runs Podman in a network namespace (test/hosts/box.ts). Without one, Podman and containers with
+   * `network: host` share this machine's network, but bridges, routes and firewall rules go into a namespace of the engine.
+   */
   static async start(prefix: readonly string[] = []): Promise<TestEngine> {
     const engine = new TestEngine();
     engine.#prefix = prefix;
+    if (prefix.length === 0) await engine.#createNetwork();
     await engine.#prepare();
     return engine;
+  }
+
+  /** Runs a command where the bridges and the published ports are. */
+  get networkPrefix(): readonly string[] {
+    return this.#network === undefined
+      ? this.#prefix
+      : ['nsenter', `--net=/proc/${this.#network.pid}/ns/net`];
   }
 
   /** `podman ARGS`, with the storage of this engine. */
@@ -131,6 +144,7 @@ export class TestEngine {
       this.podman('rm', '--force', '--time', '0', id);
     this.podman('rm', '--all', '--force', '--time', '0');
     await this.#endMonitors();
+    this.#network?.kill();
     unmountBelow(this.directory);
     await removeTestDirectory(this.directory);
   }
@@ -198,11 +212,17 @@ for word; do
   [ "$word" = /run/containers/networks ] && word='${directory}/state'
   set -- "$@" "$word"
 done
-exec '${netavark}' "$@"
+exec ${this.#network === undefined ? '' : this.networkPrefix.join(' ')} '${netavark}' "$@"
 `;
     mkdirSync(join(directory, 'state'));
     if (netavark !== undefined) writeFileSync(join(directory, 'netavark'), script, { mode: 0o755 });
     return directory;
+  }
+
+  async #createNetwork(): Promise<void> {
+    const holder = spawn('unshare', ['--net', 'sh', '-c', 'ip link set lo up; echo; exec cat']);
+    this.#network = holder;
+    await once(holder.stdout, 'readable');
   }
 
   async #prepare(): Promise<void> {

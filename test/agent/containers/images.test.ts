@@ -60,13 +60,15 @@ describe.skipIf(obstacle !== undefined)(
     test('each replica keeps the data of a VOLUME, and does not start if that has vanished', async () => {
       const rig = new RuntimeRig(make, shell(counting));
       const first = { ...rig.assigned };
+      const before = volumes();
       expect([await run(rig), await run(rig)]).toEqual(['x', 'xx']);
+      const [name = '', ...further] = volumes().filter((one) => !before.includes(one));
+      expect(further).toEqual([]);
       expect(make(rig.options).imageVolumesOf(first)).toEqual(['/data']);
       const knownData = { mounts: [], imageVolumes: ['/data'] };
       expect(await run(rig, { assignmentId: `${first.assignmentId}-other`, index: 1 })).toBe('x');
       expect(await run(rig, { assignmentId: `${first.assignmentId}-next`, index: 0, knownData })).toBe('xxx');
 
-      const name = engine().podman('volume', 'ls', '--quiet', '--filter', 'label=orion.replica=web-0').trim();
       engine().podman('volume', 'rm', '--force', name);
       const gone = `the volume ${name} with the data of /data does not exist any more`;
       expect(await run(rig, { assignmentId: `${first.assignmentId}-last` })).toContain(gone);
