@@ -84,10 +84,10 @@ const machines = (name: string, scenarios: string) =>
 
 /** Repeats a directory on Docker (test/apps/engine-name.ts), without the file that starts no container. Its files belong to Podman's suite. */
 function onDocker(engine: string, directory: string, slots: number) {
-  const files = new Set([`test/${directory}/`, ...filesIn('apps', 'engine')]);
-  const suite = tests(`${directory}-${engine}`, [...files], slots);
-  const command = `env ORION_TEST_ENGINE=${engine} ${suite.command} --exclude test/apps/processes.test.ts`;
-  return { ...suite, command, files: [] };
+  // The flag --exclude does not override the setting of a project.
+  const files = `$(ls test/${directory}/*.test.ts test/apps/engine.test.ts | grep -v /processes)`;
+  const suite = tests(`${directory}-${engine}`, [files], slots);
+  return { ...suite, command: `env ORION_TEST_ENGINE=${engine} ${suite.command}`, files: [] };
 }
 
 /** Suites start in this order, so long ones come before short ones of the same size. */
