@@ -5,7 +5,7 @@ import { createInterface } from 'node:readline';
 import { until } from '../e2e/until.ts';
 import type { Box } from '../hosts/box.ts';
 
-export interface Message {
+interface Message {
   readonly id: string;
   readonly alert: string;
   readonly subject: string;

@@ -253,6 +253,8 @@ network_config_dir = "${join(this.directory, 'networks')}"
     // All Podmans of root share a cache of digests, by which one would skip a layer that another has pulled.
     writeFileSync(join(files, 'etc/engine'), this.directory);
     execFileSync('tar', ['-C', files, '-cf', this.files, '.']);
+    // The first Podman after a boot creates the locks that all share, and a second one that starts meanwhile fails.
+    execFileSync('flock', ['/dev/shm', ...this.#command, 'ps'], { env: this.#environment, stdio: 'pipe' });
     this.podman(
       'import',
       '--change',
