@@ -69,7 +69,7 @@ export const landingTier: readonly Stage[] = [
     name: 'upgrade',
     budgetMinutes: 3,
     repeatsFailures: true,
-    suites: [program('upgrade', 'upgrade/main.js --pairs 0', slotsMax)],
+    suites: [needing('podman restic', program('upgrade', 'upgrade/main.js', slotsMax))],
   },
 ];
 
@@ -221,6 +221,11 @@ export const groups: readonly Stage[] = [
       usesRegistry: true,
     }),
     needing('restic', tests('releases', filesIn('e2e', 'released-installed releases upgrades'))),
+    // Alone: next to other suites, an agent may need over 10 s to restart, and loses its replicas.
+    needing('podman', {
+      ...program('upgrade-older', 'upgrade/main.js --older', slotsMax),
+      usesRegistry: true,
+    }),
     machines('machines', 'fresh upgrade release'),
     machines('getting-started', 'getting-started'),
     needing('debootstrap postgres uml', machines('kernel', 'kernel')),

@@ -10,7 +10,11 @@ const nice = -15;
 
 /** `pid` leads its own session. Benchmarks and chaos runs keep the normal priority. */
 export function raisePriority(pid: number): void {
-  if (process.env['VITEST'] === undefined) return;
+  if (process.env['VITEST'] !== undefined) prioritize(pid);
+}
+
+/** The same, also outside vitest. */
+export function prioritize(pid: number): void {
   try {
     if (getPriority(pid) === nice) return;
     setPriority(pid, nice);

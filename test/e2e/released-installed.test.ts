@@ -1,95 +1,112 @@
-// An installed machine of release 0.2.0, with a secure cluster and every kind of data, opens in this build (released/make-installed.ts).
+// The installed machines that each release has left, with every kind of data, work in this build (released/make-installed.ts).
 
-import { readFileSync, renameSync } from 'node:fs';
+import { readdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { agentArguments, peerArguments, readMachine } from '../../src/cli/install/machine.ts';
-import type { OrionClient } from '../../src/client/index.ts';
-import { present } from '../../src/lib/assert.ts';
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, test } from 'vitest';
 import { supportedLevel } from '../../src/model/level.ts';
 import { restoreBackup } from '../../src/server/offline/restore.ts';
-import { currentBuild } from '../released/build.ts';
+import { findProgram } from '../agent/containers/engine.ts';
+import { journey } from '../journey.ts';
+import { currentBuild, isRelease } from '../released/build.ts';
+import { type Contents, contentsOf } from '../released/contents.ts';
 import { home, takeHome, unpack } from '../released/home.ts';
-import { accessTo, clientFor, Machine } from '../released/installed.ts';
-import {
-  applySample,
-  askRoute,
-  orionOf,
-  callWebhook,
-  contentsOf,
-  publishedPort,
-  untilReplicas,
-  webResponse,
-} from '../released/sample.ts';
+import { eventually } from '../released/installed.ts';
+import { probeSamples, usesOf } from '../released/samples/list.ts';
+import { Site } from '../released/site.ts';
 import { stateIn } from '../released/state-in.ts';
 import { canRunAs, daemon } from './other-users.ts';
 import { freePorts } from './ports.ts';
-import { Program } from './program.ts';
-import { until } from './until.ts';
+import { projectRoot } from './program.ts';
 
-const machine = new Machine({ root: home.directory, id: home.peerId, address: home.address });
-const { directory } = machine;
-let leave: () => Promise<void>;
-let expected: { readonly contents: Record<string, unknown>; readonly last: object };
+const releases = readdirSync(join(projectRoot, 'test/released/installed'))
+  .map((name) => name.replace('.tar.br', ''))
+  .filter(isRelease);
+const lacksPrograms = ['git', 'restic'].some((name) => findProgram(name) === undefined);
 
-beforeAll(async () => {
-  leave = await takeHome();
-  unpack('installed/0.2.0');
-  expected = JSON.parse(readFileSync(home.path('expected.json'), 'utf8')) as typeof expected;
-});
-afterAll(() => leave());
+/** A silence lasts for at most a year. */
+const hasEnded = ([name, object]: [string, unknown]): boolean =>
+  name.startsWith('silences/') && Date.parse((object as { spec: { until: string } }).spec.until) < Date.now();
 
-function run(id: 'peer' | 'agent', more: readonly string[] = []): Program {
-  const box = present(readMachine(directory), 'it is an installed machine');
-  const args = [...(id === 'peer' ? peerArguments : agentArguments)(box, directory), ...more];
-  const program = new Program({ id, args, dataDir: join(directory, id), logFile: home.path(`${id}.out`) });
-  program.start();
-  onTestFinished(() => program.kill(id === 'peer' ? 'SIGTERM' : 'SIGUSR2'));
-  return program;
-}
+describe.each(releases)('the machines of %s', (release) => {
+  let leave: () => Promise<void>;
+  let site: Site;
+  let expected: { readonly contents: Contents; readonly last: object };
 
-/** Resolves once the peer is at the level of this build, and has all that the release stored. */
-async function expectContents(): Promise<OrionClient> {
-  const client = clientFor(accessTo(home.directory, [machine]));
-  await until('the level has risen', async () => (await client.cluster()).level?.active === supportedLevel);
-  expect(await contentsOf(client)).toMatchObject(expected.contents);
-  return client;
-}
+  async function open(): Promise<void> {
+    leave = await takeHome();
+    unpack(`installed/${release}`);
+    site = new Site(home.directory, release);
+    expected = JSON.parse(site.read('expected.json')) as typeof expected;
+  }
 
-test('the state is read whole, and its log leads to the same hash', async () => {
-  expect(await stateIn('pi-1/peer')).toEqual(expected.last);
-  expect(await stateIn('pi-1/peer', { fromLog: true })).toEqual(expected.last);
-});
+  async function close(): Promise<void> {
+    await Promise.all(site.machines.map((machine) => machine.stopUnit('agent', 'SIGUSR2')));
+    await site.stop();
+    await leave();
+  }
 
-test('peer and agent continue with their data, and the manifest is unchanged', async () => {
-  run('peer');
-  const client = await expectContents();
-  const [http, https, dns] = await freePorts(3);
-  // As on an installed machine, the proxy then gets its keys from the agent, and sends it the access log.
-  const proxyAs = canRunAs(daemon) ? ['--proxy-as', `${daemon}`] : [];
-  run('agent', ['--http-port', `${http}`, '--https-port', `${https}`, '--dns-port', `${dns}`, ...proxyAs]);
-  const published = `http://127.0.0.1:${publishedPort}`;
-  await until('the service responds', async () => (await (await fetch(published)).text()) === webResponse);
-  await untilReplicas(client, 5);
-  const route = { port: https, rejectUnauthorized: false }; // The stored certificate may have expired.
-  await until('the route responds', async () => (await askRoute('shop.lan', route)) === webResponse);
-  await until('the access log has the request', async () =>
-    (await orionOf(currentBuild, home.directory, 'logs', 'web', '--access')).includes('shop.lan'),
-  );
-  expect(await applySample(currentBuild, home.directory)).toMatch(/^(\S+ unchanged\n){13}$/);
-  expect(await callWebhook(accessTo(home.directory, [machine]))).toBe(201);
-});
+  /** Resolves once the cluster is at the level of this build, and has all that the release stored. */
+  async function expectContents(except = /^$/): Promise<void> {
+    await eventually('the level is that of this build', async () => {
+      return (await site.client.cluster()).level?.active === supportedLevel;
+    });
+    const lasting = Object.entries(expected.contents).filter(
+      (entry) => !hasEnded(entry) && !except.test(entry[0]),
+    );
+    expect(await contentsOf(site)).toMatchObject(Object.fromEntries(lasting));
+  }
 
-test('the backup and the recovery key become a cluster with the same data', async () => {
-  const dataDir = join(directory, 'peer');
-  renameSync(dataDir, home.path('lost'));
-  await restoreBackup({
-    backupFile: home.path('home.backup'),
-    keyFile: home.path('recovery.key'),
-    configFile: join(directory, 'cluster.toml'),
-    id: machine.id,
-    dataDir,
+  describe('without agents', () => {
+    beforeEach(open);
+    afterEach(close);
+
+    test('the state is read whole, and its log leads to the same hash', async () => {
+      expect(await stateIn('pi-1/peer')).toEqual(expected.last);
+      expect(await stateIn('pi-1/peer', { fromLog: true })).toEqual(expected.last);
+    });
+
+    test('the backup and the recovery key become a cluster with the same data', async () => {
+      const { id, directory } = site.first;
+      const dataDir = join(directory, 'peer');
+      renameSync(dataDir, site.path('lost'));
+      await restoreBackup({
+        backupFile: site.path('home.backup'),
+        keyFile: site.path('recovery.key'),
+        configFile: join(directory, 'cluster.toml'),
+        id,
+        dataDir,
+      });
+      await site.first.startUnit('peer', currentBuild);
+      await expectContents(/^(backups|releases)\//); // A backup has neither.
+    });
   });
-  run('peer');
-  await expectContents();
+
+  journey(
+    'with agents',
+    (step) => {
+      beforeAll(open);
+      afterAll(close);
+
+      step('the peers have all data', async () => {
+        await site.startPeers(currentBuild);
+        await expectContents();
+      });
+
+      step('the agents continue with their data', async () => {
+        const [http, https, dns] = await freePorts(3);
+        // As on an installed machine, the proxy then gets its keys from the agent, and sends it the access log.
+        const proxyAs = canRunAs(daemon) ? ['--proxy-as', `${daemon}`] : [];
+        await site.startAgents(
+          currentBuild,
+          ['--http-port', `${http}`, '--dns-port', `${dns}`, ...proxyAs],
+          https,
+        );
+        await site.untilReplicas();
+        await probeSamples(site);
+      });
+
+      for (const [title, use] of usesOf(release, false)) step(title, () => use(site));
+    },
+    { skip: lacksPrograms },
+  );
 });

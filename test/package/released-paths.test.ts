@@ -12,13 +12,43 @@ test('every helper program is built', () => {
   expect(Object.values(helperPrograms).filter((path) => !existsSync(builtPath(path)))).toEqual([]);
 });
 
-test('the helpers of 0.2.0 that never moved are still at their paths', () => {
-  expect(Object.values(helperPrograms)).toEqual(
-    expect.arrayContaining([
-      'agent/secrets/opener-main.js',
-      'agent/tunnels/terminal-main.js',
-      'src/proxy/main.js',
-    ]),
+/** Of 0.3.0. They include those of 0.2.0 that never moved. */
+const helpersOfReleases = [
+  'agent/builds/build-main.js',
+  'agent/git/remote-main.js',
+  'agent/runtimes/containers/secret-call-main.js',
+  'agent/runtimes/process/lag-recorder.cjs',
+  'agent/runtimes/process/sent-recorder.cjs',
+  'agent/runtimes/static/host-main.js',
+  'agent/runtimes/static/main.js',
+  'agent/runtimes/typescript/loader.js',
+  'agent/runtimes/wasm/http/main.js',
+  'agent/runtimes/wasm/http/shim-extension.js',
+  'agent/runtimes/wasm/http/transpiler-main.js',
+  'agent/runtimes/wasm/http/worker-main.js',
+  'agent/runtimes/wasm/main.js',
+  'agent/secrets/masker-main.js',
+  'agent/secrets/opener-main.js',
+  'agent/tunnels/terminal-main.js',
+  'agent/upgrades/switch-main.js',
+  'agent/users/user-files-main.js',
+  'agent/volumes/backups/probe-main.js',
+  'agent/volumes/backups/restic-main.js',
+  'agent/volumes/replication/main.js',
+  'src/cli/deploy/plan-main.js',
+  'src/features/certificates/ordering-main.js',
+  'src/features/plugins/notify/main.js',
+  'src/platform/pki/issuing-main.js',
+  'src/platform/resolver/lookup-main.js',
+  'src/proxy/courier-main.js',
+  'src/proxy/main.js',
+  'src/server/api/body-worker.js',
+  'src/server/storage/crash-probe-main.js',
+];
+
+test('each helper of a release is still at its path, or that path leads to it', () => {
+  expect([...Object.values(helperPrograms), ...Object.keys(releasedPaths)]).toEqual(
+    expect.arrayContaining(helpersOfReleases),
   );
 });
 

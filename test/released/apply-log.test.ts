@@ -17,6 +17,7 @@ interface RecordedLog {
 test.each([
   [1, 40],
   [2, 308],
+  [3, 575],
 ])('logs of level %i give the states that its release made of them', (level, count) => {
   const file = join(import.meta.dirname, `level-${level}.json.gz`);
   const logs = JSON.parse(gunzipSync(readFileSync(file)).toString()) as readonly RecordedLog[];

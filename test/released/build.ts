@@ -1,7 +1,7 @@
 // The build of a release, made from the history of this repository: once for each commit, then kept in `.orion/released`.
 
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
@@ -9,26 +9,31 @@ import type * as client from '../../src/client/index.ts';
 import { withAuthorities } from '../authorities.ts';
 import { projectRoot } from '../e2e/program.ts';
 
-/** By version. A new release adds its line, and what it stores (make.ts). 0.2.0 reports itself as 0.1.0. */
+/** By version. A new release adds its line, and what it stores (docs/internals/releasing.md). 0.2.0 reports itself as 0.1.0. */
 export const releasedCommits = {
   '0.1.0': '1aadf2bb886c695f57804683141ff4fb2972f60b',
   '0.2.0': 'a25ab301adbbd37448a1ea687ad8678ec36a779f',
+  '0.3.0': '82f5cb9c675746c7a33eb86afadb5c0e4c89c8da',
 } as const;
+
+export type Release = keyof typeof releasedCommits;
+
+/** The highest feature level of each. */
+export const releasedLevels: Readonly<Record<Release, number>> = { '0.1.0': 1, '0.2.0': 2, '0.3.0': 3 };
+
+export const isRelease = (version: string): version is Release => Object.hasOwn(releasedCommits, version);
+
+/** The newest release. */
+export const previousRelease: Release = '0.3.0';
 
 /** The first release. */
 export const releasedCommit = releasedCommits['0.1.0'];
 
-/** What the build needs of a commit; its tests and documents stay out. */
-const parts = [
-  'src',
-  'raft',
-  'agent',
-  'tui',
-  'examples',
-  'package.json',
-  'package-lock.json',
-  'tsconfig.json',
-];
+/** What the build needs of a commit. */
+const parts = ['.', ':!test', ':!bench', ':!docs'];
+
+/** The steps that follow the compiler. A release has at most one of these programs. */
+const laterSteps = ['dist/src/stamp.js', 'dist/src/tooling/build.js'];
 
 export interface Build {
   /** The built `orion`. */
@@ -62,15 +67,15 @@ export async function buildOf(commit: string): Promise<Build> {
     await run('git', ['archive', '--output', archive, commit, ...parts], { cwd: projectRoot });
     await run('tar', ['-xf', archive, '-C', unfinished]);
     rmSync(archive);
-    // Node and TypeScript look for packages in the folders above, too: those of this repository serve if they are the same.
     const present = new Set(packagesOf(projectRoot));
     const hasSamePackages = packagesOf(unfinished).every((name) => present.has(name));
     const env = { ...process.env, ...withAuthorities };
-    if (!hasSamePackages) await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: unfinished, env });
-    const compiler = join(hasSamePackages ? projectRoot : unfinished, 'node_modules/typescript/bin/tsc');
+    if (hasSamePackages) symlinkSync('../../../node_modules', join(unfinished, 'node_modules'));
+    else await run('npm', ['ci', '--no-audit', '--no-fund'], { cwd: unfinished, env });
+    const compiler = 'node_modules/typescript/bin/tsc';
     await run(process.execPath, [compiler, '-p', 'tsconfig.json', '--noCheck'], { cwd: unfinished });
-    const stamp = join(unfinished, 'dist/src/stamp.js');
-    if (existsSync(stamp)) await run(process.execPath, [stamp]);
+    for (const step of laterSteps.filter((path) => existsSync(join(unfinished, path))))
+      await run(process.execPath, [step], { cwd: unfinished });
     if (!existsSync(directory)) renameSync(unfinished, directory); // else another process was faster
   } finally {
     rmSync(unfinished, { recursive: true, force: true });

@@ -14,7 +14,7 @@ import { until } from '../e2e/until.ts';
 
 const folder = '/tmp/orion-released';
 /** On loopback, where nothing else listens. */
-const host = '127.84.0.1';
+export const host = '127.84.0.1';
 const ports = { lock: 16_059, api: 16_060, raft: 16_061 };
 
 /** What a data directory held, as the release itself answered. */

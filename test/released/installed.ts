@@ -1,11 +1,16 @@
-// Machines as `orion cluster init` and `join` set them up, with `--foreground`: a secure cluster on loopback.
+// Machines as `orion cluster init` and `join` set them up, with `--foreground`: secure clusters on loopback.
 
+import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { get, type RequestOptions } from 'node:https';
+import type { IncomingMessage } from 'node:http';
+import { request, type RequestOptions } from 'node:https';
 import { join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { agentArguments, peerArguments, readMachine } from '../../src/cli/install/machine.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
+import { prioritize } from '../e2e/priority.ts';
 import { Program } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import type { Build } from './build.ts';
@@ -14,18 +19,20 @@ export interface MachineOptions {
   /** Shared by the machines. It is also their user's home. */
   readonly root: string;
   readonly id: string;
-  /** HOST:PORT of its API. */
-  readonly address: string;
+  /** HOST:PORT of its API, if it has a peer. */
+  readonly address?: string;
   /** Socket of a container engine. */
   readonly engine?: string | undefined;
 }
+
+type Unit = 'peer' | 'agent';
 
 export class Machine {
   readonly id: string;
   readonly directory: string;
   readonly api: string;
   readonly #options: MachineOptions;
-  #program: Program | undefined;
+  readonly #programs = new Map<Unit | 'foreground', Program>();
 
   constructor(options: MachineOptions) {
     this.#options = options;
@@ -35,21 +42,51 @@ export class Machine {
   }
 
   /** Runs `orion cluster WORDS`, which also starts a machine that exists. Resolves with its output once peer and agent run. */
-  async start({ mainFile }: Build, words: readonly string[]): Promise<string> {
-    const { root, id, address, engine } = this.#options;
+  start(build: Build, words: readonly string[]): Promise<string> {
+    const { address } = this.#options;
+    const where = ['--id', this.id, '--data-dir', this.directory];
+    if (address !== undefined) where.push('--address', address);
+    const args = ['cluster', ...words, '--foreground', ...where];
+    return this.#run('foreground', build, args, (output) => output.includes('Ctrl-C'));
+  }
+
+  /** Starts only the peer or the agent, as its systemd unit does. Resolves once it has a leader. */
+  async startUnit(unit: Unit, build: Build, more: readonly string[] = []): Promise<void> {
+    const machine = present(readMachine(this.directory), 'it is an installed machine');
+    const args = (unit === 'peer' ? peerArguments : agentArguments)(machine, this.directory);
+    await this.#run(unit, build, [...args, ...more], async (output) =>
+      unit === 'agent'
+        ? output.includes('session opened')
+        : (await send(`${this.api}/readyz`, { rejectUnauthorized: false })).status === 200,
+    );
+  }
+
+  /** With SIGUSR2, an agent also stops its replicas and leaves the proxy. */
+  async stopUnit(unit: Unit, signal: NodeJS.Signals = 'SIGTERM'): Promise<void> {
+    await this.#programs.get(unit)?.kill(signal);
+  }
+
+  /** Stops peer and agent. Replicas and the proxy keep running. */
+  async stop(): Promise<void> {
+    await Promise.all([...this.#programs.values()].map((program) => program.kill('SIGTERM')));
+  }
+
+  /** The end of the output of each program. */
+  logs(): string {
+    return [...this.#programs.values()].map((program) => `── ${program.id}\n${program.logTail()}`).join('\n');
+  }
+
+  async #run(
+    name: Unit | 'foreground',
+    { mainFile }: Build,
+    args: readonly string[],
+    isReady: (output: string) => boolean | Promise<boolean>,
+  ): Promise<string> {
+    const { root, engine } = this.#options;
+    const id = `${this.id}-${name}`;
     const program = new Program({
       id,
-      args: [
-        'cluster',
-        ...words,
-        '--foreground',
-        '--id',
-        id,
-        '--address',
-        address,
-        '--data-dir',
-        this.directory,
-      ],
+      args,
       dataDir: this.directory,
       logFile: join(root, `${id}.out`),
       prefix: engine === undefined ? [] : ['env', `CONTAINER_HOST=unix://${engine}`],
@@ -57,19 +94,18 @@ export class Machine {
     program.mainFile = mainFile;
     program.env = { HOME: root, XDG_CONFIG_HOME: join(root, '.config') };
     const before = program.log().length;
-    this.#program = program;
+    this.#programs.set(name, program);
     program.start();
+    prioritize(program.pid);
     const output = (): string => program.log().slice(before);
-    await until(`${id} runs`, () => !program.running || output().includes('Ctrl-C'));
+    await eventually(`${id} runs`, () => !program.running || isReady(output()));
     if (!program.running) throw new Error(`${id} did not start: ${output()}`);
     return output();
   }
-
-  /** Stops peer and agent. Replicas and the proxy keep running. */
-  async stop(): Promise<void> {
-    await this.#program?.kill('SIGTERM');
-  }
 }
+
+/** Like `until`, but it gives up after a minute, so that a failure does not hold up the checks for long. */
+export const eventually: typeof until = (what, probe) => until(what, probe, 60_000);
 
 /** From the output of `init` or `join`. */
 export const invitationIn = (output: string): string =>
@@ -84,18 +120,37 @@ export interface Access {
 /** With the token that `init` stored. */
 export function accessTo(root: string, machines: readonly Machine[]): Access {
   const read = (path: string): unknown => JSON.parse(readFileSync(path, 'utf8'));
-  const { home } = read(join(root, '.config/orion/credentials.json')) as { home: { token: string } };
+  const logins = read(join(root, '.config/orion/credentials.json')) as Record<string, { token: string }>;
+  const { token } = present(Object.values(logins)[0], 'there is a login');
   const agent = join(present(machines[0], 'there is a machine').directory, 'agent/credentials.json');
   const { authorities } = read(agent) as { authorities: readonly string[] };
-  return { peers: machines.map(({ api }) => api), ca: authorities.join('\n'), token: home.token };
+  return { peers: machines.map(({ api }) => api), ca: authorities.join('\n'), token };
 }
 
-/** Patient, since it waits out restarts. */
-export const clientFor = (access: Access): OrionClient =>
-  new OrionClient({ ...access, timeoutMs: 30_000, deadlineMs: 120_000 });
+/** For clients, which wait out restarts. */
+export const patience = { timeoutMs: 30_000, deadlineMs: 60_000 };
 
-export function download(url: string, options: RequestOptions): Promise<Buffer> {
-  return new Promise((resolve, reject) => {
-    get(url, { ...options, agent: false }, (response) => resolve(buffer(response))).on('error', reject);
+export const clientFor = (access: Access & { readonly cluster?: string }): OrionClient =>
+  new OrionClient({ ...access, ...patience });
+
+/** What `orion ARGS` of `build` prints. `root`: the home with the context of `init`. */
+export async function orionOf(build: Build, root: string, ...args: readonly string[]): Promise<string> {
+  const options = { env: { PATH: process.env['PATH'], HOME: root }, cwd: root, timeout: 120_000 };
+  return (await promisify(execFile)(process.execPath, [build.mainFile, ...args], options)).stdout;
+}
+
+/** With a `body`, the request is a POST. */
+export async function send(
+  url: string,
+  options: RequestOptions,
+  body?: string,
+): Promise<{ readonly status: number | undefined; readonly body: Buffer }> {
+  const method = body === undefined ? 'GET' : 'POST';
+  const signal = AbortSignal.timeout(patience.timeoutMs);
+  const response = await new Promise<IncomingMessage>((resolve, reject) => {
+    request(url, { ...options, method, signal, agent: false }, resolve)
+      .on('error', reject)
+      .end(body);
   });
+  return { status: response.statusCode, body: await buffer(response) };
 }

@@ -1,9 +1,9 @@
 // What a release stores, kept for the tests of all later ones (released.test.ts): run when a release is made.
-//   npm run released:add -- [COMMIT]
-// Runs a small cluster of this build, or of a commit of the history, and writes test/released/VERSION.tar.br.
+//   npm run released:add -- VERSION
+// Runs a small cluster of the release, and writes test/released/VERSION.tar.br. make-installed.ts then adds its installed machines.
 
-import { cpSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import type { OrionClient } from '../../src/client/index.ts';
@@ -13,7 +13,7 @@ import { killHard, pidsWritingBelow } from '../e2e/leftovers.ts';
 import type { Program } from '../e2e/program.ts';
 import { until } from '../e2e/until.ts';
 import { headerIn } from '../upgrade/states.ts';
-import { type Build, buildOf, currentBuild } from './build.ts';
+import { type Build, buildOf, isRelease, releasedCommits } from './build.ts';
 import { type Expected, type Held, home, pack, takeHome } from './home.ts';
 import { stateIn } from './state-in.ts';
 
@@ -101,9 +101,7 @@ async function cutPower(agent: Program): Promise<void> {
   for (const pid of pidsWritingBelow(agent.dataDir)) killHard(pid);
 }
 
-async function make(build: Build): Promise<void> {
-  const packageFile = join(dirname(build.mainFile), '../../package.json');
-  const { version } = JSON.parse(readFileSync(packageFile, 'utf8')) as { version: string };
+async function make(version: string, build: Build): Promise<void> {
   const { OrionClient } = await build.client();
   const client = new OrionClient({ peers: [home.api] });
   mkdirSync(path);
@@ -137,6 +135,11 @@ async function make(build: Build): Promise<void> {
   const killed = await held(client, last);
   await untilStates(client, { web: 'running' });
 
+  // Nothing may change the state after the backup: the agent reports failing services, and a stopping leader writes repeated events.
+  await kept.kill('SIGKILL');
+  await peer.kill('SIGTERM');
+  await startPeer(peer);
+  await client.putSetting('final', 'the log ends with a write');
   const backup = await buffer(client.backup());
   writeFileSync(home.path('home.backup'), backup);
   const { index } = await headerIn(Readable.from([backup]));
@@ -147,16 +150,18 @@ async function make(build: Build): Promise<void> {
     'the services are as orion.json has them',
   );
   await peer.kill('SIGTERM');
-  await kept.kill('SIGKILL');
   const expected: Expected = { stopped, last: await stateIn('peer'), killed };
   writeFileSync(home.path('expected.json'), JSON.stringify(expected));
   process.stdout.write(`test/released holds ${version} now: ${Math.ceil(pack(version) / 1_024)} KiB\n`);
 }
 
+const release = process.argv[2] ?? '';
+assert(isRelease(release), 'the argument is a released version');
+const released = await buildOf(releasedCommits[release]);
 const leave = await takeHome();
 try {
-  const commit = process.argv[2];
-  await make(commit === undefined ? currentBuild : await buildOf(commit));
+  await make(release, released);
 } finally {
   await leave();
 }
+await import('./make-installed.ts');

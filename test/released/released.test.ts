@@ -2,7 +2,7 @@
 // killed, the directory of an agent, and a backup. make.ts wrote them with the release itself.
 
 import { cpSync, readFileSync, rmSync } from 'node:fs';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 import { asPeerId } from '../../raft/types.ts';
 import { type Assignment, OrionClient } from '../../src/client/index.ts';
 import type { Collection } from '../../src/model/kinds.ts';
@@ -12,10 +12,11 @@ import { restoreBackup } from '../../src/server/offline/restore.ts';
 import type { Row } from '../../src/server/state/row.ts';
 import { openStorage, type Storage } from '../../src/server/storage/open.ts';
 import { until } from '../e2e/until.ts';
+import { previousRelease } from './build.ts';
 import { type Expected, type Held, home, releases, takeHome, unpack } from './home.ts';
 
-test('a release is kept', () => {
-  expect(releases).toContain('0.1.0');
+test('the first and the previous release are kept', () => {
+  expect(releases).toEqual(expect.arrayContaining(['0.1.0', previousRelease]));
 });
 
 /** Objects among the rows of a state, by their kind and name. */
@@ -62,12 +63,12 @@ describe.each(releases)('what orion %s stored', (version) => {
   let leave: () => Promise<void>;
   let expected: Expected;
 
-  beforeAll(async () => {
+  beforeEach(async () => {
     leave = await takeHome();
     unpack(version);
     expected = home.expected();
   });
-  afterAll(() => leave());
+  afterEach(() => leave());
 
   /** Opens a copy of a data directory, without its state if only the log is to tell. */
   async function withCopy<T>(
@@ -167,7 +168,7 @@ describe.each(releases)('what orion %s stored', (version) => {
       id: home.peerId,
       dataDir: home.path('restored'),
     });
-    expect(restored.header.version).toBe(version);
+    expect(restored.header.version.split('+')[0]).toBe(version);
     await withCopy('restored', false, async ({ state }) => {
       const { rows } = await state.load();
       expect(objectsIn(rows.values())).toEqual(objectsOf(expected.stopped));

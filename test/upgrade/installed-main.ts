@@ -1,9 +1,10 @@
-// Three machines that release 0.2.0 has set up and filled (released/sample.ts) become machines of this build, one at a time. main.ts runs
-// this in namespaces of its own, since the machines serve routes at ports 80 and 443. They share one proxy.
+// Three machines that a release has set up and filled (released/samples) become machines of this build, one at a time:
+//   installed-main.js VERSION
+// main.ts runs this in namespaces of its own, since the machines serve routes at ports 80 and 443.
 //
-// It prints a line for each check: `passed: WHAT`, `failed: WHAT` or `skipped: WHAT`.
+// It prints a line for each test: `passed: WHAT`, `failed: WHAT` or `skipped: WHAT`.
 
-import { deepStrictEqual } from 'node:assert/strict';
+import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -15,163 +16,157 @@ import { findProxies } from '../../src/platform/process/proxy-processes.ts';
 import { noContainers, TestEngine } from '../agent/containers/engine.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
 import { Watcher } from '../e2e/services.ts';
-import { until } from '../e2e/until.ts';
-import { buildOf, currentBuild, releasedCommits } from '../released/build.ts';
-import { accessTo, clientFor, download, invitationIn, Machine } from '../released/installed.ts';
 import {
-  addPlugin,
-  askRoute,
-  applySample,
-  callWebhook,
-  contentsOf,
-  orionOf,
-  publishedPort,
-  untilReplicas,
-  webResponse,
-  writeSample,
-} from '../released/sample.ts';
+  type Build,
+  buildOf,
+  currentBuild,
+  isRelease,
+  previousRelease,
+  releasedCommits,
+  releasedLevels,
+} from '../released/build.ts';
+import { type Contents, contentsOf } from '../released/contents.ts';
+import { clientFor, eventually, type Machine } from '../released/installed.ts';
+import { assertManifestUnchanged, publishedUrl } from '../released/samples/basics.ts';
+import { probeSamples, usesOf, writeSamples } from '../released/samples/list.ts';
+import { Site } from '../released/site.ts';
 import { headerIn } from './states.ts';
 
 const write = (line: string): boolean => process.stdout.write(`${line.replaceAll('\n', ' ')}\n`);
 
-function check(what: string, actual: unknown, expected: unknown): void {
-  try {
-    deepStrictEqual(actual, expected);
-    write(`passed: ${what}`);
-  } catch (error) {
-    write(`failed: ${what}: ${messageOf(error).slice(0, 2_000)}`);
-  }
-}
-
-const released = await buildOf(releasedCommits['0.2.0']);
-const root = mkdtempSync(join(tmpdir(), 'orion-upgrade-'));
+const release = process.argv[2] ?? '';
+assert.ok(isRelease(release), 'the argument is a released version');
+const released = await buildOf(releasedCommits[release]);
+const releasedLevel = releasedLevels[release];
 const engine = noContainers() === undefined ? await TestEngine.start() : undefined;
-if (engine === undefined) write(`skipped: a running container: ${noContainers()}`);
-const machines = [1, 2, 3].map(
-  (n) => new Machine({ root, id: `pi-${n}`, address: `127.0.0.1:606${n}`, engine: engine?.socket }),
-);
+if (engine === undefined) write(`skipped: containers and images: ${noContainers()}`);
+const site = new Site(mkdtempSync(join(tmpdir(), 'orion-upgrade-')), release, engine);
+const uses = usesOf(release, engine !== undefined);
+let before: { readonly contents: Contents; readonly replicas: readonly string[] };
+
 try {
-  await upgrade(await setUp());
-} catch (error) {
-  write(`failed: the upgrade did not go on: ${messageOf(error)}`);
+  await upgrade();
 } finally {
-  await Promise.all(machines.map((machine) => machine.stop()));
+  await site.stop();
   await engine?.remove();
-  await removeTestDirectory(root);
+  await removeTestDirectory(site.root);
 }
 process.exit(0); // Replicas and the proxy end with the namespace.
 
-/** Resolves with the command that starts each machine. */
-async function setUp(): Promise<ReadonlyMap<Machine, readonly string[]>> {
-  const commands = new Map<Machine, readonly string[]>();
-  let words = ['init'];
-  for (const machine of machines) {
-    commands.set(machine, words);
-    const output = await machine.start(released, words);
-    if (machine !== machines.at(-1)) words = ['join', invitationIn(output)];
-  }
-  await Promise.all(machines.map((machine) => machine.stop()));
-  for (const machine of machines) addPlugin(machine);
-  await Promise.all([...commands].map(([machine, command]) => machine.start(released, command)));
-  return commands;
+/** Resolves with false after a failure. */
+async function step(title: string, run: () => Promise<void>): Promise<boolean> {
+  const startedMs = performance.now();
+  const failure = await run().then(() => undefined, messageOf);
+  const what = `${title} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`;
+  write(failure === undefined ? `passed: ${what}` : `failed: ${what}: ${failure.slice(0, 4_000)}`);
+  if (failure !== undefined) for (const machine of site.machines) process.stderr.write(`${machine.logs()}\n`);
+  return failure === undefined;
 }
 
-async function upgrade(commands: ReadonlyMap<Machine, readonly string[]>): Promise<void> {
-  const access = accessTo(root, machines);
-  const client = clientFor(access);
-  await until(
-    'three peers vote',
-    async () => (await client.cluster()).peers.filter(({ voter }) => voter).length === 3,
-  );
-  const viewer = await writeSample({ build: released, root, access, hasEngine: engine !== undefined });
-  const count = engine === undefined ? 5 : 6;
-  const [contents, replicas] = [await contentsOf(client), await untilReplicas(client, count)];
-  const ca = [
-    await orionOf(released, root, 'cert', 'authority'),
-    readFileSync(join(root, 'own.pem'), 'utf8'),
-  ];
-  const responses = [webResponse, '<h1>site</h1>'];
-  const routes = (): Promise<string[]> =>
-    Promise.all(['shop.lan', 'site.example.org'].map((host) => askRoute(host, { ca })));
-  await until('the routes are served', async () => (await routes()).join() === responses.join());
-  const oldProxies = new Set(findProxies().map(({ pid }) => pid));
-  check('the release runs one proxy', oldProxies.size, 1);
-  const users = new Watcher(`http://127.0.0.1:${publishedPort}`);
-
-  const checkAll = async (when: string): Promise<void> => {
-    check(`${when}: all peers have the same state`, (await stateHashes()).size, 1);
-    check(`${when}: no replica has restarted`, await untilReplicas(client, count), replicas);
-    check(`${when}: the data is whole`, await contentsOf(client), contents);
-    check(`${when}: the routes are served`, await routes(), responses);
+async function upgrade(): Promise<void> {
+  const [first, second, last] = site.machines as [Machine, Machine, Machine];
+  let users: Watcher;
+  let viewer: string;
+  let oldProxies: readonly number[];
+  const steps: Record<string, () => Promise<void>> = {
+    'the release stores every kind of data': async () => {
+      await site.install(released);
+      await writeSamples(site, released);
+      ({ token: viewer } = await site.client.createToken({ name: 'viewer', role: 'readonly' }));
+      before = { replicas: await site.untilReplicas(), contents: await contentsOf(site) };
+      await assertIntact(releasedLevel);
+      oldProxies = findProxies().map(({ pid }) => pid);
+      assert.equal(oldProxies.length, 1);
+      users = new Watcher(publishedUrl);
+    },
+    'the first machine is upgraded': () => switchTo(currentBuild, first, releasedLevel),
+    'the second machine is upgraded, and leads': async () => {
+      await restart(second, currentBuild);
+      await lead(second);
+      await assertIntact(releasedLevel);
+    },
+    ...(release === previousRelease && {
+      'it returns to the release, and leads': async () => {
+        await restart(second, released);
+        await lead(second);
+        await assertIntact(releasedLevel);
+      },
+      'it is upgraded again': () => switchTo(currentBuild, second, releasedLevel),
+    }),
+    'the last machine is upgraded, and the level is that of this build': () =>
+      switchTo(currentBuild, last, supportedLevel),
+    'the proxy is replaced, and has served every request': async () => {
+      const own = `${version}+${readFileSync(join(dirname(currentBuild.mainFile), 'build-stamp'), 'utf8')}`;
+      await eventually('all nodes report a proxy of this build', async () => {
+        const { nodes } = await site.client.stats();
+        return site.machines.every(({ id }) => nodes[id]?.proxy === own);
+      });
+      await eventually(
+        'the old proxy is gone',
+        () => !findProxies().some(({ pid }) => oldProxies.includes(pid)),
+      );
+      await assertIntact(supportedLevel);
+      const { answered, failures } = await users.stop();
+      assert.deepEqual(failures, []);
+      assert.ok(answered > 0);
+    },
+    'a token and the command line of the release work': async () => {
+      assert.equal((await clientFor({ ...site.access, token: viewer }).whoami()).role, 'readonly');
+      await assertManifestUnchanged(site, released);
+    },
   };
-  for (const [machine, command] of commands) {
-    check(`before ${machine.id}: the level is 2`, (await client.cluster()).level?.active, 2);
-    await machine.stop();
-    await machine.start(currentBuild, command);
-    await until(
-      `the agent of ${machine.id} is back`,
-      async () => (await client.stats()).nodes[machine.id]?.level === supportedLevel,
-    );
-    await checkAll(`after ${machine.id}`);
-  }
-  await until(
-    `the level is ${supportedLevel}`,
-    async () => (await client.cluster()).level?.active === supportedLevel,
-  );
-  const own = `${version}+${readFileSync(join(dirname(currentBuild.mainFile), 'build-stamp'), 'utf8')}`;
-  await until('all nodes report a proxy of this build', async () => {
-    const { nodes } = await client.stats();
-    return machines.every(({ id }) => nodes[id]?.proxy === own);
+  // After a failure, later steps could only repeat it, each after a timeout.
+  for (const [title, run] of Object.entries(steps)) if (!(await step(title, run))) return;
+  for (const [title, use] of uses) await step(title, () => use(site));
+  await step('`cluster init --foreground` starts the first machine again', async () => {
+    await first.stop();
+    await first.start(currentBuild, ['init']);
+    await assertSameStates();
   });
-  check(
-    'the old proxy is replaced',
-    findProxies().filter(({ pid }) => oldProxies.has(pid)),
-    [],
-  );
-  for (const [whose, build] of Object.entries({ 'the release': released, 'this build': currentBuild })) {
-    const lines = (await applySample(build, root)).trimEnd().split('\n');
-    check(
-      `the manifest is unchanged for ${whose}`,
-      lines.map((line) => line.split(' ').at(-1)),
-      Array.from({ length: 13 }, () => 'unchanged'),
-    );
-  }
-  await checkAll(`at level ${supportedLevel}`);
-  check('the published port served every request', (await users.stop()).failures, []);
-  check(
-    'a token of the release works',
-    (await clientFor({ ...access, token: viewer }).whoami()).role,
-    'readonly',
-  );
-  check('the webhook starts a run', await callWebhook(access), 201);
-  check('the queue delivers its message', (await client.queue('waiting').next())?.data, { to: 'ada' });
-  check(
-    'the output of an old run is kept',
-    (await orionOf(currentBuild, root, 'logs', 'run/report-1')).includes('reported'),
-    true,
-  );
-  await until(
-    'the plugin runs',
-    async () => (await client.get('plugins', 'sink')).status.state === 'running',
-  );
+}
 
-  async function stateHashes(): Promise<ReadonlySet<string>> {
-    return until('all peers have applied the same entries', async () => {
-      const headers = await Promise.all(
-        machines.map(async ({ api }) =>
-          headerIn(
-            Readable.from([
-              await download(`${api}/api/backup?consistency=stale`, {
-                ca: access.ca,
-                headers: { authorization: `Bearer ${access.token}` },
-              }),
-            ]),
-          ),
-        ),
-      );
-      return (
-        new Set(headers.map(({ index }) => index)).size === 1 && new Set(headers.map(({ hash }) => hash))
-      );
-    });
+/**
+ * Restarts one unit after the other. The agent is then away only for its own restart, and not for that of the peer and an election:
+ * after 10 s, its replicas would be replaced.
+ */
+async function restart(machine: Machine, build: Build): Promise<void> {
+  for (const unit of ['peer', 'agent'] as const) {
+    await machine.stopUnit(unit);
+    await machine.startUnit(unit, build);
   }
+}
+
+async function switchTo(build: Build, machine: Machine, level: number): Promise<void> {
+  await restart(machine, build);
+  await assertIntact(level);
+}
+
+async function lead({ id }: Machine): Promise<void> {
+  await eventually(`${id} leads`, async () => {
+    if ((await site.client.cluster()).leader === id) return true;
+    await site.client.transferLeadership(id);
+    return false;
+  });
+}
+
+/** What must hold whichever builds the machines run. */
+async function assertIntact(level: number): Promise<void> {
+  await eventually(
+    `the level is ${level}`,
+    async () => (await site.client.cluster()).level?.active === level,
+  );
+  await probeSamples(site);
+  await assertSameStates();
+  assert.deepEqual(await site.untilReplicas(), before.replicas);
+  assert.deepEqual(await contentsOf(site), before.contents);
+}
+
+async function assertSameStates(): Promise<void> {
+  const headerOf = async (machine: Machine): ReturnType<typeof headerIn> =>
+    headerIn(Readable.from([await site.download(machine, '/api/backup?consistency=stale')]));
+  const hashes = await eventually('all peers have applied the same entries', async () => {
+    const headers = await Promise.all(site.machines.map(headerOf));
+    return new Set(headers.map(({ index }) => index)).size === 1 && headers.map(({ hash }) => hash);
+  });
+  assert.equal(new Set(hashes).size, 1, `the states of the peers differ: ${hashes.join(', ')}`);
 }

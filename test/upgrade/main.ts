@@ -1,48 +1,67 @@
-// Tests the upgrade from each release: from 0.1.0 under load (run.ts), and from 0.2.0 with every kind of data (installed.ts).
-//   npm run test:upgrade -- [--pairs N]
+// Tests the upgrade from the previous release, or from all before it:
+//   npm run test:upgrade -- [--older] [--pairs N]
+// 0.1.0 is upgraded under load (run.ts), and each later release with every kind of data (installed-main.ts).
 // Prints "N passed, N failed", and exits with status 1 after a failure.
-//
-// A shallow clone lacks the releases. This build then replaces itself, which only tests a rolling restart, and the upgrades are
-// reported as skipped.
 
 import { parseArgs } from 'node:util';
-import { buildOf, currentBuild, isInHistory, releasedCommit } from '../released/build.ts';
-import { runInstalledUpgrade } from './installed.ts';
+import {
+  type Build,
+  buildOf,
+  currentBuild,
+  isInHistory,
+  previousRelease,
+  type Release,
+  releasedCommits,
+} from '../released/build.ts';
+import { canIsolate, runIsolated } from '../released/isolated.ts';
 import { comparePace } from './pace.ts';
 import { runUpgrade } from './run.ts';
 
 const { values } = parseArgs({
   options: {
-    /** Rounds in which the writes per second of both builds are measured; 0 measures none. */
-    pairs: { type: 'string', default: '5' },
+    older: { type: 'boolean', default: false },
+    /** Rounds in which the writes per second of 0.1.0 and this build are measured. */
+    pairs: { type: 'string', default: '0' },
   },
 });
 const pairs = Number(values.pairs);
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
-const startedMs = performance.now();
-const seconds = (): number => Math.round((performance.now() - startedMs) / 1_000);
+const seconds = (): number => Math.round(performance.now() / 1_000);
+const counts = { passed: 0, failed: 0 };
 
-const isThere = isInHistory(releasedCommit);
-const released = isThere ? await buildOf(releasedCommit) : currentBuild;
-if (isThere) write(`the release ${releasedCommit.slice(0, 7)} is built (${seconds()} s)`);
-
-const { writes, longestGapMs, ...first } = await runUpgrade(released, write);
-const second = await runInstalledUpgrade();
-write(`the installed cluster of 0.2.0: ${second.passed} checks passed (${seconds()} s)`);
-const passed = first.passed + second.passed;
-const failures = [...first.failures, ...second.failures];
-const skipped = [...first.skipped, ...second.skipped];
-if (!isThere) {
-  skipped.push(`the release: the git history does not contain ${releasedCommit} (git fetch --unshallow)`);
+/** Counts a line that begins with `passed: ` or `failed: `. */
+function report(release: Release, line: string): void {
+  if (line.startsWith('passed: ')) counts.passed += 1;
+  if (line.startsWith('failed: ')) counts.failed += 1;
+  write(line.replace(': ', `: from ${release}: `));
 }
-write(`${writes} writes during the upgrade, at most ${longestGapMs} ms between two of them`);
-if (isThere && pairs > 0) {
+
+async function upgradeFirst(released: Build): Promise<void> {
+  const { writes, longestGapMs } = await runUpgrade(released, (line) => report('0.1.0', line));
+  write(`${writes} writes during the upgrade, at most ${longestGapMs} ms between two of them`);
+  if (pairs === 0) return;
   const { before, after } = await comparePace({ before: released, after: currentBuild, pairs });
   const ratio = (after / before).toFixed(2);
   write(`writes per second: ${before} before, ${after} after, ratio ${ratio} (medians of ${pairs} pairs)`);
 }
-for (const what of skipped) write(`skipped: ${what}`);
-for (const failure of failures) write(`failed: ${failure}`);
+
+async function upgradeInstalled(release: Release): Promise<void> {
+  if (!canIsolate()) return report(release, 'skipped: it needs root, unshare and ip');
+  const program = new URL('installed-main.js', import.meta.url);
+  if (!(await runIsolated(program, [release], (line) => report(release, line))))
+    report(release, 'failed: the test has crashed');
+}
+
+const older = (Object.keys(releasedCommits) as Release[]).filter((release) => release !== previousRelease);
+for (const release of values.older ? older : [previousRelease]) {
+  if (!isInHistory(releasedCommits[release])) {
+    report(release, 'skipped: the git history does not contain it (git fetch --unshallow)');
+    continue;
+  }
+  const released = await buildOf(releasedCommits[release]);
+  write(`the release ${release} is built (${seconds()} s)`);
+  await (release === '0.1.0' ? upgradeFirst(released) : upgradeInstalled(release));
+}
 write(`done in ${seconds()} s`);
-write(`${passed} passed, ${failures.length} failed`);
-process.exit(failures.length === 0 ? 0 : 1);
+write(`${counts.passed} passed, ${counts.failed} failed`);
+process.exit(counts.failed === 0 ? 0 : 1);

@@ -32,19 +32,14 @@ console.log('hello from', process.pid);
 http.createServer((request, response) => response.end(String(process.pid))).listen(Number(process.env.PORT), '127.0.0.1');
 `;
 
-export interface UpgradeReport {
-  /** Expectations that were met. */
-  readonly passed: number;
-  readonly failures: readonly string[];
-  /** What could not be tried here, and why. */
-  readonly skipped: string[];
+interface UpgradeReport {
   readonly writes: number;
   /** Between two acknowledged writes, of all writers together. */
   readonly longestGapMs: number;
 }
 
-/** `tell` hears of each step. */
-export async function runUpgrade(released: Build, tell: (step: string) => void): Promise<UpgradeReport> {
+/** `tell` gets a line for each test: `passed: WHAT`, `failed: WHAT` or `skipped: WHAT`. */
+export async function runUpgrade(released: Build, tell: (line: string) => void): Promise<UpgradeReport> {
   const cluster = await Cluster.start({ peers: 3, agents: 2, mainFile: released.mainFile });
   try {
     return await new Upgrade(cluster, released, tell).run();
@@ -60,14 +55,13 @@ class Upgrade {
   readonly #cluster: Cluster;
   readonly #released: Build;
   readonly #old: OldPrograms;
-  readonly #tell: (step: string) => void;
+  readonly #tell: (line: string) => void;
+  /** Of the current test. */
   readonly #failures: string[] = [];
-  readonly #skipped: string[] = [];
-  #passed = 0;
   #manifest = '';
   #pids: readonly number[] = [];
 
-  constructor(cluster: Cluster, released: Build, tell: (step: string) => void) {
+  constructor(cluster: Cluster, released: Build, tell: (line: string) => void) {
     this.#cluster = cluster;
     this.#released = released;
     this.#old = new OldPrograms(released, cluster);
@@ -94,7 +88,8 @@ class Upgrade {
     try {
       await this.#upgrade(writers);
     } catch (error) {
-      this.#failures.push(`the upgrade did not go on: ${messageOf(error)}`);
+      this.#failures.push(messageOf(error));
+      this.#endTest('the upgrade continues');
     }
     await writers.stop();
     const served = await users.stop();
@@ -103,19 +98,18 @@ class Upgrade {
       watchers.every(({ position = 0 }) => position >= last),
     );
     for (const watcher of watchers) await watcher.stop();
-    this.#expect('no write failed', writers.failures);
+    this.#expect('writes', writers.failures);
+    this.#endTest('no write failed');
     for (const peer of cluster.peers) {
       const { body } = await request<{ items: Setting[] }>(`${peer.api}/api/settings`);
-      this.#expect(`${peer.id} holds every acknowledged write`, writers.judge(body.items));
+      this.#expect(peer.id, writers.judge(body.items));
     }
-    for (const watcher of watchers) {
-      this.#expect('every write was received once, in order', watcher.judge(writers.acknowledged));
-    }
-    this.#expect('a service served every request', served.failures);
+    this.#endTest('each peer holds every acknowledged write');
+    for (const watcher of watchers) this.#expect('watch', watcher.judge(writers.acknowledged));
+    this.#endTest('every write was received once, in order');
+    this.#expect('requests', served.failures);
+    this.#endTest('a service served every request');
     return {
-      passed: this.#passed,
-      failures: this.#failures,
-      skipped: this.#skipped,
       writes: writers.acknowledged.size,
       longestGapMs: Math.round(writers.longestGapMs),
     };
@@ -160,17 +154,14 @@ class Upgrade {
     await this.#step(`${second.id} and ${other.id} are upgraded`, writers, () =>
       this.#run([second, other], currentBuild),
     );
-    const isUpgrade = this.#released !== currentBuild; // else there is no release here (main.ts)
-    if (isUpgrade) await this.#expectLevel(firstLevel);
+    await this.#expectLevel(firstLevel);
     await this.#step(`${leader.id}, which leads, is upgraded`, writers, () =>
       this.#run([leader], currentBuild),
     );
     await this.#expectLevel(supportedLevel);
-    if (isUpgrade) {
-      await this.#step(`the release does not start on the directory of ${second.id}`, writers, () =>
-        this.#refuseRelease(second),
-      );
-    }
+    await this.#step(`the release does not start on the directory of ${second.id}`, writers, () =>
+      this.#refuseRelease(second),
+    );
     await this.#step('the command line of the release, after the upgrade', writers, () =>
       this.#useOldPrograms(),
     );
@@ -184,7 +175,7 @@ class Upgrade {
     await this.#cluster.until('writes go on', () => writers.acknowledged.size >= goal);
     const states = await writers.whilePaused(() => statesAtOneIndex(this.#cluster));
     const hashes = states.map(({ hash }) => hash);
-    this.#expect(`${name}: all states are the same`, new Set(hashes).size === 1 ? [] : hashes);
+    this.#expect('all states are the same', new Set(hashes).size === 1 ? [] : hashes);
     await this.#cluster.until(
       'nothing runs twice',
       () => this.#cluster.servicePids().length <= this.#pids.length,
@@ -192,17 +183,17 @@ class Upgrade {
     const pids = new Set(this.#cluster.servicePids());
     const changed = this.#pids.filter((pid) => !pids.has(pid));
     this.#expect(
-      `${name}: replicas are the same processes`,
+      'replicas are the same processes',
       changed.map((pid) => `${pid} is gone`),
     );
     for (const peer of this.#cluster.peers) {
       const { alarms } = await this.#cluster.clusterView(peer);
       this.#expect(
-        `${name}: ${peer.id} raises no alarm`,
+        `${peer.id} raises no alarm`,
         alarms.map(({ message }) => message),
       );
     }
-    this.#tell(`${name} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`);
+    this.#endTest(`${name} (${((performance.now() - startedMs) / 1_000).toFixed(1)} s)`);
   }
 
   /** Ends the programs of a box one after the other, and starts each again, on its own directory, with `build`. */
@@ -229,7 +220,6 @@ class Upgrade {
         if (view.level?.active === level) return true;
         throw new Error(`its level is ${view.level?.active}`);
       });
-      this.#passed += 1;
     }
   }
 
@@ -283,12 +273,16 @@ class Upgrade {
     );
     await watching.interrupt();
     const lacks = await old.screenLacks(['web', 'spare']);
-    if (lacks === undefined) this.#skipped.push('the terminal UI of the release: tmux is not installed');
+    if (lacks === undefined) this.#tell('skipped: the terminal UI of the release: tmux is not installed');
     else this.#expect('the terminal UI of the release shows the services', lacks);
   }
 
   #expect(what: string, failures: readonly string[]): void {
-    if (failures.length === 0) this.#passed += 1;
-    else this.#failures.push(`${what}: ${failures.slice(0, 5).join('; ')}`);
+    if (failures.length > 0) this.#failures.push(`${what}: ${failures.slice(0, 5).join('; ')}`);
+  }
+
+  #endTest(title: string): void {
+    const failures = this.#failures.splice(0);
+    this.#tell(failures.length === 0 ? `passed: ${title}` : `failed: ${title}: ${failures.join('; ')}`);
   }
 }

@@ -1,0 +1,63 @@
+// What users have stored in a cluster, without what changes by itself. An upgrade must leave it as it is.
+
+import type { Collection, Collections } from '../../src/model/kinds.ts';
+import { releasedLevels } from './build.ts';
+import { rule } from './samples/alerts.ts';
+import type { Site } from './site.ts';
+
+export type Contents = Readonly<Record<string, unknown>>;
+
+/** For each collection, the part of the status that stays. */
+type Lasting = { readonly [C in Collection]?: (status: Collections[C]['status']) => unknown };
+
+const nothing = (): null => null;
+const whole = (status: unknown): unknown => status;
+
+const byLevel: Readonly<Record<number, Lasting>> = {
+  2: {
+    services: nothing,
+    routes: nothing,
+    jobs: nothing,
+    runs: whole,
+    settings: nothing,
+    secrets: nothing,
+    certificates: nothing,
+    tokens: nothing,
+    plugins: nothing,
+  },
+  3: {
+    volumes: ({ node, epoch, holders }) => ({ node, epoch, holders }),
+    backuptargets: nothing,
+    backups: ({ copies }) => copies,
+    channels: nothing,
+    alerts: ({ incidents }) => incidents.map(({ id, subject, state }) => ({ id, subject, state })),
+    silences: nothing,
+    images: whole,
+    releases: whole,
+    repositories: ({ deployments }) => deployments,
+    modelusages: ({ total }) => total,
+    clusters: ({ keyHash, allow }) => ({ keyHash, allow }),
+  },
+};
+
+/** By collection and name. */
+export async function contentsOf({ client, release }: Site): Promise<Contents> {
+  const contents: Record<string, unknown> = {};
+  const collections = Object.entries(byLevel)
+    .filter(([level]) => Number(level) <= releasedLevels[release])
+    .flatMap(([, lasting]) => Object.entries(lasting) as [Collection, typeof whole][]);
+  for (const [collection, lasting] of collections) {
+    for (const { metadata, ...object } of (await client.listAll(collection)).items) {
+      const { uid, name } = metadata;
+      // The cluster adds built-in alerts and daily backups by itself.
+      if ((collection === 'alerts' && name !== rule) || name.startsWith('daily-')) continue;
+      const labels = collection === 'tokens' ? {} : metadata.labels; // Level 3 labels the tokens of machines.
+      contents[`${collection}/${name}`] = { uid, labels, ...object, status: lasting(object.status) };
+      if (collection !== 'services') continue;
+      const { items } = await client.revisions(name);
+      contents[`revisions/${name}`] = items.map(({ revision, spec }) => ({ revision, spec }));
+    }
+  }
+  contents['queue'] = await client.queue('waiting').peek();
+  return contents;
+}
