@@ -46,7 +46,10 @@ export class Alerting {
 
   async start(): Promise<void> {
     const url = await this.#fleet.network.host('outside').reach(this.#url);
-    await this.#fleet.until('the outside server listens', async () => (await fetch(url)).ok);
+    // Until the server listens, the relay closes each connection at once. The first fetch of a process may then never settle.
+    const isListening = async (): Promise<boolean> =>
+      (await fetch(url, { signal: AbortSignal.timeout(5_000) })).ok;
+    await this.#fleet.until('the outside server listens', isListening);
     await this.apply('sleep 86400');
     await this.untilSettled();
   }
