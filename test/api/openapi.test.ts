@@ -90,16 +90,16 @@ describe('the OpenAPI document', () => {
     expect(code.enum.filter((one) => one !== 'INTERNAL')).toEqual(all.toSorted());
   });
 
-  test('has schemas that can be read back, and tell what they describe', () => {
-    for (const [name, schema] of Object.entries(openApiDocument().components.schemas)) {
-      expect([name, schema['type'] ?? 'one of several']).not.toEqual([name, undefined]);
-      const definitions = openApiDocument().components.schemas;
-      const text = JSON.stringify({ ...schema, $defs: definitions });
-      const whole = JSON.parse(text.replaceAll('#/components/schemas/', '#/$defs/')) as Parameters<
-        typeof z.fromJSONSchema
-      >[0];
-      expect(() => z.fromJSONSchema(whole)).not.toThrow();
-    }
+  test('has schemas that can be read back', () => {
+    const { schemas } = openApiDocument().components;
+    const properties = Object.fromEntries(
+      Object.keys(schemas).map((name) => [name, { $ref: `#/components/schemas/${name}` }]),
+    );
+    const text = JSON.stringify({ type: 'object', properties, $defs: schemas });
+    const whole = JSON.parse(text.replaceAll('#/components/schemas/', '#/$defs/')) as Parameters<
+      typeof z.fromJSONSchema
+    >[0];
+    expect(() => z.fromJSONSchema(whole)).not.toThrow();
   });
 });
 
