@@ -2,11 +2,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { lastLinesOf } from '../../agent/logs/last-lines.ts';
-import { agentFor, assigned, forever, gateway, script, temporaryDirectory } from './rig.ts';
+import { agentFor, assigned, forever, gateway, quick, script, temporaryDirectory } from './rig.ts';
 
 test('restarts are marked in the log, and a repeated failure is reported until the replica has recovered', async () => {
   const leader = await gateway();
-  const { dataDir } = await agentFor(leader);
+  const { dataDir } = await agentFor(leader, { timing: { ...quick, stableMs: 5_000 } });
   const counter = JSON.stringify(join(temporaryDirectory(), 'starts'));
   const source = `import('node:fs').then((fs) => {
     fs.appendFileSync(${counter}, 'x');

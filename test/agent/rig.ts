@@ -1,7 +1,7 @@
 // One agent against a gateway that a test plays, with real processes. Everything it started is gone afterwards.
 
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
@@ -13,7 +13,7 @@ import { secretDirectory } from '../../agent/secrets/secret-files.ts';
 import { type AgentTiming, defaultTiming } from '../../agent/timing.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import { removeTestDirectory } from '../e2e/leftovers.ts';
+import { killHard, pidsWritingBelow, removeTestDirectory } from '../e2e/leftovers.ts';
 import { builtFile } from '../lib/built.ts';
 import { FakeGateway } from './fake-gateway.ts';
 
@@ -63,6 +63,7 @@ export async function agentFor(
   onTestFinished(async () => {
     await agent.stop();
     killServices(fake);
+    pidsWritingBelow(dataDir).forEach(killHard);
   });
   return { ...agent, dataDir };
 }
@@ -90,6 +91,7 @@ export function agentProcess(
   onTestFinished(async () => {
     await kill();
     killServices(leader);
+    pidsWritingBelow(dataDir).forEach(killHard);
   });
   return { kill };
 }
@@ -97,7 +99,7 @@ export function agentProcess(
 /** The processes that belong to an agent die with the test, however it ended. */
 export function killServices(fake: FakeGateway): void {
   for (const agentId of fake.agentIds) {
-    for (const { pid } of findStarted(agentId).values()) kill(pid);
+    for (const { pid } of findStarted(agentId).values()) killHard(pid);
     new EventLoops(agentId, '/nowhere').prune(() => false);
     rmSync(secretDirectory(agentId, '/nowhere'), { recursive: true, force: true });
     const lease = leaseFileOf(agentId);
@@ -135,15 +137,4 @@ export const forever = 'setInterval(() => {}, 1000)';
 
 export function assigned(assignmentId: string, workload: Workload, index = 0): Assigned {
   return { assignmentId, service: 'web', index, revision: 1, desired: 'running', workload };
-}
-
-/** Kills the whole group of a service's process, which its keeper leads. */
-function kill(pid: number): void {
-  try {
-    const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
-    const group = Number(stat.slice(stat.lastIndexOf(')') + 2).split(' ')[2]);
-    process.kill(-group, 'SIGKILL');
-  } catch {
-    // It was quicker.
-  }
 }

@@ -11,10 +11,10 @@ const otherPids = (): number[] =>
     .map(Number)
     .filter((pid) => Number.isInteger(pid) && pid !== process.pid);
 
-/** Pids of processes whose standard output or error is a file below `folder`. Linux only, like all that needs it. */
+/** Pids of processes with a standard stream below `directory`. A shim that has not started its service yet only reads its script there. */
 export function pidsWritingBelow(directory: string): number[] {
   return otherPids().filter((pid) =>
-    [1, 2].some((fd) => linkOf(pid, `fd/${fd}`).startsWith(`${directory}/`)),
+    [0, 1, 2].some((fd) => linkOf(pid, `fd/${fd}`).startsWith(`${directory}/`)),
   );
 }
 
@@ -38,7 +38,8 @@ function groupOf(pid: number): number {
 
 /** Kills `pid` and its process group, which a service's keeper leads; one that is gone already is fine. */
 export function killHard(pid: number): void {
-  for (const target of [-groupOf(pid), pid]) {
+  const group = groupOf(pid);
+  for (const target of group === groupOf(process.pid) ? [pid] : [-group, pid]) {
     try {
       process.kill(target, 'SIGKILL');
     } catch {

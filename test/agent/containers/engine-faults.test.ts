@@ -1,13 +1,13 @@
 // Moments that a real container engine does not show at will: here a test plays the engine, on a socket in a temporary folder.
 
-import { spawn } from 'node:child_process';
+import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from 'node:fs';
 import { createServer, type Server, type ServerResponse } from 'node:http';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
 import { PassThrough } from 'node:stream';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { AppNetworks } from '../../../agent/runtimes/containers/app-networks.ts';
 import { runCommandContainer } from '../../../agent/runtimes/containers/command-container.ts';
 import { writeRun } from '../../../agent/runtimes/containers/container-run.ts';
@@ -30,6 +30,12 @@ import {
   temporaryDirectory,
 } from '../rig.ts';
 import { RuntimeRig } from '../runtime-suite.ts';
+
+// As root, the agent would change the firewall of this machine.
+vi.mock('../../../agent/runtimes/containers/bridge-firewall.ts', () => ({
+  closeBridges: async () => undefined,
+  forgetBridge: async () => undefined,
+}));
 
 const workload = script('', { runtime: 'container', image: 'me/web:3', path: '/', restart: 'never' });
 
@@ -247,6 +253,8 @@ test.each([
 test("the engine's warnings are in the status of a running replica", async () => {
   const warning = 'Your kernel does not support memory limit capabilities. Limitation discarded.';
   let state = {};
+  const children: ChildProcess[] = [];
+  onTestFinished(() => children.forEach((child) => child.kill('SIGKILL')));
   const { socket } = await play({
     '/containers/json': saying([]),
     '/images/': saying({ Id: 'i', Config: {} }),
@@ -256,6 +264,7 @@ test("the engine's warnings are in the status of a running replica", async () =>
       const mark = markOf([...leader.agentIds].join(), 'a');
       const script = `ulimit -x ${mark} && echo && exec sleep 1000`;
       const child = spawn('bash', ['-c', script], { stdio: ['ignore', 'pipe', 'ignore'] });
+      children.push(child);
       state = { Running: true, Pid: child.pid };
       child.once('exit', () => (state = { Running: false, ExitCode: 143 }));
       child.stdout.once('data', () => response.end());
