@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Stage } from './suite.ts';
+import type { Stage, Suite } from './suite.ts';
 
 export const recordFile = '.ci/passed.tsv';
 
@@ -48,14 +48,14 @@ export function cleanCommit(root: string): string | undefined {
 export function statusLines(groups: readonly Stage[], passes: ReadonlyMap<string, Pass>): string[] {
   const oldest = ({ suites }: Stage): string =>
     suites.map(({ name }) => passes.get(name)?.date ?? '').toSorted()[0] ?? '';
-  return groups
-    .toSorted((a, b) => oldest(a).localeCompare(oldest(b)))
-    .flatMap((group) => [
-      `${group.name.padEnd(26)}${oldest(group) || 'incomplete'}`,
-      ...group.suites.map(({ name }) => {
-        const pass = passes.get(name);
-        const text = pass ? `${pass.date}  ${pass.commit}  ${pass.seconds.padStart(4)} s` : 'never passed';
-        return `  ${name.padEnd(24)}${text}`;
-      }),
-    ]);
+  const passLine = ({ name }: Suite): string => {
+    const pass = passes.get(name);
+    const text = pass ? `${pass.date}  ${pass.commit}  ${pass.seconds.padStart(4)} s` : 'never passed';
+    return `  ${name.padEnd(24)}${text}`;
+  };
+  const groupLines = (group: Stage): string[] => [
+    `${group.name.padEnd(26)}${oldest(group) || 'incomplete'}`,
+    ...group.suites.map(passLine),
+  ];
+  return groups.toSorted((a, b) => oldest(a).localeCompare(oldest(b))).flatMap(groupLines);
 }
