@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { chmodSync, existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  copyFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -156,7 +165,11 @@ describe.skipIf(obstacle !== undefined)(
     });
 
     test('an image is fetched once for all replicas that wait for it, and a private one with the secret of its service', async () => {
-      const registry = await Registry.open(engine?.files ?? '');
+      // Podman does not fetch a layer that another test has pulled, so this one has a further file.
+      const files = join(temporaryDirectory(), 'files.tar');
+      copyFileSync(engine?.files ?? '', files);
+      execFileSync('tar', ['-rf', files, '-C', import.meta.dirname, 'registry.ts']);
+      const registry = await Registry.open(files);
       onTestFinished(() => registry.close());
       const runtime = make(new RuntimeRig(make, container({})).options);
       const fetchAs = (
