@@ -13,7 +13,7 @@ import { secretDirectory } from '../../agent/secrets/secret-files.ts';
 import { type AgentTiming, defaultTiming } from '../../agent/timing.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import { killHard, pidsWritingBelow, removeTestDirectory } from '../e2e/leftovers.ts';
+import { killHard, killServicesBelow, removeTestDirectory } from '../e2e/leftovers.ts';
 import { builtFile } from '../lib/built.ts';
 import { FakeGateway } from './fake-gateway.ts';
 
@@ -63,7 +63,7 @@ export async function agentFor(
   onTestFinished(async () => {
     await agent.stop();
     killServices(fake);
-    pidsWritingBelow(dataDir).forEach(killHard);
+    killServicesBelow(dataDir);
   });
   return { ...agent, dataDir };
 }
@@ -91,7 +91,7 @@ export function agentProcess(
   onTestFinished(async () => {
     await kill();
     killServices(leader);
-    pidsWritingBelow(dataDir).forEach(killHard);
+    killServicesBelow(dataDir);
   });
   return { kill };
 }

@@ -11,11 +11,15 @@ const otherPids = (): number[] =>
     .map(Number)
     .filter((pid) => Number.isInteger(pid) && pid !== process.pid);
 
-/** Pids of processes with a standard stream below `directory`. A shim that has not started its service yet only reads its script there. */
-export function pidsWritingBelow(directory: string): number[] {
-  return otherPids().filter((pid) =>
-    [0, 1, 2].some((fd) => linkOf(pid, `fd/${fd}`).startsWith(`${directory}/`)),
-  );
+const pidsWithFileBelow = (directory: string, descriptors: readonly number[]): number[] =>
+  otherPids().filter((pid) => descriptors.some((fd) => linkOf(pid, `fd/${fd}`).startsWith(`${directory}/`)));
+
+/** Pids of processes whose standard output or error is a file below `directory`. Linux only, like all that needs it. */
+export const pidsWritingBelow = (directory: string): number[] => pidsWithFileBelow(directory, [1, 2]);
+
+/** Kills an agent's services, and each shim that has not started its service yet: that only reads its script from the directory. */
+export function killServicesBelow(directory: string): void {
+  for (const pid of pidsWithFileBelow(directory, [0, 1, 2])) killHard(pid);
 }
 
 function linkOf(pid: number, link: string): string {
