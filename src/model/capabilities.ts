@@ -54,6 +54,7 @@ export const buildHeaders = { version: 'orion-version', level: 'orion-level' } a
  * `outputs`: it gives attempts $ORION_OUTPUT, and reports what they wrote to it.
  * `models`: it runs services with `model` or `resources.gpuMemory`.
  * `probes`: it probes the machines of other nodes.
+ * `level4`: all that 0.4.0 has added. From that release on, each release has one capability.
  */
 const capabilities = [
   'tolerant',
@@ -95,6 +96,7 @@ const capabilities = [
   'outputs',
   'models',
   'probes',
+  'level4',
 ] as const;
 
 export type Capability = (typeof capabilities)[number];
