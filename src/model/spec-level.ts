@@ -64,6 +64,8 @@ const scheduleLevel = ({ schedule = [] }: JobSpec): number => (schedule.some(isI
 /** Of `orion restart --pull`. */
 const pullLevel = 3;
 
+const volumeLevels = { manyWriters: 4 } as const;
+
 const manifestLevels = { commit: 3 } as const;
 
 const placementLevels = {
@@ -156,7 +158,9 @@ export function levelOf(body: CommandBody): number {
   const ofRoutes = body.manifests
     .flatMap(({ routes = [] }) => routes)
     .reduce((level, { spec }) => Math.max(level, routeLevel(spec)), ofKind);
-  const ofSections = body.manifests.map(({ sections }) => sectionsLevel(sections));
+  const ofSections = body.manifests.map(({ sections }) =>
+    Math.max(sectionsLevel(sections), ...(sections?.volumes ?? []).map((one) => levelIn(one, volumeLevels))),
+  );
   const ofManifests = body.manifests.map((manifest) => levelIn(manifest, manifestLevels));
   return specs.reduce(
     (level, spec) => Math.max(level, specLevel(spec)),

@@ -140,6 +140,21 @@ test('failed runs give one alert, without their output, until a run succeeds', a
   expect(await run(0)).toEqual(['resolved run-failed dump']);
 });
 
+test('a volume that has lost its last holder fires, but not one on a machine that was always alone', async () => {
+  const it = await AlertWorld.with({ services: { db: mounting('data') } });
+  const { world } = it;
+  world.lab.raiseLevel(4);
+  for (const name of ['n2', 'n3']) world.kill(name);
+  await world.pass(12);
+  for (const name of ['n2', 'n3']) world.run({ kind: 'node.delete', name });
+  world.applyApp({ services: { blog: mounting('posts') } });
+  expect((await it.after(60)).filter((line) => line.includes('volume'))).toEqual([
+    'firing volume-no-holder data',
+  ]);
+  world.connect('n2');
+  expect(await it.after(60)).toEqual(['resolved volume-no-holder data']);
+});
+
 test('an old copy fires, and a dead holder only gives node-down', async () => {
   const it = await AlertWorld.with({ services: { db: mounting('data') } });
   const [holder = ''] = it.world.copies();

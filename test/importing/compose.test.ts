@@ -28,6 +28,18 @@ test('names are valid and distinct, and do not depend on the order of the file',
   expect(namesOf(titles.toReversed())).toEqual(names.toReversed());
 });
 
+test('x-orion allows several writers on all volumes, or on one', () => {
+  const listed = (extension?: object): unknown =>
+    appOf({ web: { volumes: ['a:/a', 'b:/b'] } }, { volumes: { a: {}, b: {} }, 'x-orion': extension })
+      .manifest.sections?.volumes;
+  expect(listed()).toBeUndefined();
+  expect(listed({ manyWriters: true, volumes: { b: { manyWriters: false } } })).toEqual([
+    { name: 'app-a', manyWriters: true },
+    { name: 'app-b', manyWriters: false },
+  ]);
+  expect(() => listed({ volumes: { c: { manyWriters: true } } })).toThrow('"c"');
+});
+
 test('a key that nothing reads gets a comment, at any depth, and an unknown one is urgent', () => {
   const app = appOf(
     {

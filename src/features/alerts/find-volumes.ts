@@ -6,13 +6,14 @@ import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
 import { isCopied } from '../../server/control/volumes/copies.ts';
 import { overdueSecondsOf } from '../../server/control/volumes/live-status.ts';
 import { copyIn } from '../../server/control/volumes/states.ts';
+import { unheldVolume } from './find-unheld.ts';
 import { type Facts, type Finding, isNodeReady, withoutOutput } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
 export const findVolumes = (facts: Facts): readonly Finding[] =>
   [...facts.view.table('volume').values()]
     .filter(({ status }) => status.phase === 'ready')
-    .flatMap((volume) => [oldCopy(facts, volume), oldBackup(facts, volume)])
+    .flatMap((volume) => [oldCopy(facts, volume), unheldVolume(facts, volume), oldBackup(facts, volume)])
     .filter((finding) => finding !== undefined);
 
 /** Only connected nodes are judged: the others have `node-down`. */

@@ -13,13 +13,14 @@ import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Service } from '../../model/objects.ts';
 import { isPastStartup } from '../../model/services/replica.ts';
 import { scaleDefaults, type Scale } from '../../model/services/scaling.ts';
+import { autoscalingLimitOf } from '../../model/volumes/writers.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { View } from '../../server/state/view.ts';
 import { scalingLimits } from './limits.ts';
 import { type Load, type Need, needOf } from './replica-need.ts';
 
 export interface AutoscalerOptions {
-  readonly view: Pick<View, 'services' | 'level' | 'nodes' | 'assignmentsOfService'>;
+  readonly view: Pick<View, 'services' | 'level' | 'nodes' | 'assignmentsOfService' | 'table'>;
   readonly loadOf: (service: string, scale: Scale) => Load;
   readonly propose: (term: number, body: CommandBody) => Promise<{ readonly result: CommandResult }>;
   readonly nowMs: () => number;
@@ -87,6 +88,9 @@ export class Autoscaler extends LeaderLoop {
     const lowest = windowOf(upSeconds)?.reduce((a, b) => (a.replicas < b.replicas ? a : b));
     if (lowest !== undefined && lowest.replicas > current) {
       if (started < current) return undefined; // A4
+      const { view } = this.#options;
+      if (current >= autoscalingLimitOf(service, view.level, (one) => view.table('volume').get(one)))
+        return undefined;
       return { ...lowest, replicas: Math.min(lowest.replicas, current * 2) }; // A1
     }
     const highest = windowOf(downSeconds)?.reduce((a, b) => (a.replicas > b.replicas ? a : b));

@@ -57,6 +57,7 @@ export function placeVolumes(overlay: Overlay): void {
     const next = {
       ...(status.phase === 'ready' ? status : moved(status, sites.get(metadata.name)?.node)),
       usedBy,
+      ...(hasLostHolders(overlay, volume) && { hadHolder: true as const }),
     };
     if (!same(status, next)) overlay.put('volume', { ...volume, status: next });
   }
@@ -66,6 +67,11 @@ export function placeVolumes(overlay: Overlay): void {
       updateReplica(overlay, replica);
   }
 }
+
+const hasLostHolders = (overlay: Overlay, { metadata, status }: Volume): boolean =>
+  overlay.level >= 4 &&
+  status.holders === undefined &&
+  overlay.before('volume', metadata.name)?.status.holders !== undefined;
 
 /** P4. Most reports of a replica change none of the inputs. */
 function concernsVolumes(overlay: Overlay): boolean {

@@ -27,6 +27,7 @@ import { setEnvironment } from './translate/passwords.ts';
 import { setPorts } from './translate/ports.ts';
 import { setProgram } from './translate/program.ts';
 import { addTraefikRoutes } from './translate/traefik.ts';
+import { listedVolumesOf } from './translate/volume-options.ts';
 
 export interface ComposeDraft extends ManifestDraft {
   readonly stored: readonly StoredValue[];
@@ -64,7 +65,7 @@ export function convertCompose(
     randomSecrets: new Map(),
     routes: [],
   };
-  translate(app);
+  const listedVolumes = translate(app);
   // C3.
   return validated({
     name: validName(project.name),
@@ -73,6 +74,7 @@ export function convertCompose(
     services: [...app.members.values()].map((member) => member.draft),
     lists: {
       routes: app.routes,
+      volumes: listedVolumes,
       secrets: [...app.randomSecrets].map(([name, recipe]) => Object.assign({ name }, recipe)),
     },
     notes: findings.all,
@@ -80,7 +82,8 @@ export function convertCompose(
   });
 }
 
-function translate(app: App): void {
+/** Returns the entries of `spec.volumes`. */
+function translate(app: App): readonly object[] {
   const { project, unset, findings } = app;
   const members = [...app.members.values()];
   const steps = oneShotStepsOf(app);
@@ -105,6 +108,7 @@ function translate(app: App): void {
   if (members.some(({ ports }) => ports.some(({ publish }) => publish !== undefined))) {
     findings.note('All services run on one node. Every node serves their published ports.');
   }
+  const listedVolumes = listedVolumesOf(app);
   for (const key of ['version', 'name', 'include', 'services']) project.model.get(key)?.accept();
   // Compose, too, ignores a definition that no service uses.
   for (const key of ['volumes', 'networks', 'secrets', 'configs']) {
@@ -112,6 +116,7 @@ function translate(app: App): void {
       if (!definition.isRead) definition.accept();
   }
   reportLeftovers(project.model, findings);
+  return listedVolumes;
 }
 
 function finish(member: Member, labels: ReadonlyMap<string, string>, app: App): void {

@@ -25,6 +25,7 @@ export const builtInNames = [
   'gpu-full',
   'certificate-expiring',
   'volume-copy-old',
+  'volume-no-holder',
   'backup-old',
   'repository-failing',
   'cluster-away',

@@ -24,7 +24,10 @@ export function mustEndFirst(
   const { metadata, spec, status } = service;
   if (!isRecreated(service)) {
     if (level < 3 || (spec.mounts ?? spec.volumes ?? spec.image ?? spec.dockerfile) === undefined) return [];
-    return siblings.filter((row) => row.spec.index === index && isReserving(row) && sharesData(service, row));
+    const isPredecessor = (row: Assignment): boolean => row.spec.index === index && sharesData(service, row);
+    return siblings.filter(
+      (row) => isReserving(row) && (isPredecessor(row) || isSurplusWriter(service, row, level)),
+    );
   }
   return siblings.filter(
     (row) =>
@@ -35,17 +38,28 @@ export function mustEndFirst(
   );
 }
 
+/** The only replica of a service starts after all others that write to its volumes, such as those of a revision that had several. */
+const isSurplusWriter = ({ spec }: Service, row: Assignment, level: number): boolean =>
+  level >= 4 &&
+  spec.replicas === 1 &&
+  row.spec.index > 0 &&
+  !isHeld(row) &&
+  volumeNamesOf(spec).some((name) => writesVolume(spec, name) && writesVolume(row.spec.workload, name));
+
 /** The replicas that must exit before `held` is released. */
 export function predecessorsOf(
   service: Service,
   held: Assignment,
   siblings: readonly Assignment[],
+  level: number,
 ): readonly Assignment[] {
   const { index } = held.spec;
   const others = siblings.filter((row) => !isHeld(row));
   return isRecreated(service)
-    ? mustEndFirst(service, index, others, 3)
-    : others.filter((row) => row.spec.index === index && isReserving(row));
+    ? mustEndFirst(service, index, others, level)
+    : others.filter(
+        (row) => isReserving(row) && (row.spec.index === index || isSurplusWriter(service, row, level)),
+      );
 }
 
 /** Among `replicas`, one of a deleted service or job that may still write to the data of `service`, as after a rename. */

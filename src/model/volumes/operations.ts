@@ -33,6 +33,8 @@ interface Tables {
 }
 
 export interface OperationRows extends AppRows {
+  /** The active feature level. */
+  readonly level: number;
   get<Name extends keyof Tables>(table: Name, name: string): Tables[Name] | undefined;
   assignmentsOfNode(name: string): readonly Assignment[];
 }

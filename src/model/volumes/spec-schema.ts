@@ -64,6 +64,12 @@ export const volumeSpecSchema = z.strictObject({
     .describe(
       'Number of rollouts whose previous data is kept on the node. A rollout fails if that is not possible. Absent: 1, with only a warning.',
     ),
+  manyWriters: z
+    .boolean()
+    .optional()
+    .describe(
+      'Several replicas of one service, or runs of one job, may write to it at once. Default: false.',
+    ),
   backup: backupSpecSchema.optional().describe('Off-site backups by restic. Absent: none.'),
 });
 

@@ -128,6 +128,7 @@ const scheduleStateSchema = z.strictObject({
 /** In the log. */
 export const storedStatusShape = {
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
+  hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time.'),
   origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
   fence: z
     .strictObject({

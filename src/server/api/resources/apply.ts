@@ -20,6 +20,7 @@ import { type BodyText, bodyTextOf, flag, leftMs, preconditionsOf, queryOf } fro
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
 import { candidatesFor } from './secrets.ts';
+import { directoryWriterWarnings, volumeWriterWarnings } from './writer-warnings.ts';
 
 type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
 /** `body` has the manifests. */
@@ -76,6 +77,8 @@ async function apply(
     ...stopped(context, response),
     ...idleRoutes(context, response),
     ...plainModelRoutes(command),
+    ...volumeWriterWarnings(context.controlPlane.view, manifests),
+    ...directoryWriterWarnings(manifests),
     ...mistakesOf(command),
   ];
   return sendJson(reply, 202, warnings.length === 0 ? response : { ...response, warnings });
@@ -121,6 +124,7 @@ async function tried(
       ...stopped({ controlPlane }, response),
       ...idleRoutes({ controlPlane }, response),
       ...plainModelRoutes(command),
+      ...directoryWriterWarnings(command.manifests),
       ...mistakesOf(command),
     ],
   };

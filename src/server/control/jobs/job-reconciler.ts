@@ -25,6 +25,7 @@ import type { Assignment, Job, Run, Service } from '../../../model/objects.ts';
 import { nodesUsable } from '../../../model/scheduling/avoidance.ts';
 import { bindingOf } from '../../../model/services/binding.ts';
 import { isReasonOfNode } from '../../../model/services/replica.ts';
+import { rivalAttempt } from '../../../model/volumes/writers.ts';
 import type { View } from '../../state/view.ts';
 import type { ControlCommand } from '../plan.ts';
 import type { PluginScores } from '../scheduler/plugin-scores.ts';
@@ -86,6 +87,10 @@ export class JobReconciler {
       if (due.length === 0) {
         const message = blocker && `its retry waits for the attempt on ${blocker.spec.node} to end`;
         if (message !== undefined) commands.push(...waiting(run, 'OVERLAP', blockage ?? message));
+        continue;
+      }
+      if (rivalAttempt(job, attempts, (volume) => this.#view.table('volume').get(volume)) !== undefined) {
+        commands.push(...waiting(run, 'OVERLAP', 'it waits for the end of a run that writes to its volume'));
         continue;
       }
       const wait = awaited(service, this.#view);

@@ -6,6 +6,7 @@ import { backupWarnings } from '../../../model/volumes/backups.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
+import { writersWarningsOf } from '../../../model/volumes/writers.ts';
 import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import {
   type Candidate,
@@ -16,6 +17,7 @@ import {
 } from './failover.ts';
 import { groupIn } from './groups.ts';
 import { copyLimits } from './limits.ts';
+import { rowsOf } from './operation-rows.ts';
 import { copyIn, directoryIn } from './states.ts';
 import { awaitedNode, laterData, survivorsOf, unreportedNodes } from './survivors.ts';
 
@@ -36,6 +38,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
   const { sizeBytes, bytesPerDay, pause } = directoryIn(states.last.get(status.node ?? ''), metadata) ?? {};
   const warnings = [
     ...warningsOf(volume, copies, facts),
+    ...writersWarningsOf(volume, rowsOf(facts.view)),
     ...(volume.spec.backup === undefined ? [] : backupWarnings(status).map(({ message }) => message)),
     ...reports.flatMap((state) =>
       state.warnings.filter(({ uid }) => uid === metadata.uid).map(({ message }) => message),

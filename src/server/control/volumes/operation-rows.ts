@@ -5,6 +5,9 @@ import type { OperationRows } from '../../../model/volumes/operations.ts';
 import type { View } from '../../state/view.ts';
 
 export const rowsOf = (view: View): OperationRows => ({
+  get level() {
+    return view.level;
+  },
   get: <Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined =>
     view.table(table).get(name),
   membersOf: (app) => view.membersOf(app),

@@ -148,7 +148,12 @@ export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignme
     return stale(`assignment "${command.assignmentId}" has changed`);
   }
   const { held: _held, ...spec } = assignment.spec;
-  const [first] = predecessorsOf(service, assignment, overlay.assignmentsOfService(spec.service));
+  const [first] = predecessorsOf(
+    service,
+    assignment,
+    overlay.assignmentsOfService(spec.service),
+    overlay.level,
+  );
   if (first !== undefined) return stale(`"${first.metadata.name}" has to end first`);
   const node = overlay.get('node', spec.node);
   if (node === undefined || lacksCapacity(service, node, overlay.assignmentsOfNode(spec.node))) {

@@ -37,6 +37,7 @@ import { keepStopped } from './stopping.ts';
 import { useIssues } from './uses.ts';
 import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
 import { storeValues } from './values.ts';
+import { refusedWriters } from './writers.ts';
 
 export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult {
   const { manifests, prune } = command;
@@ -88,7 +89,9 @@ export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.ap
     if (action === 'created' && kind !== 'Route')
       takeLeftData(overlay, kind === 'Job' ? serviceNameOf(name) : name);
   }
-  return refusedApps(overlay, manifests) ?? { kind: 'applied', changes };
+  return (
+    refusedApps(overlay, manifests) ?? refusedWriters(overlay, manifests) ?? { kind: 'applied', changes }
+  );
 }
 
 /** Checks ports and routes. Most requests have neither, and skip the comparison with all other services. */

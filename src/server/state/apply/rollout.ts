@@ -26,6 +26,7 @@ import { beginRevision, currentOf, currentWorkload } from './revision.ts';
 import { keepStopped } from './stopping.ts';
 import { storedImageFor } from './stored-images.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
+import { withinWriters } from './writers.ts';
 
 export function controlRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
   const { name, action } = command;
@@ -137,14 +138,12 @@ function revert(
       : settleRevision(overlay, service, { ...failed, result: 'failed', message });
   const reverts = service.status.revision;
   const revision = reverts + 1;
+  const earlier = { ...withPublished(overlay, service, target.spec), replicas: service.spec.replicas };
   const before: Service = {
     ...withHookRun,
     metadata: { ...service.metadata, labels: target.labels },
     spec: keepStopped(
-      withCurrentModel(overlay, service, {
-        ...withPublished(overlay, service, target.spec),
-        replicas: service.spec.replicas,
-      }),
+      withCurrentModel(overlay, service, withinWriters(overlay, service, earlier)),
       service.spec,
     ),
   };

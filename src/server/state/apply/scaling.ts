@@ -3,6 +3,7 @@
 import type { CommandResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { withinScale } from '../../../model/services/scaling.ts';
+import { autoscalingLimitOf } from '../../../model/volumes/writers.ts';
 import type { Overlay } from '../overlay.ts';
 import { recordScaling } from './event.ts';
 import { currentOf } from './revision.ts';
@@ -26,7 +27,8 @@ export function autoscaleService(overlay: Overlay, command: CommandOf<'service.a
   ) {
     return stale(`service "${command.service}" has changed`);
   }
-  const replicas = withinScale(scale, command.replicas);
+  const limit = autoscalingLimitOf(service, overlay.level, (name) => overlay.get('volume', name));
+  const replicas = Math.min(withinScale(scale, command.replicas), limit);
   if (replicas === service.spec.replicas) return { kind: 'done' };
   const scaled: Service = { ...service, spec: { ...service.spec, replicas } };
   overlay.put('service', scaled);

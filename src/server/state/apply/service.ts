@@ -25,6 +25,7 @@ import { keepScale } from './scaling.ts';
 import { keepStopped } from './stopping.ts';
 import { useIssues } from './uses.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
+import { refusedSharing, refusedWriters } from './writers.ts';
 
 export function scaleService(overlay: Overlay, command: CommandOf<'service.scale'>): CommandResult {
   const service = overlay.get('service', command.name);
@@ -45,7 +46,8 @@ export function scaleService(overlay: Overlay, command: CommandOf<'service.scale
   const scaled: Service = { ...service, spec: { ...service.spec, replicas: command.replicas } };
   overlay.put('service', scaled);
   syncCurrentRevision(overlay, scaled);
-  return { kind: 'object', created: false, object: scaled };
+  const refusal = refusedWriters(overlay) ?? refusedSharing(overlay, service, command.replicas);
+  return refusal ?? { kind: 'object', created: false, object: scaled };
 }
 
 /** Begins a new revision with the workload of an earlier one. The replica count is unchanged. */
@@ -97,7 +99,8 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
     pushed: target.pushed,
     commit: target.commit,
   });
-  return refusedApp(overlay, spec.app) ?? { kind: 'object', created: false, object: undone };
+  const refusal = refusedApp(overlay, spec.app) ?? refusedWriters(overlay);
+  return refusal ?? { kind: 'object', created: false, object: undone };
 }
 
 function noSuchRevision(overlay: Overlay, { name, revision }: CommandOf<'service.undo'>): CommandResult {
