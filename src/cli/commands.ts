@@ -170,6 +170,11 @@ export const commands: readonly CommandEntry[] = [
     words: ['volume'],
   },
   {
+    path: 'volume accept',
+    load: async () => (await import('./commands/volumes/accept.ts')).VolumeAcceptCommand,
+    words: ['volume'],
+  },
+  {
     path: 'volume backup',
     load: async () => (await import('./commands/volumes/tasks.ts')).VolumeBackupCommand,
     words: ['volume'],
@@ -392,6 +397,11 @@ export const commands: readonly CommandEntry[] = [
     path: 'node label',
     load: async () => (await import('./commands/cluster/node.ts')).NodeLabelCommand,
     words: ['node', 'other'],
+  },
+  {
+    path: 'node disk accept',
+    load: async () => (await import('./commands/cluster/node-disk.ts')).NodeDiskAcceptCommand,
+    words: ['node'],
   },
   {
     path: 'node remove',

@@ -379,6 +379,11 @@ export class OrionClient {
     return this.#postNode(node, 'drain', deadlineSeconds === undefined ? {} : { deadlineSeconds }, options);
   }
 
+  /** Lets the disk that a node has take the place of its missing one, whose volumes and copies are given up. */
+  async acceptDisk(node: string, disk: string, options: WriteOptions = {}): Promise<Node> {
+    return this.#postNode(node, 'accept-disk', { disk }, options);
+  }
+
   /** Sets labels of a node, and removes those whose value is null. */
   async label(
     node: string,

@@ -40,6 +40,8 @@ interface FailoverOptions extends Pick<WriteOptions, 'idempotencyKey'> {
   readonly generation?: Pick<Generation, 'epoch' | 'number'> | undefined;
 }
 
+type AcceptOptions = Pick<WriteOptions, 'idempotencyKey'> & { readonly epoch?: number | undefined };
+
 type Work = Pick<VolumeResult, 'id' | 'kind'>;
 
 const pollMs = 250;
@@ -93,6 +95,11 @@ export class VolumeClient {
   async failover({ to, generation, ...options }: FailoverOptions = {}): Promise<Volume> {
     const accepted = generation && { epoch: generation.epoch, number: generation.number };
     return this.#json(this.#post('failover', { to, generation: accepted }, options));
+  }
+
+  /** Releases it while it is held back. The files on its node then replace its copies. `epoch`: the one that the caller has seen. */
+  async accept({ epoch, ...options }: AcceptOptions = {}): Promise<Volume> {
+    return this.#json(this.#post('accept', { epoch }, options));
   }
 
   /** Its copies, backups and kept data, newest first. */

@@ -14,6 +14,7 @@ export { gitModel } from '../features/git/schema.ts';
 export { imageModel } from '../features/images/schema.ts';
 export { modelUsageModel } from '../features/model-usage/schema.ts';
 export { namedFileModel } from '../features/named-files/schema.ts';
+export { placeModel } from '../features/places/schema.ts';
 export { pluginModel } from '../features/plugins/schema.ts';
 export { queueModel } from '../features/queues/schema.ts';
 export { releaseModel } from '../features/releases/schema.ts';

@@ -52,6 +52,7 @@ import {
 } from './services/volume-schema.ts';
 import { wasmSchema } from './services/wasm-schema.ts';
 import { rolloutKeepSchema } from './volumes/keep-schema.ts';
+import { nodePlacesSchema } from './volumes/place-schema.ts';
 
 export const runtimeSchema = z.enum(runtimeNames);
 
@@ -407,6 +408,7 @@ const nodeSchema = z.strictObject({
       returnedAt: timestampSchema.optional().describe('When it last came back after being down.'),
       leftData: leftDataSchema,
       deletedVolumes: deletedVolumesSchema,
+      places: nodePlacesSchema,
       files: digestsSchema.optional().describe('SHA-256 of each named file that it has. Absent: none.'),
       resumable: z
         .array(z.string())

@@ -16,6 +16,7 @@ export { gitFeature } from '../features/git/feature.ts';
 export { imageFeature } from '../features/images/feature.ts';
 export { metricsFeature } from '../features/metrics/feature.ts';
 export { otelFeature } from '../features/otel/feature.ts';
+export { placeFeature } from '../features/places/feature.ts';
 export { pluginFeature } from '../features/plugins/feature.ts';
 export { queueFeature } from '../features/queues/feature.ts';
 export { releaseFeature } from '../features/releases/feature.ts';

@@ -136,7 +136,7 @@ export class OrderFollower implements VolumeHost {
 
   /** Returns a reason to close the session, if any. */
   onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>, clusterId: string): string | undefined {
-    const { type: _type, version, ...orders } = message;
+    const { type: _type, version, places: _places, witnesses: _witnesses, ...orders } = message;
     if (!this.#orders.accept({ clusterId, version, orders }))
       return 'the orders about volumes are older than those already accepted';
     this.#source = 'session';

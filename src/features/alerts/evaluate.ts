@@ -9,6 +9,7 @@ import { findInCluster } from './find-cluster.ts';
 import { findFailedRuns } from './find-jobs.ts';
 import { findMachines } from './find-machines.ts';
 import { findMembers } from './find-members.ts';
+import { findPlaces } from './find-places.ts';
 import { findRepositories } from './find-repositories.ts';
 import { evaluateRule } from './find-rules.ts';
 import { findServices } from './find-services.ts';
@@ -36,6 +37,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findServices,
   findFailedRuns,
   findVolumes,
+  findPlaces,
   findStateBackup,
   findRepositories,
   findMembers,

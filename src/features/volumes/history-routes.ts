@@ -9,6 +9,7 @@ import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { importBodySchema, restoreBodySchema } from '../../model/volumes/history-schema.ts';
 import { chooseEntry, newestFirst } from '../../model/volumes/history.ts';
+import { placeProblem } from '../../model/volumes/places.ts';
 import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';
@@ -152,9 +153,10 @@ function assertFree({ controlPlane }: ApiContext, request: FastifyRequest, name:
 /** Its own node, or else a holder or any other that is up. */
 function nodeForBackup({ controlPlane: { view }, volumes }: ApiContext, { status }: Volume): string {
   const { node: own = '', holders = [] } = status;
-  if (view.nodes.get(own)?.status.state === 'ready') return own;
+  const hasDisk = (name: string): boolean => placeProblem(view.nodes.get(name)) === undefined;
+  if (view.nodes.get(own)?.status.state === 'ready' && hasDisk(own)) return own;
   const node = [...holders, ...[...volumes.current.keys()].sort()].find(
-    (name) => volumes.current.has(name) && view.nodes.get(name)?.spec.schedulable !== false,
+    (name) => volumes.current.has(name) && hasDisk(name) && view.nodes.get(name)?.spec.schedulable !== false,
   );
   if (node === undefined)
     throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');

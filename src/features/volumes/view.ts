@@ -23,12 +23,13 @@ const methods: Readonly<Record<CopyMethod, string>> = {
 
 const operationStates = { move: 'moving', restore: 'restoring', import: 'importing' } as const;
 
-function stateOf({ status: { phase, operation, outage } }: Volume): string {
+function stateOf({ status: { phase, operation, outage, heldBack } }: Volume): string {
   if (operation !== undefined) return operationStates[operation.kind];
+  if (heldBack === true) return 'held-back';
   return outage === undefined ? phase : 'unavailable';
 }
 
-const tones: Readonly<Record<string, Tone>> = { ready: 'good', unavailable: 'bad' };
+const tones: Readonly<Record<string, Tone>> = { ready: 'good', unavailable: 'bad', 'held-back': 'bad' };
 
 const toneOf = (volume: Volume): Tone | undefined => tones[stateOf(volume)];
 

@@ -21,6 +21,8 @@ export const builtInNames = [
   'run-failed',
   'job-blocked',
   'disk-filling',
+  'disk-unavailable',
+  'volume-held-back',
   'gpu-hot',
   'gpu-full',
   'certificate-expiring',

@@ -9,6 +9,7 @@ import { boundNode } from '../services/binding.ts';
 import { specBytesOf } from '../services/references.ts';
 import { isReserving } from '../services/replica.ts';
 import { hasVersion, installText, runtimeText } from '../services/runtime-versions.ts';
+import { placeProblem } from '../volumes/places.ts';
 import { missingDevices } from './devices.ts';
 import { demandingFields, unsupportedFields } from './field-capabilities.ts';
 import { type FreeGpu, gpusBeside, gpusOf, gpusWith, gpusWithout, isUnused, missingGpus } from './gpus.ts';
@@ -82,6 +83,15 @@ const hasDiskSpace: FitFilter = {
   explain: (count) => (count === 1 ? '1 node has a full disk' : `${count} nodes have full disks`),
   detail: (_service, node) => (diskProblem(node) === undefined ? 'has space' : 'is full'),
   remedy: (_service, node) => `${node.metadata.name}: ${diskProblem(node)}`,
+};
+const hasPlace: FitFilter = {
+  name: 'volumes',
+  concerns: ({ spec }) => spec.volumes !== undefined,
+  check: (service, node) =>
+    service.spec.volumes === undefined || placeProblem(node) === undefined || livesOn(service, node),
+  explain: (count) => `${count === 1 ? '1 node has' : `${count} nodes have`} no working disk for volumes`,
+  detail: (_service, node) => (placeProblem(node) === undefined ? 'has a disk' : 'has no working disk'),
+  remedy: (_service, node) => `${node.metadata.name}: ${placeProblem(node)}`,
 };
 const hasRuntime: FitFilter = {
   name: 'runtime',
@@ -272,6 +282,7 @@ const fitFilters: readonly FitFilter[] = [
   matchesWhere,
   hasDevices,
   hasDiskSpace,
+  hasPlace,
   isApart,
   hasCpu,
   hasMemory,
@@ -321,7 +332,7 @@ export function misfit(
 export const ownFilters: readonly FitFilter[] = [isApart];
 /** Filters that hold whether or not the node takes replicas now. */
 export const lastingFilters = fitFilters.filter(
-  (filter) => ![isReady, takesReplicas, hasDiskSpace].includes(filter),
+  (filter) => ![isReady, takesReplicas, hasDiskSpace, hasPlace].includes(filter),
 );
 export const commonFilters = fitFilters.filter((filter) => !ownFilters.includes(filter));
 

@@ -23,6 +23,7 @@ import { shownNodeState } from '../scheduling/node.ts';
 import { activeBindings } from '../services/binding.ts';
 import { isHeld, isReserving } from '../services/replica.ts';
 import { mountsVolume, volumeNamesOf } from '../services/volumes.ts';
+import { placeProblem } from './places.ts';
 import type { VolumeOperation } from './status-schema.ts';
 
 interface Tables {
@@ -109,6 +110,8 @@ export function obstacleOnNode(name: string, rows: OperationRows): string | unde
   const node = rows.get('node', name);
   if (node === undefined) return `there is no node "${name}"`;
   if (node.status.state !== 'ready') return `${name} is ${node.status.state}`;
+  if (placeProblem(node) !== undefined)
+    return `${name} has no working disk for volumes: see \`orion describe node ${name}\``;
   return node.status.capabilities?.includes('copies') === true
     ? undefined
     : `the agent of ${name} cannot copy volumes: upgrade it`;

@@ -190,6 +190,10 @@ export const liveStatusShape = {
   progress: progressSchema.optional().describe('The work in progress.'),
   groupedWith: z.array(z.string()).optional().describe('The other volumes of its group.'),
   outage: z.string().optional().describe('Why its services cannot use it now. A failover needs one.'),
+  heldBack: z
+    .literal(true)
+    .optional()
+    .describe('Its node has older data than a copy, or another directory than orion last saw.'),
   lost: z
     .literal(true)
     .optional()

@@ -8,6 +8,7 @@
 
 import { z } from 'zod';
 import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-schema.ts';
+import { placeSchema, placesMax } from '../../model/volumes/place-schema.ts';
 import {
   generationSchema,
   keptSchema,
@@ -47,7 +48,28 @@ const groupOrderSchema = z.strictObject({
   copyTasks: z.array(z.string()),
 });
 
+/** A copy that the owner's data may not descend from (src/model/volumes/lineage.ts). */
+export const witnessSchema = generationSchema
+  .omit({ time: true })
+  .extend({ uid: z.string(), node: z.string() });
+
+export const lineageSchema = z.strictObject({ offered: z.record(z.string(), z.int()), inherited: z.int() });
+
+/** Why the owner cannot use a volume, in the epoch of its orders. It stops the replicas, and starts none. */
+const faultSchema = volumeEpochSchema.extend({
+  /** The first two are of its disk, and end when that is back. The last one may need a user. */
+  kind: z.enum(['missing', 'failing', 'heldBack']),
+  message: z.string().max(4_096),
+  /** No replica runs on its group, and the holders have what could still be sent. */
+  isSettled: z.literal(true).optional(),
+});
+
 export const volumeOrdersShape = {
+  /** The identities that the cluster has recorded. This field and the next are not saved with the orders. */
+  places: z
+    .array(z.strictObject({ name: z.string(), id: z.string(), isGivenUp: z.literal(true).optional() }))
+    .optional(),
+  witnesses: z.array(witnessSchema).optional(),
   groups: z.array(groupOrderSchema),
   /** Copies that are no longer needed, unless they are newer than `epoch`. A directory of an earlier epoch is set aside. */
   discard: z.array(volumeEpochSchema.extend({ origin: originSchema.optional() })),
@@ -67,11 +89,16 @@ export const volumeStateShape = {
         sizeBytes: z.number().min(0).optional(),
         bytesPerDay: z.number().min(0).optional(),
         pause: pauseSchema.optional(),
+        /** Of a volume that it owns. */
+        lineage: lineageSchema.optional(),
       }),
     )
     .max(listMax),
-  /** Volumes that it should own, but has no directory for and cannot make one from their origin. */
+  /** Volumes that it should own, but has no directory for and cannot make one from their origin. Also those of `faults`. */
   missing: z.array(volumeEpochSchema).max(listMax),
+  faults: z.array(faultSchema).max(listMax).optional(),
+  /** Absent: an agent before 0.4.0. The directories, copies and kept data of a place that is missing are not reported. */
+  places: z.array(placeSchema).max(placesMax).optional(),
   /** Every whole copy. */
   copies: z.array(volumeIdSchema.extend({ generation: generationSchema })).max(listMax),
   kept: z.array(keptSchema.extend(volumeIdSchema.shape)).max(listMax),
@@ -96,6 +123,8 @@ export const volumeStateShape = {
     .max(listMax),
 };
 
+export type VolumeFault = z.infer<typeof faultSchema>;
+export type Witness = z.infer<typeof witnessSchema>;
 export type GroupOrder = z.infer<typeof groupOrderSchema>;
 export type VolumeOrders = z.infer<z.ZodObject<typeof volumeOrdersShape>>;
 export type VolumeState = z.infer<z.ZodObject<typeof volumeStateShape>>;

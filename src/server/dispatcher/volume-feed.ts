@@ -5,6 +5,7 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { VolumeOrders } from '../../protocol/agent/volume-orders.ts';
+import { checksFor } from '../control/volumes/faults.ts';
 import { type CopyOrders, ordersByNode } from '../control/volumes/orders.ts';
 import { VolumeStates } from '../control/volumes/states.ts';
 import type { RowChange, View } from '../state/view.ts';
@@ -21,6 +22,8 @@ const noOrders: CopyOrders = { groups: [], discard: [] };
 
 /** Changes of these kinds never change orders. */
 const unrelatedKinds: ReadonlySet<string | undefined> = new Set(['Assignment', 'Event', 'Run']);
+
+const placesOf = (row: RowChange['after']): unknown => (row?.kind === 'Node' ? row.status.places : undefined);
 
 export class VolumeFeed {
   readonly states: VolumeStates;
@@ -56,7 +59,8 @@ export class VolumeFeed {
       if (before?.kind === 'Node' && after === undefined) this.states.onNodeDeleted(before.metadata.name);
       if (before?.kind === 'Volume' && after === undefined) this.states.onVolumeDeleted(before.metadata.uid);
       const kind = (after ?? before)?.kind;
-      if (kind === 'Volume') this.#schedule((send) => this.#clock.soon(send));
+      if (kind === 'Volume' || placesOf(before) !== placesOf(after))
+        this.#schedule((send) => this.#clock.soon(send));
       else if (!unrelatedKinds.has(kind)) this.refresh();
     }
   }
@@ -76,9 +80,11 @@ export class VolumeFeed {
   }
 
   #send(): void {
-    const byNode = ordersByNode({ view: this.#view, states: this.states });
+    const facts = { view: this.#view, states: this.states };
+    const byNode = ordersByNode(facts);
     for (const [node, link] of this.#sessions) {
-      const orders: VolumeOrders = { ...(byNode.get(node) ?? noOrders) };
+      const own = byNode.get(node) ?? noOrders;
+      const orders: VolumeOrders = { ...own, ...checksFor(node, own, facts) };
       for (const source of this.#sources) Object.assign(orders, source(node));
       const text = JSON.stringify(orders);
       if (text === link.sent) continue;

@@ -13,6 +13,7 @@ export { gitState } from '../../features/git/apply.ts';
 export { imageState } from '../../features/images/apply.ts';
 export { modelUsageState } from '../../features/model-usage/apply.ts';
 export { namedFileState } from '../../features/named-files/apply.ts';
+export { placeState } from '../../features/places/apply.ts';
 export { pluginState } from '../../features/plugins/apply.ts';
 export { queueState } from '../../features/queues/apply.ts';
 export { releaseState } from '../../features/releases/apply.ts';

@@ -25,6 +25,7 @@ import {
   shownState,
   type ShownState,
 } from '../../model/services/replica.ts';
+import { placeProblem } from '../../model/volumes/places.ts';
 import { appLines, withApp } from './why-app.ts';
 import { sourceWarnings } from './why-source.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
@@ -205,14 +206,16 @@ export function checkNodes(
     else others.push(one);
   }
   const candidates = [...nodes];
-  const showsDisk = candidates.some((node) => diskProblem(node) !== undefined);
+  const hidden = Object.entries({ disk: diskProblem, volumes: placeProblem })
+    .filter(([, problemOf]) => candidates.every((node) => problemOf(node) === undefined))
+    .map(([filter]) => filter);
   return candidates
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
     .map((node) => {
       const { name } = node.metadata;
       const all = freeCapacityOf(node, ofNode.get(name) ?? []);
       const free = freed?.spec.node === name ? freeWithout(all, freed) : all;
-      const filters = checkFit(service, node, free).filter(({ filter }) => showsDisk || filter !== 'disk');
+      const filters = checkFit(service, node, free).filter(({ filter }) => !hidden.includes(filter));
       return { node: name, fits: filters.every(({ passed }) => passed), filters };
     });
 }

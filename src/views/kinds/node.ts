@@ -4,6 +4,7 @@ import type { Assignment, Node } from '../../model/objects.ts';
 import { diskProblem, shownNodeState } from '../../model/scheduling/node.ts';
 import { shownState, isReserving } from '../../model/services/replica.ts';
 import { runtimesText } from '../../model/services/runtime-versions.ts';
+import { placeHint, placeOf, placeProblem } from '../../model/volumes/places.ts';
 import { gpuModels, gpuLoads } from '../gpu-text.ts';
 import { span, type Line } from '../model/cells.ts';
 import { drainText } from '../model/drain-text.ts';
@@ -97,7 +98,7 @@ export const nodeView: KindView<Node> = {
     },
     {
       title: 'REASON',
-      cell: (one) => diskProblem(one) ?? one.status.proxy?.problems?.[0] ?? '',
+      cell: (one) => placeProblem(one) ?? diskProblem(one) ?? one.status.proxy?.problems?.[0] ?? '',
       tone: () => 'warn',
       isMessage: true,
       ui: { from: 130 },
@@ -119,7 +120,7 @@ export const nodeView: KindView<Node> = {
   problem(one, _, nowMs) {
     const isReady = one.status.state === 'ready';
     const why = isReady
-      ? (diskProblem(one) ?? drainText(one, nowMs)?.obstacles[0])
+      ? (placeProblem(one) ?? diskProblem(one) ?? drainText(one, nowMs)?.obstacles[0])
       : `changed ${age(one.metadata.updatedAt, nowMs)} ago`;
     return why === undefined ? undefined : { tone: isReady ? 'warn' : 'bad', state: [nodeSpan(one)], why };
   },
@@ -211,6 +212,15 @@ const disksText = (disks: Node['status']['disks'] = []): string =>
     .map(({ path, bytes, kind }) => `${path} ${bytesOf(bytes)}${kind === 'other' ? '' : ` (${kind})`}`)
     .join(', ');
 
+function placeFact(node: Node): Fact {
+  const title = 'Volume disk';
+  const { id, problem } = placeOf(node) ?? {};
+  if (problem === undefined)
+    return { title, value: id === undefined ? '' : `present, with the identity ${id}` };
+  const value = `${problem.kind} (${problem.message}): ${placeHint(node.metadata.name, problem)}`;
+  return { title, value, tone: 'bad' };
+}
+
 function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
   const { spec, status } = node;
   const { capacity, allocated } = status;
@@ -230,6 +240,7 @@ function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
     { title: 'Architecture', value: status.arch ?? '' },
     { title: 'GPUs', value: gpuModels(capacity.gpus) },
     { title: 'Disks', value: disksText(status.disks) },
+    placeFact(node),
     { title: 'CPU', value: `${allocated.cpu} of ${capacity.cpu} reserved` },
     { title: 'Memory', value: `${bytesOf(allocated.memory)} of ${bytesOf(capacity.memory)} reserved` },
   ];

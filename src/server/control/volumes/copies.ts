@@ -53,10 +53,13 @@ export function canRun({ users }: VolumeGroup, name: string, view: View): boolea
   return users.every((user) => misfit(user, node, free, lastingFilters) === undefined);
 }
 
-/** Whether the owner is connected, and has each volume in its current epoch. */
+/** Whether the owner is connected, and can use each volume in its current epoch. */
 export function isServed({ node, volumes }: VolumeGroup, states: VolumeStates): boolean {
   const state = states.current.get(node);
-  return volumes.every(({ metadata, status }) => directoryIn(state, metadata)?.epoch === status.epoch);
+  return volumes.every(
+    (volume) =>
+      directoryIn(state, volume.metadata)?.epoch === volume.status.epoch && !isMissing(volume, states),
+  );
 }
 
 /** Whether the owner reports that it has no directory for the volume, and cannot make one. */

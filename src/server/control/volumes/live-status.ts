@@ -15,6 +15,7 @@ import {
   isOwnerOutdated,
   lastSignOf,
 } from './failover.ts';
+import { faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
 import { copyLimits } from './limits.ts';
 import { rowsOf } from './operation-rows.ts';
@@ -56,6 +57,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
       ...(running.length > 0 && { progress }),
       ...(groupedWith.length > 0 && { groupedWith }),
       ...(outage !== undefined && { outage }),
+      ...(isHeldBack(volume, facts) && { heldBack: true }),
       ...(outage !== undefined && isLost(volume, facts) && { lost: true }),
       ...(warnings.length > 0 && { warnings }),
     },
@@ -81,7 +83,10 @@ export function copiesOf(volume: Volume, facts: VolumeFacts): Copies {
 function warningsOf(volume: Volume, copies: Copies, facts: VolumeFacts): readonly string[] {
   const group = groupIn(facts.view, volume);
   const outage = outageOf(volume, group, facts);
-  if (outage !== undefined) return [`${outage}: ${wayOut(volume, group, facts)}`];
+  if (outage !== undefined)
+    return [
+      `${outage}: ${[wayOut(volume, group, facts), faultHint(group, facts)].filter(Boolean).join('; ')}`,
+    ];
   const awaited = volume.status.phase === 'creating' ? awaitedNode(volume, facts) : undefined;
   if (awaited !== undefined)
     return [
@@ -107,7 +112,8 @@ function outageOf(volume: Volume, group: VolumeGroup, facts: VolumeFacts): strin
   if (later !== undefined) return `${later.node} has later data than the restored state of the cluster knows`;
   if (volume.status.phase !== 'ready') return undefined;
   if (isDown(group.node, facts.view)) return `its node ${group.node} is down`;
-  return isOwnerOutdated(group, facts) ? `its data is missing on ${group.node}` : undefined;
+  if (!isOwnerOutdated(group, facts)) return undefined;
+  return faultText(volume, group, facts) ?? `its data is missing on ${group.node}`;
 }
 
 const isLost = (volume: Volume, facts: VolumeFacts): boolean =>

@@ -10,6 +10,7 @@ import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
 import { hasCurrentCopy, isCopied, isServed, type VolumeFacts } from './copies.ts';
+import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
 import { copyIn, directoryIn } from './states.ts';
 
@@ -112,7 +113,8 @@ function isUnneeded(
   const { metadata, status } = volume;
   const holders = holdersOf(group);
   if (status.phase !== 'ready' || isUnconfirmed(volume, view.clusterId)) return false;
-  if (holders.includes(node) && isCopied(volume)) return false;
+  if ((holders.includes(node) && isCopied(volume)) || mayBeAhead(volume, node, { view, states }))
+    return false;
   const state = states.current.get(node);
   const copy = copyIn(state, metadata);
   if (copy === undefined) {

@@ -24,6 +24,8 @@ export class VolumeStates {
   readonly #current = new Map<string, VolumeState>();
   readonly #last = new Map<string, VolumeState>();
   readonly #contactMs = new Map<string, number>();
+  /** By node and uid: when this leader first heard of a fault that lasts. */
+  readonly #faultsMs = new Map<string, ReadonlyMap<string, number>>();
   readonly #listeners = new Set<() => void>();
   readonly #deleted = new Set<string>();
   /** By the name of a volume. Made on the first read after a change. */
@@ -65,6 +67,12 @@ export class VolumeStates {
     return this.#clock.monotonicMs() - (this.#contactMs.get(node) ?? this.#sinceMs);
   }
 
+  /** R3. The volume has had a fault on `node` for at least this long. */
+  faultyMs(node: string, uid: string): number {
+    const nowMs = this.#clock.monotonicMs();
+    return nowMs - (this.#faultsMs.get(node)?.get(uid) ?? nowMs);
+  }
+
   /** Whether `silentMs` counts from a message of the node. */
   hadContact(node: string): boolean {
     return this.#contactMs.has(node);
@@ -81,6 +89,8 @@ export class VolumeStates {
   }
 
   onReport(node: string, state: VolumeState): void {
+    const sinceMs = (uid: string): number => this.#clock.monotonicMs() - this.faultyMs(node, uid);
+    this.#faultsMs.set(node, new Map(state.faults?.map(({ uid }) => [uid, sinceMs(uid)])));
     this.#current.set(node, state);
     this.#last.set(node, state);
     this.#notify();
@@ -92,6 +102,7 @@ export class VolumeStates {
 
   onNodeDeleted(node: string): void {
     this.#last.delete(node);
+    this.#faultsMs.delete(node);
     this.#contactMs.delete(node);
   }
 
@@ -104,7 +115,7 @@ export class VolumeStates {
   /** R3. */
   reset(): void {
     this.#named = undefined;
-    for (const map of [this.#current, this.#last, this.#contactMs]) map.clear();
+    for (const map of [this.#current, this.#last, this.#contactMs, this.#faultsMs]) map.clear();
     this.#sinceMs = this.#clock.monotonicMs();
   }
 

@@ -70,6 +70,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(proxy !== undefined && { proxy }),
       ...(overlay.level >= 3 && returnedAt !== undefined && { returnedAt }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
+      ...(existing?.status.places !== undefined && { places: existing.status.places }),
       ...(existing?.status.files !== undefined && { files: existing.status.files }),
       ...(existing?.status.resumable !== undefined && { resumable: existing.status.resumable }),
       ...(existing?.status.deletedVolumes !== undefined && {

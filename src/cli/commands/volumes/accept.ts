@@ -1,0 +1,47 @@
+// `orion volume accept NAME`: releases a volume that is held back, with the files that its node has.
+
+import { Option } from 'clipanion';
+import { OrionError } from '../../../lib/errors.ts';
+import type { Volume } from '../../../model/objects.ts';
+import { timeText } from '../../../views/time.ts';
+import { confirm } from '../../confirm.ts';
+import { VolumeCommand } from './volume-command.ts';
+
+export class VolumeAcceptCommand extends VolumeCommand {
+  static override paths = [['volume', 'accept']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Release a volume that is held back, with the files that its node has.',
+    details:
+      'A volume is held back when its node has older data than a copy, or its directory is not the one that orion last saw. This command states what is given up, and asks for confirmation: the files on the node then replace the copies. To continue from a copy instead, use `volume failover`.',
+    examples: [['The node was rolled back on purpose', '$0 volume accept db']] as [string, string][],
+  };
+
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    const client = this.client();
+    const volume = await client.get('volumes', this.name);
+    if (volume.status.heldBack !== true)
+      throw new OrionError(
+        'CONFLICT',
+        `volume/${this.name} is not held back: see \`orion describe volume ${this.name}\``,
+      );
+    const others = (volume.status.groupedWith ?? []).map((name) => client.get('volumes', name));
+    const heldBack = [volume, ...(await Promise.all(others))].filter(({ status }) => status.heldBack);
+    this.say(heldBack.flatMap(consequencesOf).join('\n'));
+    if (!this.yes) await confirm(this.context, `this accepts the files on ${volume.status.node}`);
+    const released = await client.volume(this.name).accept({ epoch: volume.status.epoch });
+    await this.report(released, `continues on ${released.status.node}`);
+  }
+}
+
+const consequencesOf = ({ metadata: { name }, status: { node, outage, copies = [] } }: Volume): string[] => [
+  `volume/${name}: ${outage}.`,
+  `It continues with the files that ${node} has now, and these replace all its copies.`,
+  ...copies.map(
+    (copy) =>
+      `The writes that only the copy on ${copy.node} has, up to ${timeText(copy.time)}, are given up.`,
+  ),
+];

@@ -1,0 +1,104 @@
+// `POST /api/nodes/NAME/accept-disk` and `POST /api/volumes/NAME/accept`.
+
+import type { FastifyInstance } from 'fastify';
+import { OrionError } from '../../lib/errors.ts';
+import { parseFields } from '../../model/documents/parse-fields.ts';
+import type { Volume } from '../../model/objects.ts';
+import { defaultPlace } from '../../model/volumes/places.ts';
+import { accepted, type ApiContext, sendObject } from '../../server/api/context.ts';
+import { passOn } from '../../server/api/pass-on.ts';
+import { optionalBodyOf, queryOf } from '../../server/api/request.ts';
+import { absent } from '../../server/api/resources/reading.ts';
+import { volumeNamed } from '../../server/api/resources/volume-access.ts';
+import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
+import { originOf, submit } from '../../server/api/submit.ts';
+import { epochOf, type VolumeFacts } from '../../server/control/volumes/copies.ts';
+import { isHeldBack } from '../../server/control/volumes/faults.ts';
+import { groupIn } from '../../server/control/volumes/groups.ts';
+import { directoryIn } from '../../server/control/volumes/states.ts';
+import { acceptDiskBodySchema, acceptVolumeBodySchema, type PlaceCommand } from './schema.ts';
+
+type Named = { Params: { name: string } };
+type Acceptance = Extract<PlaceCommand, { kind: 'volume.accept' }>;
+
+export const placeSpec: readonly Route[] = [
+  {
+    method: 'post',
+    path: '/api/nodes/{name}/accept-disk',
+    access: 'admin',
+    tag: 'nodes',
+    summary: 'Let the disk that a node has take the place of its missing one',
+    description: 'The volumes and copies on the missing disk are given up. Refused unless a disk is missing.',
+    headers: [idempotencyKey],
+    body: { schema: 'AcceptDiskBody', required: false },
+    responses: { 200: objectResponse('Node', 'the node') },
+    errors: ['NOT_FOUND', 'INVALID', ...submitting],
+  },
+  {
+    method: 'post',
+    path: '/api/volumes/{name}/accept',
+    access: 'developer',
+    tag: 'volumes',
+    summary: 'Release a volume that is held back',
+    description:
+      'It continues with the files on its node, which then replace its copies. So do the other volumes of its group that are held back.',
+    headers: [idempotencyKey],
+    body: { schema: 'AcceptVolumeBody', required: false },
+    responses: { 200: objectResponse('Volume', 'the volume') },
+    errors: ['NOT_FOUND', 'INVALID', ...submitting],
+  },
+];
+
+export function placeRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { controlPlane, bodies } = context;
+  const { view } = controlPlane;
+
+  app.post<Named>('/api/nodes/:name/accept-disk', async (request, reply) => {
+    queryOf(request, []);
+    const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['disk'] });
+    const { disk = defaultPlace } = parseFields(acceptDiskBodySchema, fields);
+    const { name } = request.params;
+    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    accepted((await submit(context, request, { kind: 'node.acceptDisk', name, disk })).result);
+    const node = view.nodes.get(name);
+    if (node === undefined) throw absent('nodes', name);
+    return sendObject(reply, 200, node);
+  });
+
+  app.post<Named>('/api/volumes/:name/accept', async (request, reply) => {
+    queryOf(request, []);
+    const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['epoch'] });
+    const { epoch } = parseFields(acceptVolumeBodySchema, fields);
+    const { operation } = originOf(request);
+    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    await controlPlane.readBarrier();
+    const { name } = request.params;
+    // The log answers a repeated request with its first result. Planning it again would find nothing held back.
+    const command: Acceptance =
+      view.operation(operation) === undefined
+        ? planAcceptance(volumeNamed(view, name), epoch, { view, states: context.volumes })
+        : { kind: 'volume.accept', volumes: [] };
+    accepted((await submit(context, request, command)).result);
+    return sendObject(reply, 200, volumeNamed(view, name));
+  });
+}
+
+/** Throws CONFLICT. */
+export function planAcceptance(
+  volume: Volume,
+  seenEpoch: number | undefined,
+  facts: VolumeFacts,
+): Acceptance {
+  const { metadata, status } = volume;
+  const report = facts.states.current.get(status.node ?? '');
+  const volumes = groupIn(facts.view, volume).volumes.flatMap((one) => {
+    const directoryEpoch = directoryIn(report, one.metadata)?.epoch;
+    return directoryEpoch !== undefined && isHeldBack(one, facts) ? { ...epochOf(one), directoryEpoch } : [];
+  });
+  const isAsSeen = (seenEpoch ?? status.epoch) === status.epoch;
+  if (volumes.length > 0 && isAsSeen) return { kind: 'volume.accept', volumes };
+  throw new OrionError(
+    'CONFLICT',
+    `The volume "${metadata.name}" ${isAsSeen ? 'is not held back' : 'has changed'}: see \`orion describe volume ${metadata.name}\`.`,
+  );
+}

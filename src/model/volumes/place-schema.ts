@@ -1,0 +1,35 @@
+// A place is a directory of a node that has volumes and copies. It gets an identity when it is first used, and is missing without it.
+
+import { z } from 'zod';
+
+export const placesMax = 64;
+
+export const placeSchema = z.strictObject({
+  name: z.string().max(63).describe('`default`: the directory `volumes` of the agent.'),
+  id: z.string().max(64).optional().describe('Its identity. Absent: it has not been used.'),
+  problem: z
+    .strictObject({
+      kind: z
+        .enum(['missing', 'failing'])
+        .describe('missing: the directory lacks the identity; failing: it is read-only, or has I/O errors.'),
+      message: z.string().max(4_096).describe('What the agent has found.'),
+    })
+    .optional()
+    .describe('Why the node takes no volumes and no copies there.'),
+});
+
+export const nodePlacesSchema = z
+  .array(
+    placeSchema.extend({
+      recordedIn: z.string().describe('The id of the cluster that has recorded it.'),
+      isGivenUp: z
+        .literal(true)
+        .optional()
+        .describe('A user has accepted its loss, and the agent has yet to take the disk that is there.'),
+    }),
+  )
+  .optional()
+  .describe('The disks for its volumes and copies. Absent: it has used none.');
+
+export type Place = z.infer<typeof placeSchema>;
+export type RecordedPlace = NonNullable<z.infer<typeof nodePlacesSchema>>[number];

@@ -1,0 +1,87 @@
+// Volumes that an owner has but cannot use, although it is up: its disk is missing or fails, or it holds them back. Pure.
+//
+// F1. The owner decides, from its files. It stops the replicas, and lists the volume as `missing`, too. So a failover is allowed.
+// F2. The leader passes each copy that may be ahead of the owner on to it, and has no such copy discarded. The reports of a holder
+//     and an owner arrive in any order, so the leader cannot decide that itself.
+
+import type { Volume } from '../../../model/objects.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { emptyLineage, isAhead, offeredTo } from '../../../model/volumes/lineage.ts';
+import { isBinding } from '../../../model/volumes/places.ts';
+import type { VolumeFault, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
+import type { VolumeFacts } from './copies.ts';
+import { copyIn, directoryIn } from './states.ts';
+
+export const faultOf = ({ metadata, status }: Volume, { states }: VolumeFacts): VolumeFault | undefined =>
+  states.current
+    .get(status.node ?? '')
+    ?.faults?.find(({ uid, epoch }) => uid === metadata.uid && epoch === status.epoch);
+
+export const isHeldBack = (volume: Volume, facts: VolumeFacts): boolean =>
+  faultOf(volume, facts)?.kind === 'heldBack';
+
+/** The outage of `volume`, if it or another volume of its group has a fault. */
+export function faultText(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string | undefined {
+  const fault = [volume, ...group.volumes].map((one) => faultOf(one, facts)).find((one) => one !== undefined);
+  if (fault === undefined) return undefined;
+  if (fault.kind !== 'heldBack') return `its disk on ${group.node} is ${fault.kind} (${fault.message})`;
+  const subject = fault.uid === volume.metadata.uid ? 'it' : `the volume ${fault.name} of its group`;
+  return `${subject} is held back on ${group.node} (${fault.message})`;
+}
+
+/** The way out that keeps the group on its node, if it has a fault. */
+export function faultHint(group: VolumeGroup, facts: VolumeFacts): string | undefined {
+  const faults = group.volumes.flatMap((volume) => faultOf(volume, facts) ?? []);
+  const heldBack = faults.find(({ kind }) => kind === 'heldBack');
+  if (heldBack !== undefined)
+    return `\`orion volume accept ${heldBack.name}\` continues with the files that ${group.node} has`;
+  return faults.length === 0 ? undefined : 'it continues by itself when the disk is back';
+}
+
+/**
+ * For how long the disk of the group has been missing or failing. Undefined unless it may fail over by itself: the owner has stopped
+ * all its replicas, has sent what it could still read, and holds no volume back.
+ */
+export function diskFailedMs(group: VolumeGroup, facts: VolumeFacts): number | undefined {
+  const faults = group.volumes.flatMap((volume) => faultOf(volume, facts) ?? []);
+  if (faults.length === 0 || faults.some(({ kind, isSettled }) => kind === 'heldBack' || !isSettled))
+    return undefined;
+  return Math.max(...faults.map(({ uid }) => facts.states.faultyMs(group.node, uid)));
+}
+
+/** F2. Whether `node` has a copy that the owner is not known to descend from. */
+export function mayBeAhead(
+  { metadata, status }: Volume,
+  node: string,
+  { states }: VolumeFacts,
+): boolean {
+  const { node: owner = '', epoch } = status;
+  const report = states.current.get(owner);
+  const keepsNoLineage = report !== undefined && report.places === undefined;
+  if (node === owner || keepsNoLineage) return false;
+  const lineage = directoryIn(report, metadata)?.lineage ?? emptyLineage;
+  return isAhead(copyIn(states.last.get(node), metadata), { epoch, follows: offeredTo(lineage, node) });
+}
+
+/** The part of the orders of `node` that lets it check its files. */
+export function checksFor(
+  node: string,
+  { groups }: Pick<VolumeOrders, 'groups'>,
+  facts: VolumeFacts,
+): Pick<VolumeOrders, 'places' | 'witnesses'> {
+  const { view, states } = facts;
+  const places = (view.nodes.get(node)?.status.places ?? [])
+    .filter((place) => isBinding(place, view.clusterId))
+    .map(({ name, id, isGivenUp }) => (isGivenUp ? { name, id, isGivenUp } : { name, id }));
+  const witnesses = groups
+    .flatMap(({ owner, volumes }) => (owner === node ? volumes : []))
+    .flatMap(({ name }) => view.table('volume').get(name) ?? [])
+    .flatMap((volume) =>
+      [...states.last].flatMap(([holder, state]) => {
+        const copy = copyIn(state, volume.metadata);
+        if (copy === undefined || !mayBeAhead(volume, holder, facts)) return [];
+        return { uid: volume.metadata.uid, node: holder, epoch: copy.epoch, number: copy.number };
+      }),
+    );
+  return { ...(places.length > 0 && { places }), ...(witnesses.length > 0 && { witnesses }) };
+}
