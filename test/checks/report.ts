@@ -12,15 +12,19 @@ export function duration(seconds: number): string {
   return whole < 60 ? `${whole} s` : `${Math.floor(whole / 60)} min ${whole % 60} s`;
 }
 
-export function headline(name: string, { passed, failed, skipped, seconds }: Outcome): string {
-  return `── ${name}: ${passed} passed, ${failed} failed, ${skipped.length} skipped in ${duration(seconds)}`;
+const indented = (line: string): string => `   ${line.slice(0, excerptLineCharsMax)}`;
+
+/** With the failures that the suite's own output does not show. */
+export function headline(name: string, { passed, failed, skipped, seconds, problems }: Outcome): string {
+  const counts = `${passed} passed, ${failed} failed, ${skipped.length} skipped`;
+  return [`── ${name}: ${counts} in ${duration(seconds)}`, ...problems.map(indented)].join('\n');
 }
 
-function causes({ problems, output }: Outcome): readonly string[] {
+function causes({ output }: Outcome): readonly string[] {
   const failures = output.match(/^(?: FAIL |.*(?:Unhandled|Uncaught)).*\n.*/gm)?.join('\n');
   const excerpt =
     failures?.split('\n').slice(0, excerptLinesMax) ?? output.trimEnd().split('\n').slice(-excerptLinesMax);
-  return [...problems, ...excerpt].map((line) => `   ${line.slice(0, excerptLineCharsMax)}`);
+  return excerpt.map(indented);
 }
 
 export function suiteLines({ stage, outcomes, flaky }: StageOutcome): readonly string[] {
@@ -36,7 +40,7 @@ export function suiteLines({ stage, outcomes, flaky }: StageOutcome): readonly s
       headline(name, outcome),
       ...skips,
       ...(outcome.failed > 0 ? causes(outcome) : []),
-      ...(first === undefined ? [] : [`flaky: ${name}`, ...causes(first)]),
+      ...(first === undefined ? [] : [`flaky: ${name}`, ...first.problems.map(indented), ...causes(first)]),
     ];
   });
 }

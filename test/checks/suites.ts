@@ -42,7 +42,7 @@ export const landingTier: readonly Stage[] = [
     name: 'npm test',
     budgetMinutes: 5,
     suites: [
-      needing('acme podman promtool runtimes venv', {
+      needing('acme delay podman promtool runtimes venv', {
         name: 'short',
         slots: slotsMax,
         report: 'vitest',
