@@ -160,6 +160,11 @@ export const commands: readonly CommandEntry[] = [
     words: ['volume'],
   },
   {
+    path: 'volume verify',
+    load: async () => (await import('./commands/volumes/tasks.ts')).VolumeVerifyCommand,
+    words: ['volume'],
+  },
+  {
     path: 'volume move',
     load: async () => (await import('./commands/volumes/tasks.ts')).VolumeMoveCommand,
     words: ['volume', 'node'],

@@ -64,6 +64,11 @@ export class VolumeClient {
     return this.#perform('copy', {}, options);
   }
 
+  /** Reads its files and those of each copy. Throws CONFLICT, with the names of the files, if any are damaged. */
+  async verify(options: WaitOptions = {}): Promise<Volume> {
+    return this.#perform('verify', {}, options);
+  }
+
   async backup(options: WaitOptions = {}): Promise<Volume> {
     return this.#perform('backup', {}, options);
   }
@@ -119,7 +124,7 @@ export class VolumeClient {
   }
 
   async #wait({ id, kind }: Work, options: WaitOptions): Promise<Volume> {
-    const work = `The ${kind} of the volume "${this.#name}"`;
+    const work = `The ${kind === 'verify' ? 'verification' : kind} of the volume "${this.#name}"`;
     for (;;) {
       const volume = await this.#poll(work, options);
       const { results = [], tasks = [], operation } = volume.status;

@@ -6,6 +6,7 @@ import type { BuiltInName } from '../../model/alerts/names.ts';
 import type { Rule } from '../../model/alerts/rule-schema.ts';
 import { withoutConsequences } from './causes.ts';
 import { findInCluster } from './find-cluster.ts';
+import { findDamage } from './find-damage.ts';
 import { findFailedRuns } from './find-jobs.ts';
 import { findMachines } from './find-machines.ts';
 import { findMembers } from './find-members.ts';
@@ -38,6 +39,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findFailedRuns,
   findVolumes,
   findPlaces,
+  findDamage,
   findStateBackup,
   findRepositories,
   findMembers,

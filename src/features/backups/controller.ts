@@ -122,7 +122,8 @@ export class BackupController extends LeaderLoop {
 
   #endings(term: number, volume: Volume): Step[] {
     return (volume.status.tasks ?? []).flatMap((task) => {
-      const ending = task.kind === 'copy' ? undefined : this.#endingOf(volume, task);
+      const isOwn = task.kind !== 'copy' && task.kind !== 'verify';
+      const ending = isOwn ? this.#endingOf(volume, task) : undefined;
       return ending === undefined ? [] : [() => this.#end(term, volume, task, ending)];
     });
   }

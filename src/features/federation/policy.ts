@@ -24,7 +24,8 @@ const pathsByMethod = {
     repositories/*/pause repositories/*/plan repositories/*/resume repositories/*/retry repositories/*/sync
     services/*/move services/*/restart services/*/rollout services/*/scale
     services/*/start services/*/stop services/*/unbind services/*/undo
-    volumes/*/accept volumes/*/backup volumes/*/copy volumes/*/failover volumes/*/move volumes/*/restore volumes/*/test`,
+    volumes/*/accept volumes/*/backup volumes/*/copy volumes/*/failover volumes/*/move volumes/*/restore volumes/*/test
+    volumes/*/verify`,
   PUT: 'archives/*/content repositories/* secrets/* settings/*',
   DELETE: `alerts/* certificates/* images/* jobs/* repositories/* routes/* runs/* secrets/* services/* settings/* silences/*
     queues/* queues/*/dead queues/*/messages/* volumes/* volumes/*/history/*`,

@@ -42,11 +42,12 @@ function obstacleOnNode(overlay: Overlay, name: string): string | undefined {
     : `the agent of ${name} is too old; upgrade it`;
 }
 
-function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind']): string | undefined {
+export function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind']): string | undefined {
   const busy = volumes.flatMap(
     ({ status }) => status.operation ?? status.tasks?.find((one) => one.kind === kind) ?? [],
   );
-  return busy[0] && `a ${busy[0].kind} is in progress; retry when it has ended`;
+  const work = busy[0]?.kind === 'verify' ? 'verification' : busy[0]?.kind;
+  return work && `a ${work} is in progress; retry when it has ended`;
 }
 
 const obstacleToBackup = ({ spec }: Volume): string | undefined =>
@@ -72,7 +73,7 @@ export function endTask(overlay: Overlay, { id, error, backup }: CommandOf<'volu
       ...(error !== undefined && { error }),
     });
     const ended = { ...volume, status };
-    if (error !== undefined || task.kind === 'copy') overlay.put('volume', ended);
+    if (error !== undefined || task.kind === 'copy' || task.kind === 'verify') overlay.put('volume', ended);
     else recordSuccess(overlay, ended, task.kind, backup);
   }
   return { kind: 'done' };

@@ -8,6 +8,7 @@ import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { failoverAppliers } from './apply-failover.ts';
 import { acknowledgeFence, fenceGroups } from './apply-fence.ts';
+import { integrityAppliers } from './apply-integrity.ts';
 import { createVolumes } from './apply-manifest.ts';
 import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
@@ -18,6 +19,7 @@ export const volumeState = {
   appliers: {
     ...operationAppliers,
     ...failoverAppliers,
+    ...integrityAppliers,
     'volume.acknowledge': acknowledgeFence,
     'volume.delete': deleteVolume,
     'volume.report': reportVolumes,

@@ -11,11 +11,13 @@ import { historyRoutes } from './history-routes.ts';
 import { historySpec } from './history-spec.ts';
 import { volumeMetrics } from './metrics.ts';
 import { moveRoute, moveSpec } from './operation-routes.ts';
+import { verifyRoute, verifySpec } from './verify-route.ts';
 
 export const volumeFeature = {
   routes: {
     spec: [
       moveSpec,
+      verifySpec,
       ...historySpec,
       ...failoverSpec,
       deletion('Volume', {
@@ -27,6 +29,7 @@ export const volumeFeature = {
     serve: (app, context, clock) => {
       deleteRoute(app, context, 'Volume', 'volume.delete');
       moveRoute(app, context);
+      verifyRoute(app, context);
       historyRoutes(app, context, clock);
       failoverRoutes(app, context);
     },

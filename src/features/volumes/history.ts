@@ -26,8 +26,19 @@ export function entriesOnNodes({ volumes }: Pick<ApiContext, 'volumes'>, { metad
     // By name: after a restore of the cluster, kept data may have an earlier uid.
     const kept = state.kept
       .filter(({ name, uid }) => name === volume && !volumes.isDeleted(uid))
-      .map(({ id, uid, reason, time, path }): Restorable => {
-        return { kind: 'kept', id, uid, reason, time, path, node, source: { kind: 'kept', volume, id } };
+      .map(({ id, uid, reason, cause, time, path }): Restorable => {
+        const source = { kind: 'kept', volume, id } as const;
+        return {
+          kind: 'kept',
+          id,
+          uid,
+          reason,
+          ...(cause !== undefined && { cause }),
+          time,
+          path,
+          node,
+          source,
+        };
       });
     const copy = copyIn(state, metadata);
     if (copy === undefined) return kept;

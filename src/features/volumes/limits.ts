@@ -8,6 +8,8 @@ export const volumeLimits = {
   preparedMax: 64,
   /** The error of a failed task or operation. */
   errorCharsMax: 2_000,
+  /** The notices whose events a volume remembers. More than `copyLimits.noticesMax`. */
+  announcedMax: 32,
   /** More than a volume can have had between a backup of the cluster and its restore. */
   epochsSkippedAfterRestore: 1_000,
   /** The wait for the leader's response about a history, for which an agent lists the backups. */

@@ -28,6 +28,7 @@ export const builtInNames = [
   'certificate-expiring',
   'volume-copy-old',
   'volume-no-holder',
+  'volume-damaged',
   'backup-old',
   'repository-failing',
   'cluster-away',

@@ -38,6 +38,16 @@ export type CopyCommand =
       readonly task: VolumeTask['kind'];
       readonly node?: string;
     }
+  /** Starts the task `verify` of the volume's group. */
+  | { readonly kind: 'volume.verify'; readonly name: string; readonly id: string }
+  /** Records the event for a notice of an agent, once for each id. */
+  | (Fenced & {
+      readonly kind: 'volume.announce';
+      readonly volume: VolumeEpoch;
+      readonly id: string;
+      readonly reason: 'VolumeDamaged' | 'VolumeCollapsed';
+      readonly message: string;
+    })
   | (Fenced & {
       readonly kind: 'volume.endTask';
       readonly id: string;
@@ -68,6 +78,8 @@ export type CopyCommand =
 
 export const copyCommandLevels = {
   'volume.startTask': 3,
+  'volume.verify': 4,
+  'volume.announce': 4,
   'volume.endTask': 3,
   'volume.holders': 3,
   'volume.acknowledge': 3,

@@ -1,9 +1,15 @@
 // The order of a volume's generations. Loads without zod.
 
-import type { Generation } from './status-schema.ts';
+import type { Generation, Origin } from './status-schema.ts';
 
-type Numbered = Pick<Generation, 'epoch' | 'number'>;
+export type Numbered = Pick<Generation, 'epoch' | 'number'>;
 
 /** Negative if `a` is older. Clocks of nodes differ, so times never decide. */
 export const compareGenerations = (a: Numbered, b: Numbered): number =>
   a.epoch - b.epoch || a.number - b.number;
+
+/** Whether an epoch with `origin` is known to continue `generation`. A directory may be older than its copies, so it proves nothing. */
+export const descendsFrom = (origin: Origin | undefined, generation: Numbered): boolean =>
+  origin?.kind === 'copy' &&
+  origin.generation.epoch === generation.epoch &&
+  origin.generation.number >= generation.number;

@@ -75,7 +75,7 @@ export const operationSchema = z.strictObject({
     .describe('A drain began this move, which ends if the drain is cancelled.'),
 });
 
-const taskKindSchema = z.enum(['copy', 'backup', 'test']);
+const taskKindSchema = z.enum(['copy', 'verify', 'backup', 'test']);
 
 const taskSchema = z.strictObject({
   id: z.string().describe('Its id.'),
@@ -115,6 +115,12 @@ export const keptSchema = z.strictObject({
     .describe(
       'It is from before a rollout, was set aside after a failover, or was replaced by a restore or import.',
     ),
+  cause: z
+    .enum(['collapse', 'superseded', 'damage', 'spare'])
+    .optional()
+    .describe(
+      'Takes the place of `reason`. collapse: the volume then lost most of its data; superseded: the volume continued from other data; damage: later data may be damaged; spare: a former copy.',
+    ),
   time: time.describe('The moment that its data shows.'),
   path: z.string().max(4_096).describe('Its directory.'),
 });
@@ -142,8 +148,12 @@ export const storedStatusShape = {
     .optional()
     .describe('After a restore of the cluster: the id of the cluster that has found its data again.'),
   operation: operationSchema.optional().describe('The move, restore or import in progress.'),
-  tasks: z.array(taskSchema).optional().describe('Requested copies, backups and tests, one of each at most.'),
+  tasks: z.array(taskSchema).optional().describe('Requested work, at most one task of each kind.'),
   results: z.array(resultSchema).optional().describe('How the last task or operation of each kind ended.'),
+  announced: z
+    .array(z.string())
+    .optional()
+    .describe('The ids of the last reports of damage or of a collapse for which an event was recorded.'),
   backup: z
     .strictObject({
       time: time.describe('The moment that its data shows.'),
@@ -211,3 +221,4 @@ export type ScheduleState = z.infer<typeof scheduleStateSchema>;
 export type Progress = z.infer<typeof progressSchema>;
 export type CopyMethod = z.infer<typeof copyMethodSchema>;
 export type Kept = z.infer<typeof keptSchema>;
+export type KeptCause = NonNullable<Kept['cause']>;

@@ -46,6 +46,8 @@ const groupOrderSchema = z.strictObject({
   fence: z.string().optional(),
   /** Ids of requested copies. Each ends when all holders have a generation that began after the request. */
   copyTasks: z.array(z.string()),
+  /** Level 4. Ids of requested verifications. Each is a copy before which the owner and all holders read their files. */
+  verifyTasks: z.array(z.string()).optional(),
 });
 
 /** A copy that the owner's data may not descend from (src/model/volumes/lineage.ts). */
@@ -72,7 +74,13 @@ export const volumeOrdersShape = {
   witnesses: z.array(witnessSchema).optional(),
   groups: z.array(groupOrderSchema),
   /** Copies that are no longer needed, unless they are newer than `epoch`. A directory of an earlier epoch is set aside. */
-  discard: z.array(volumeEpochSchema.extend({ origin: originSchema.optional() })),
+  discard: z.array(
+    volumeEpochSchema.extend({
+      origin: originSchema.optional(),
+      /** Level 4. `remove`: a holder has the same generation. `keep`: the volume has damage. Absent: the copy stays for a while. */
+      fate: z.enum(['remove', 'keep']).optional(),
+    }),
+  ),
   /** Absent: none. */
   restic: backupOrdersSchema.optional(),
 };
@@ -106,6 +114,18 @@ export const volumeStateShape = {
   fences: z.array(z.string().max(128)).max(listMax),
   progress: z.array(progressSchema.extend({ uid: z.string() })).max(listMax),
   warnings: z.array(z.strictObject({ uid: z.string(), message: z.string().max(4_096) })).max(listMax),
+  /** `level4`. The leader records one event for each id. `repair`: a copy had damage, and no longer has. */
+  notices: z
+    .array(
+      z.strictObject({
+        uid: z.string(),
+        id: z.string().max(128),
+        kind: z.enum(['damage', 'repair', 'collapse']),
+        message: z.string().max(4_096),
+      }),
+    )
+    .max(listMax)
+    .optional(),
   /** O4, for each volume of the task or operation. */
   results: z
     .array(
@@ -128,3 +148,4 @@ export type Witness = z.infer<typeof witnessSchema>;
 export type GroupOrder = z.infer<typeof groupOrderSchema>;
 export type VolumeOrders = z.infer<z.ZodObject<typeof volumeOrdersShape>>;
 export type VolumeState = z.infer<z.ZodObject<typeof volumeStateShape>>;
+export type VolumeNotice = NonNullable<VolumeState['notices']>[number];

@@ -23,6 +23,7 @@ const stepTexts: Readonly<Record<VolumeOperation['step'], string>> = {
 
 const taskVerbs: Readonly<Record<VolumeTask['kind'], string>> = {
   copy: 'copying',
+  verify: 'verifying',
   backup: 'backing up',
   test: 'testing its backup',
 };

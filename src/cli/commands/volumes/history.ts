@@ -5,7 +5,7 @@ import { unreachable } from '../../../lib/assert.ts';
 import { parseMoment, withZone } from '../../../lib/moment.ts';
 import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
 import { chooseEntry } from '../../../model/volumes/history.ts';
-import type { Kept } from '../../../model/volumes/status-schema.ts';
+import type { Kept, KeptCause } from '../../../model/volumes/status-schema.ts';
 import { ageOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { confirm } from '../../confirm.ts';
@@ -14,10 +14,14 @@ import { objectName } from '../../kinds.ts';
 import { type Column, renderTable, type TableStyle } from '../../output/table.ts';
 import { VolumeCommand } from './volume-command.ts';
 
-const reasons: Readonly<Record<Kept['reason'], string>> = {
+const reasons: Readonly<Record<Kept['reason'] | KeptCause, string>> = {
   rollout: 'kept before a rollout',
   failover: 'set aside after a failover',
   replaced: 'replaced by a restore or import',
+  collapse: 'kept before a collapse',
+  superseded: 'superseded by other data',
+  damage: 'kept because of damage',
+  spare: 'kept from a former copy',
 };
 
 function whatOf(entry: HistoryEntry): string {
@@ -26,7 +30,7 @@ function whatOf(entry: HistoryEntry): string {
     case 'backup':
       return entry.kind;
     case 'kept':
-      return reasons[entry.reason];
+      return reasons[entry.cause ?? entry.reason];
     default:
       return unreachable(entry);
   }
@@ -53,7 +57,7 @@ export class VolumeHistoryCommand extends VolumeCommand {
     category: 'Volumes',
     description: 'List the copies, backups and kept data of a volume.',
     details:
-      'Nodes keep the data from before a rollout, a restore or an import, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories.',
+      'Nodes keep the data from before a rollout, a restore, an import or a collapse, and set their directory aside after a failover. `volume restore --at` takes an ID, and `-o wide` shows the directories.',
     examples: [['What can be restored?', '$0 volume history db']] as [string, string][],
   };
 
@@ -113,6 +117,9 @@ export class VolumeRestoreCommand extends VolumeCommand {
       ...(entry.kind === 'backup' || entry.node === node ? [] : [`moves it to ${entry.node}`]),
       ...(usedBy.length === 0 ? [] : [`restarts ${usedBy.join(', ')}`]),
     ];
+    this.say(
+      'The replaced data stays in the history for at least 7 days, and until three later restores or imports.',
+    );
     await confirm(this.context, effects.join(', and '));
     return at === undefined ? undefined : entry.id; // The leader verifies that the newest backup is a safe default.
   }

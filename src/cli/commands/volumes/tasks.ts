@@ -1,4 +1,4 @@
-// `orion volume copy|backup|test|move`: work that loses no data, and so needs no confirmation.
+// `orion volume copy|verify|backup|test|move`: work that loses no data, and so needs no confirmation.
 
 import { Option } from 'clipanion';
 import { bytesOf } from '../../../views/text.ts';
@@ -19,6 +19,27 @@ export class VolumeCopyCommand extends VolumeCommand {
     await this.follow(
       (options) => this.client().volume(this.name).copy(options),
       ({ status }) => `copied to ${(status.holders ?? []).join(', ')}`,
+    );
+  }
+}
+
+export class VolumeVerifyCommand extends VolumeCommand {
+  static override paths = [['volume', 'verify']];
+  static override usage = {
+    category: 'Volumes',
+    description: 'Read a volume and its copies, and report damage.',
+    details:
+      'Compares all files with the checksums of the last copy, while the services run. It names damaged files, repairs damaged copies from the volume, and exits with status 1 if it found damage or could not read a copy. All volumes of a service or app are verified together.',
+    examples: [['After a disk has reported errors', '$0 volume verify photos']] as [string, string][],
+  };
+
+  protected override async run(): Promise<void> {
+    await this.follow(
+      (options) => this.client().volume(this.name).verify(options),
+      ({ spec, status: { node, holders = [] } }) =>
+        holders.length === 0 || spec.copies === 0
+          ? `can be read on ${node}, and has no copy to compare with`
+          : `is intact on ${[node, ...holders].join(', ')}`,
     );
   }
 }

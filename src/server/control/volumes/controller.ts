@@ -11,6 +11,7 @@ import { chooseAutomatically, isFailoverDue, lastSignOf } from './failover.ts';
 import { groupsIn, unreadyIn } from './groups.ts';
 import { type SpareBytesOf, HolderPass } from './holders.ts';
 import { copyLimits } from './limits.ts';
+import { noticeSteps } from './notices.ts';
 import { recoverySteps } from './recovery.ts';
 
 interface VolumeControllerOptions extends VolumeFacts {
@@ -59,6 +60,7 @@ function planVolumes(facts: VolumeFacts, spareBytesOf: SpareBytesOf): readonly V
     const urgent = [...recoverySteps(group, facts), ...failoverSteps(group, facts)];
     if (urgent.length > 0) steps.push(...urgent);
     else steps.push(...fenceSteps(group, facts), ...taskSteps(group, facts), ...holders.stepsOf(group));
+    steps.push(...noticeSteps(group, facts));
   }
   return steps;
 }
@@ -83,9 +85,11 @@ function fenceSteps({ node, volumes }: VolumeGroup, { states }: VolumeFacts): re
   return isNews ? [{ kind: 'volume.acknowledge', node, id: fence.id }] : [];
 }
 
-/** Ends requested copies. Backups and tests have a controller of their own. */
+/** Ends requested copies and verifications. Backups and tests have a controller of their own. */
 function taskSteps({ volumes }: VolumeGroup, { view, states }: VolumeFacts): readonly VolumeStep[] {
-  const tasks = volumes.flatMap(({ status }) => status.tasks ?? []).filter(({ kind }) => kind === 'copy');
+  const tasks = volumes
+    .flatMap(({ status }) => status.tasks ?? [])
+    .filter(({ kind }) => kind === 'copy' || kind === 'verify');
   return [...new Map(tasks.map(({ id, node }) => [id, node]))].flatMap(([id, node]): VolumeStep[] => {
     if (isDown(node, view)) return [{ kind: 'volume.endTask', id, error: `the node ${node} is down` }];
     const results = states.current.get(node)?.results.filter((one) => one.id === id) ?? [];

@@ -1,6 +1,8 @@
 // The bounds of the leader's decisions about copies.
 
 export const copyLimits = {
+  /** The notices about one volume that get events at a time. */
+  noticesMax: 16,
   /** A holder that is down for longer gets a successor. A reboot takes less. */
   holderDownMs: 300_000,
   /** A copy is too old after this many intervals, but not before `overdueSecondsMin`. */

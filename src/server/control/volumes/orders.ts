@@ -2,9 +2,11 @@
 // D1. A node gives up a copy only while the owner serves the volume and each holder has a current copy. So does the owner,
 //     which has one if it was a holder until a restore or an import.
 // D2. A former owner gives up its directory only while the new owner serves the volume. Until then, it has no claim to start on.
+// D3. A copy that is given up is removed at once only if nothing suggests that it is the last intact one of its generation.
 
 import type { Volume } from '../../../model/objects.ts';
 import { copyIdOf } from '../../../model/volumes/backups.ts';
+import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
@@ -12,6 +14,7 @@ import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-or
 import { hasCurrentCopy, isCopied, isServed, type VolumeFacts } from './copies.ts';
 import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
+import { damageOf } from './notices.ts';
 import { copyIn, directoryIn } from './states.ts';
 
 export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard'>;
@@ -33,7 +36,10 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     for (const node of new Set(withData.map((one) => one.node))) {
       if (targets.includes(node)) continue;
       const unneeded = group.volumes.filter((volume) => isUnneeded(volume, node, group, facts));
-      if (unneeded.length > 0) of(node).discard.push(...unneeded.map(discardOf));
+      for (const volume of unneeded) {
+        const fate = fateOf(volume, node, group, facts);
+        of(node).discard.push({ ...discardOf(volume), ...(fate !== undefined && { fate }) });
+      }
     }
   }
   return orders;
@@ -64,6 +70,9 @@ function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder 
       const startsFromCopy = task.kind === 'backup' && task.isPlaced !== true && holdersOf(group).length > 0;
       return startsFromCopy ? copyIdOf(task) : [];
     });
+  const verifyTasks = volumes.flatMap(
+    ({ status }) => status.tasks?.find(({ kind }) => kind === 'verify')?.id ?? [],
+  );
   const fence = volumes[0]?.status.fence?.id;
   return {
     owner,
@@ -78,6 +87,7 @@ function orderOf(group: VolumeGroup, { view, states }: VolumeFacts): GroupOrder 
     megabytesPerSecond: strictest('megabytesPerSecond'),
     ...(fence !== undefined && { fence }),
     copyTasks: [...new Set(copyTasks)],
+    ...(verifyTasks.length > 0 && { verifyTasks: [...new Set(verifyTasks)] }),
   };
 }
 
@@ -103,6 +113,23 @@ const discardOf = ({
   epoch: Math.max(epoch, 1), // A pending volume has none yet.
   ...(origin !== undefined && { origin }),
 });
+
+/** D3. A copy that is behind may be from before a collapse that no other holder has seen. */
+function fateOf(
+  volume: Volume,
+  node: string,
+  group: VolumeGroup,
+  { view, states }: VolumeFacts,
+): CopyOrders['discard'][number]['fate'] {
+  const copy = copyIn(states.current.get(node), volume.metadata);
+  if (copy === undefined || view.level < 4) return undefined;
+  if (damageOf(volume, states) !== undefined) return 'keep';
+  const hasSame = (holder: string): boolean => {
+    const other = copyIn(states.current.get(holder), volume.metadata);
+    return other !== undefined && compareGenerations(other, copy) === 0;
+  };
+  return isCopied(volume) && holdersOf(group).some(hasSame) ? 'remove' : undefined;
+}
 
 function isUnneeded(
   volume: Volume,

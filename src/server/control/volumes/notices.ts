@@ -1,0 +1,30 @@
+// The damage and the collapses that agents report, and the events that follow from them.
+
+import type { Volume } from '../../../model/objects.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import type { VolumeNotice } from '../../../protocol/agent/volume-orders.ts';
+import { epochOf, type VolumeFacts, type VolumeStep } from './copies.ts';
+import { copyLimits } from './limits.ts';
+import type { VolumeStates } from './states.ts';
+
+/** Those of connected nodes. */
+export const noticesOf = ({ metadata }: Volume, states: VolumeStates): readonly VolumeNotice[] =>
+  [...states.current.values()].flatMap(({ notices = [] }) =>
+    notices.filter(({ uid }) => uid === metadata.uid),
+  );
+
+export const damageOf = (volume: Volume, states: VolumeStates): VolumeNotice | undefined =>
+  noticesOf(volume, states).find(({ kind }) => kind === 'damage');
+
+export function noticeSteps({ volumes }: VolumeGroup, { view, states }: VolumeFacts): readonly VolumeStep[] {
+  if (view.level < 4) return [];
+  return volumes.flatMap((volume) =>
+    noticesOf(volume, states)
+      .slice(0, copyLimits.noticesMax)
+      .filter(({ id }) => volume.status.announced?.includes(id) !== true)
+      .map(({ id, kind, message }): VolumeStep => {
+        const reason = kind === 'collapse' ? 'VolumeCollapsed' : 'VolumeDamaged';
+        return { kind: 'volume.announce', volume: epochOf(volume), id, reason, message };
+      }),
+  );
+}
