@@ -34,10 +34,14 @@ interface RestoreOptions extends RestoreBody, WaitOptions {
 }
 
 interface FailoverOptions extends Pick<WriteOptions, 'idempotencyKey'> {
-  /** Default: the node with the newest copy. */
+  /** Default: of the nodes that can run its services, the one with the newest copy. */
   readonly to?: string | undefined;
   /** The generation of the copy in `status.copies` that the caller has accepted. */
   readonly generation?: Pick<Generation, 'epoch' | 'number'> | undefined;
+  /** Also if its services cannot run on that node. */
+  readonly force?: boolean | undefined;
+  /** Volumes with `copies: 0` start empty even if they have backups. */
+  readonly empty?: boolean | undefined;
 }
 
 type AcceptOptions = Pick<WriteOptions, 'idempotencyKey'> & { readonly epoch?: number | undefined };
@@ -97,9 +101,9 @@ export class VolumeClient {
   }
 
   /** Continues its group from a copy while its node is down. Writes since that copy are lost. */
-  async failover({ to, generation, ...options }: FailoverOptions = {}): Promise<Volume> {
+  async failover({ to, generation, force, empty, ...options }: FailoverOptions = {}): Promise<Volume> {
     const accepted = generation && { epoch: generation.epoch, number: generation.number };
-    return this.#json(this.#post('failover', { to, generation: accepted }, options));
+    return this.#json(this.#post('failover', { to, generation: accepted, force, empty }, options));
   }
 
   /** Releases it while it is held back. The files on its node then replace its copies. `epoch`: the one that the caller has seen. */

@@ -128,6 +128,8 @@ const specLevel = (spec: ServiceSpec): number =>
 const valuesLevel = 3;
 const modelKeyLevel = 3;
 const runInputLevel = 3;
+/** Of a failover in which volumes start empty. */
+const emptiedLevel = 4;
 
 /** The active level from which on `body` may stand in the log. */
 export function levelOf(body: CommandBody): number {
@@ -136,6 +138,7 @@ export function levelOf(body: CommandBody): number {
   if (body.kind === 'service.restart' && body.pull === true) return pullLevel;
   if (body.kind === 'token.create' && body.role === 'model') return modelKeyLevel;
   if (body.kind === 'job.run' && body.input !== undefined) return runInputLevel;
+  if ('emptied' in body) return emptiedLevel;
   if (body.kind !== 'manifest.apply') return ofKind;
   const specs = body.manifests.flatMap(({ services }) => services.map(({ spec }) => spec));
   const ofLists = body.manifests.some(({ routes, jobs }) => (routes ?? jobs) !== undefined)

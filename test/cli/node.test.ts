@@ -1,3 +1,4 @@
+import { setTimeout } from 'node:timers/promises';
 import { afterEach, expect, test } from 'vitest';
 import { followDrain } from '../../src/cli/commands/cluster/drain-follow.ts';
 import type { ObjectSource } from '../../src/cli/commands/inspect/observe.ts';
@@ -73,6 +74,7 @@ test('node remove forgets a node, or tells why not', async () => {
 test.each([
   [['cordon']],
   [['drain', 'pi-1', '--deadline', 'soon']],
+  [['drain', 'pi-1', '--timeout', 'soon']],
   [['label', 'pi-1']],
   [['paint', 'pi-1']],
 ])('node %j is refused', async (args) => {
@@ -112,9 +114,9 @@ function source(...states: readonly Node[]): ObjectSource {
   } as unknown as ObjectSource;
 }
 
-const draining = (status?: Condition['status'], message = ''): Node => {
+const draining = (status?: Condition['status'], message = '', reason = 'Moving'): Node => {
   const lastTransitionTime = pi.metadata.createdAt;
-  const condition = { type: 'Drained', reason: 'Moving', message, lastTransitionTime };
+  const condition = { type: 'Drained', reason, message, lastTransitionTime };
   return {
     ...pi,
     spec: { schedulable: false, drain: { since: lastTransitionTime } },
@@ -135,4 +137,23 @@ test('a drain that is followed says each news once, and ends when the node is em
   expect(said).toEqual(['1 replica is left\n  web 0: no', 'no replica is left']);
   expect(await followDrain(source(draining(), pi), 'pi-1', options)).toBe('cancelled');
   expect(await followDrain(source(draining()), 'pi-1', options)).toBe('stopped');
+});
+
+test.each([
+  ['Blocked', undefined, 'blocked'],
+  ['Blocked', '2100-01-01T00:00:00.000Z', 'drained'],
+  ['Waiting', undefined, 'drained'],
+])('a drain that is %s with the deadline %s ends as %s', async (reason, deadline, end) => {
+  const stuck = draining('False', 'db 0: no', reason);
+  const drain = { since: pi.metadata.createdAt, ...(deadline !== undefined && { deadline }) };
+  const states = source({ ...stuck, spec: { ...stuck.spec, drain } }, draining('True'));
+  const slow = {
+    ...states,
+    async *watch(options: { signal: AbortSignal }) {
+      await setTimeout(10); // Timers fire in order, so the patience has ended by then.
+      if (!options.signal.aborted) yield* states.watch({});
+    },
+  } as unknown as ObjectSource;
+  const options = { signal: new AbortController().signal, say: () => {}, patienceMs: 1 };
+  expect(await followDrain(slow, 'pi-1', options)).toBe(end);
 });

@@ -53,14 +53,14 @@ describe('a manual failover', () => {
     ]);
   });
 
-  test('never starts a volume of the group empty', async () => {
+  test('starts no volume of the group empty below level 4', async () => {
     const world = await CopyWorld.with({
       services: { db: mounting('data', 'cache') },
       volumes: [{ name: 'cache', copies: 0 }],
     });
     world.kill('n1');
     await world.pass(12);
-    expect(world.failOver()).toMatch(/the volume cache has `copies: 0`.*orion volume restore data/);
+    expect(world.failOver()).toMatch(/no working node has a whole copy of cache/);
   });
 
   test('is allowed, but not automatic, if the node is up and has lost its disk', async () => {
@@ -265,7 +265,7 @@ test('the plan for the loss of a node says what fails over, waits and is lost', 
       {
         name: 'a',
         outcome: 'waits',
-        text: expect.stringMatching(/orion volume failover a.* s old.*a would wait/),
+        text: expect.stringMatching(/n\d cannot take a .*a would wait/),
       },
       { name: 'b', outcome: 'lost', text: expect.stringContaining('all its data is lost') },
       { name: 'data', outcome: 'failsOver', text: expect.stringContaining(`the copy on ${holder}`) },
@@ -330,7 +330,7 @@ describe('after a restore of the cluster', () => {
 
   test.each([
     [['n1'], ['db@n2'], undefined],
-    [nodes, [], [expect.stringContaining('run `orion volume restore data`')]],
+    [nodes, [], [expect.stringContaining('its data is lost')]],
   ])('with %j wiped, the service runs at %j', async (wiped, where, warnings) => {
     const world = await CopyWorld.with();
     const restore = world.backUp();

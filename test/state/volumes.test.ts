@@ -200,7 +200,7 @@ test.each([
   if (how !== 'changed') lab.run({ kind: 'service.delete', name: 'db' });
   lab.run(mounting('fresh'));
   expect(lab.statusOf('fresh')).toMatchObject({ phase: 'creating', node: 'n1' });
-  expect(unbindHint(lab.service('db'))).toContain('orion unbind db');
+  expect(unbindHint(lab.service('db'), lab.node('n1'))).toContain('orion unbind db');
   expect(lab.refusal(unbind)).toBeUndefined();
   expect(lab.statusOf('fresh')?.node).toBe(node);
   expect(lab.placeOn('n2')).toBeUndefined();

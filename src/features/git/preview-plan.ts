@@ -44,7 +44,14 @@ export function previewOf(
     sections: allowed<Sections>({
       channels: undefined,
       volumes: unlessEmpty(
-        volumes.map((name) => ({ name: scope.name(name), copies: 0, keepBeforeRollout: 0 })),
+        volumes.map((name) => ({
+          name: scope.name(name),
+          copies: 0,
+          keepBeforeRollout: 0,
+          ...(manifest.sections?.volumes?.some((one) => one.name === name && one.manyWriters) && {
+            manyWriters: true,
+          }),
+        })),
       ),
       secrets: unlessEmpty(
         manifest.sections?.secrets?.map(({ name, random, encoding }) => ({

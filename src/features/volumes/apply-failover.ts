@@ -10,7 +10,14 @@ import { mountsVolume } from '../../model/services/volumes.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { Failover } from '../../model/volumes/copy-commands.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
-import { isAlive, obstacleOnNode, usersOf } from '../../model/volumes/operations.ts';
+import {
+  isAlive,
+  misfitAfterFailover,
+  obstacleOnNode,
+  stepBeforeFailover,
+  usersAsApp,
+  usersOf,
+} from '../../model/volumes/operations.ts';
 import { askToStop } from '../../server/state/apply/assignment.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
@@ -18,6 +25,7 @@ import { letResume } from '../../server/state/apply/maintenance.ts';
 import { type CommandOf, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
+import { startEmpty } from './apply-emptying.ts';
 import { commitEpoch, withoutWork } from './apply-epoch.ts';
 
 export const failoverAppliers = {
@@ -54,17 +62,23 @@ function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'
 /** V6. */
 function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.autoFailover'>): CommandResult {
   const isFenced = command.volumes.every((one) => planned(overlay, one)?.status.fence?.acknowledged === true);
-  if (!isFenced || command.isOwnerOutdated) return stale('the owner may still run the services');
+  if (!isFenced || (command.isOwnerOutdated && overlay.level < 4))
+    return stale('the owner may still run the services');
   const extent = `, about ${secondsText(command.lostSeconds)} of them`;
   const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'automatically', extent });
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
 
 function recover(overlay: Overlay, command: CommandOf<'volume.recover'>): CommandResult {
-  const obstacle = failOver(overlay, command, {
-    reason: 'VolumeRecovered',
-    cause: 'after a restore of the cluster',
-  });
+  // The latest data counts, wherever the users can run.
+  const obstacle = failOver(
+    overlay,
+    { ...command, isForced: true },
+    {
+      reason: 'VolumeRecovered',
+      cause: 'after a restore of the cluster',
+    },
+  );
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
 
@@ -80,7 +94,20 @@ function failOver(
 ): string | undefined {
   const obstacle = obstacleToFailover(overlay, failover);
   if (obstacle !== undefined) return obstacle;
-  const { to } = failover;
+  const { to, newerOn } = failover;
+  const emptied = (failover.emptied ?? []).flatMap((one) => planned(overlay, one) ?? []);
+  const names = emptied.map(({ metadata }) => metadata.name).join(', ');
+  const notes = [
+    ...(overlay.level >= 4 && newerOn !== undefined ? [`; the newer copy on ${newerOn} was not used`] : []),
+    ...(names === ''
+      ? []
+      : [`; without a copy, ${names} ${emptied.length === 1 ? 'starts' : 'start'} empty`]),
+  ].join('');
+  for (const volume of emptied) {
+    startEmpty(overlay, volume, `a failover ${cause}`);
+    stopReplicas(overlay, volume);
+    letResume(overlay, to, usersOf([volume], overlay));
+  }
   for (const {
     name,
     copy: { uid, time, ...generation },
@@ -95,7 +122,7 @@ function failOver(
     stopReplicas(overlay, volume);
     const from = volume.status.phase === 'ready' ? ` from ${volume.status.node}` : '';
     const age = secondsText(secondsSince(time, overlay.timeMs));
-    const message = `it failed over${from} to ${to} ${cause}: the copy is ${age} old, and writes after ${time} are lost${extent}`;
+    const message = `it failed over${from} to ${to} ${cause}: the copy is ${age} old, and writes after ${time} are lost${extent}${notes}`;
     report(overlay, volume, { type: 'Warning', reason, message });
     letResume(overlay, to, usersOf([volume], overlay));
   }
@@ -104,16 +131,23 @@ function failOver(
 
 function obstacleToFailover(
   overlay: Overlay,
-  { to, volumes, isOwnerOutdated }: Failover,
+  { to, volumes: copied, emptied = [], isOwnerOutdated, isForced }: Failover,
 ): string | undefined {
+  const volumes = [...copied, ...emptied];
   const rows = volumes.flatMap((one) => planned(overlay, one) ?? []);
   const [first] = rows;
   if (first === undefined || rows.length < volumes.length) return 'the volume has changed meanwhile';
   const group = groupOf(groupsOf(overlay), first.metadata.name)?.volumes ?? [first];
-  if (group.length !== rows.length || group.some((one) => !rows.includes(one)))
+  // An owner that is up keeps what is intact and would otherwise be lost, or need not leave.
+  const mayStay = ({ spec }: Volume): boolean =>
+    overlay.level >= 4 && isOwnerOutdated && (spec.copies === 0 || copied.length === 0);
+  if (rows.some((one) => !group.includes(one)) || group.some((one) => !rows.includes(one) && !mayStay(one)))
     return 'its services mount other volumes by now';
   if (!isOwnerOutdated && isAlive(first.status.node, overlay)) return `its node ${first.status.node} is back`;
-  return obstacleOnNode(to, overlay);
+  const obstacle = obstacleOnNode(to, overlay);
+  if (obstacle !== undefined || overlay.level < 4 || isForced === true) return obstacle;
+  const app = usersAsApp(rows, overlay);
+  return misfitAfterFailover(app, to, overlay) ?? stepBeforeFailover(app, to, overlay, overlay.timeMs);
 }
 
 /** V7. The epoch of the marker is kept if possible, so that a later directory that turns up can still win. */

@@ -8,7 +8,7 @@ import type { CommandResult } from '../../model/command.ts';
 import type { Assignment, Job, Service } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { groupsOf, type VolumeGroup } from '../../model/volumes/groups.ts';
-import { automaticFailoverOf } from '../../model/volumes/policy.ts';
+import { automaticFailoverOf, isCache } from '../../model/volumes/policy.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
@@ -18,7 +18,7 @@ export function fenceGroups(overlay: Overlay): void {
   if (!concernsFences(overlay)) return;
   const fenced = new Set<string>();
   for (const group of groupsOf(overlay)) {
-    const isAutomatic = automaticFailoverOf(group.volumes) !== undefined;
+    const isAutomatic = automaticFailoverOf(group.volumes, overlay.levelAfter) !== undefined;
     const replicas = isAutomatic ? replicasOf(overlay, group) : [];
     for (const { metadata } of replicas) fenced.add(metadata.name);
     const fence = isAutomatic ? fenceOf(overlay, group, replicas) : undefined;
@@ -42,8 +42,10 @@ const tiesOf = ({ spec }: Service | Job): unknown =>
 
 function concernsFences(overlay: Overlay): boolean {
   const isChanged =
+    (overlay.level < 4 && overlay.levelAfter >= 4) ||
     overlay.changes('volume', ({ spec, status }) => [
       spec.failover,
+      overlay.level >= 4 && isCache({ spec }),
       status.phase,
       status.node,
       status.fence,

@@ -23,6 +23,7 @@ import { letResume } from '../../server/state/apply/maintenance.ts';
 import { withdrawn } from '../../server/state/apply/succession.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { startEmpty, strandedCaches } from './apply-emptying.ts';
 import { commitEpoch } from './apply-epoch.ts';
 import { withResult } from './apply-tasks.ts';
 import { volumeLimits } from './limits.ts';
@@ -56,11 +57,13 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): C
     putResult(overlay, volume, { id, kind });
     return { kind: 'done' };
   }
-  const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled };
+  const isOwnerOutdated = overlay.level >= 4 && command.operation !== 'move' && command.isOwnerOutdated;
+  const outage = isOwnerOutdated === true && { isOwnerOutdated };
+  const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const obstacle = obstacleToBegin(intent, overlay);
   if (obstacle !== undefined)
     return refused('CONFLICT', `The volume "${name}" cannot be ${participles[kind]}: ${obstacle}.`);
-  return begin(overlay, intent, { id }, sources);
+  return begin(overlay, intent, { id, ...outage }, sources);
 }
 
 const movedWith = (volume: Volume, overlay: Overlay): readonly Volume[] =>
@@ -91,7 +94,7 @@ function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>):
 function begin(
   overlay: Overlay,
   { kind, to, volumes }: Intent,
-  identity: Pick<VolumeOperation, 'id' | 'isForDrain'>,
+  identity: Pick<VolumeOperation, 'id' | 'isForDrain' | 'isOwnerOutdated'>,
   sources: Readonly<Record<string, DataSource>> = {},
 ): CommandResult {
   for (const volume of volumes) {
@@ -177,6 +180,7 @@ function commit(
   if (replica !== undefined) return abort(overlay, running, `${replica.spec.service} has started again`); // X3
   const obstacle = obstacleToOperation(running, overlay); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
+  for (const cache of strandedCaches(overlay, running)) startEmpty(overlay, cache, `a ${kind} on ${to}`);
   for (const volume of volumes) {
     const { name } = volume.metadata;
     const generation = generations[name];

@@ -35,7 +35,7 @@ export const failoverSpec: readonly Route[] = [
     path: '/api/volumes/{name}/failover',
     summary: 'Continue from a copy of a volume whose node is down',
     description:
-      'Writes since the copy are lost. Volumes that a service or an app ties to it fail over too. Refused while its node is up and has the data.',
+      'Writes since the copy are lost. Volumes that a service or an app ties to it fail over too; those with `copies: 0` start empty. Refused while its node is up and has the data, or if its services cannot run on the target.',
     body: { schema: 'FailoverVolumeBody', required: false },
     responses: { 200: objectResponse('Volume', 'the volume, with its new node') },
     errors: ['NOT_FOUND', 'INVALID', ...submitting],
@@ -59,7 +59,7 @@ export function failoverRoutes(app: FastifyInstance, context: ApiContext): void 
     queryOf(request, []);
     const fields = await bodies.fields(optionalBodyOf(request), {
       required: [],
-      optional: ['to', 'generation'],
+      optional: ['to', 'generation', 'force', 'empty'],
     });
     const body = parseFields(failoverBodySchema, fields);
     const { operation } = originOf(request);

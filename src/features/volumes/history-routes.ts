@@ -16,6 +16,7 @@ import { passOn } from '../../server/api/pass-on.ts';
 import { bodyTextOf, optionalBodyOf, queryOf, renewDeadline } from '../../server/api/request.ts';
 import { assertUnprotected, volumeNamed } from '../../server/api/resources/volume-access.ts';
 import { originOf } from '../../server/api/submit.ts';
+import { restoreOf } from '../../server/control/volumes/failover.ts';
 import { backupsOf, entriesOnNodes, type Restorable, withoutSource } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
@@ -92,12 +93,16 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       renewDeadline(request); // The list of backups may have used it up.
       if (as !== undefined) assertFree(context, request, as);
       const name = as ?? volume.metadata.name;
-      const to = entry.kind === 'backup' ? nodeForBackup(context, volume) : entry.node;
+      const site = restoreOf(volume, { view: context.controlPlane.view, states: context.volumes });
+      const to = entry.kind === 'backup' ? site?.to : entry.node;
+      if (to === undefined)
+        throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
       const id = await beginOperation(context, request, {
         operation: 'restore',
         name,
         to,
         sources: { [name]: entry.source },
+        ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
       });
       return sendJson(reply, 202, { id, volume: name, entry: withoutSource(entry) });
     }),
@@ -148,19 +153,6 @@ function assertFree({ controlPlane }: ApiContext, request: FastifyRequest, name:
   const { operation: id } = originOf(request);
   if (taken.status.results?.some((one) => one.id === id) === true) return;
   throw new OrionError('CONFLICT', `The volume "${name}" exists already: choose another name.`);
-}
-
-/** Its own node, or else a holder or any other that is up. */
-function nodeForBackup({ controlPlane: { view }, volumes }: ApiContext, { status }: Volume): string {
-  const { node: own = '', holders = [] } = status;
-  const hasDisk = (name: string): boolean => placeProblem(view.nodes.get(name)) === undefined;
-  if (view.nodes.get(own)?.status.state === 'ready' && hasDisk(own)) return own;
-  const node = [...holders, ...[...volumes.current.keys()].sort()].find(
-    (name) => volumes.current.has(name) && hasDisk(name) && view.nodes.get(name)?.spec.schedulable !== false,
-  );
-  if (node === undefined)
-    throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
-  return node;
 }
 
 /** Resolves when the node no longer reports the entry. */

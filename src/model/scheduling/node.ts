@@ -5,6 +5,9 @@ import type { Node, NodeState, Service } from '../objects.ts';
 /** The node condition that reports the progress of a drain. */
 export const drainedType = 'Drained';
 
+/** Its reason while the drain cannot go on by itself. */
+export const blockedReason = 'Blocked';
+
 const partSeparator = '; ';
 
 /** The message of that condition. `parts`: the remaining replicas, then the obstacles. */

@@ -8,6 +8,7 @@
 // B5. A volume binds every replica of each service and job that mounts it, and `orion unbind` does not release it.
 
 import type { Assignment, Node, Service, ServiceSpec } from '../objects.ts';
+import { placeProblem } from '../volumes/places.ts';
 import { tmpfsOf } from './container-options.ts';
 import type { Mount } from './container-schema.ts';
 import type { Binding, ReplicaData } from './data-schema.ts';
@@ -85,11 +86,12 @@ export const isBoundElsewhere = (
 export function splitData(service: Bindable & Pick<Service, 'metadata'>, index: number): string | undefined {
   const { volumes: [first, ...others] = [] } = service.status;
   if (first === undefined || !isBoundElsewhere(service, { index, node: first.node })) return undefined;
-  const start = `its volume ${first.name} is on ${first.node}, but`;
   const other = others.find(({ node }) => node !== first.node);
-  return other === undefined
-    ? `${start} its other data is on ${bindingNode(service, index)}: copy that, and run \`orion unbind ${service.metadata.name} --to ${first.node}\``
-    : `${start} its volume ${other.name} is on ${other.node}: run \`orion volume move ${other.name} ${first.node}\``;
+  const rest =
+    other === undefined
+      ? `its other data is on ${bindingNode(service, index)}`
+      : `its volume ${other.name} is on ${other.node}`;
+  return `its volume ${first.name} is on ${first.node}, but ${rest}: \`orion why ${service.metadata.name}\` shows how to bring them together`;
 }
 
 /** The bindings that restrict placement now. */
@@ -120,14 +122,21 @@ export function returnHint(node: Node | undefined): string {
   return spec.schedulable === false ? `\`orion node uncordon ${metadata.name}\` lets it run there; ` : '';
 }
 
-export function unbindHint(service: Service): string {
+/** How `service` leaves `node`, which has its data. Undefined: that node is gone. */
+export function unbindHint(service: Service, node: Node | undefined): string {
   const { metadata, spec, status } = service;
   const { name } = metadata;
   const volume = status.volumes?.[0]?.name;
-  if (volume !== undefined)
-    return activeBindings(service).length === 0
-      ? `\`orion volume move\` or \`orion volume failover\` takes it to another node with the volume ${volume}`
-      : `it has the volume ${volume} and a directory of the node; to start without their data, mount a volume with another name, and run \`orion unbind ${name}\``;
+  if (volume !== undefined) {
+    const hasDirectory = activeBindings(service).length > 0;
+    if (node?.status.state !== 'ready' || placeProblem(node) !== undefined) {
+      const first = hasDirectory ? `\`orion unbind ${name}\` gives up its directory there, and ` : '';
+      return `${first}\`orion describe volume ${volume}\` shows how to continue without that node`;
+    }
+    return !hasDirectory
+      ? `\`orion volume move ${volume} NODE\` takes it to another node with its volume`
+      : `to move it, stop it, copy its directory, and run \`orion unbind ${name} --to NODE\` and then \`orion volume move ${volume} NODE\``;
+  }
   return spec.app === undefined
     ? `to move it, stop it, copy its data and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start without the data`
     : `to move the app, stop its services, copy the data of all of them and run \`orion unbind ${name} --to NODE\`, or run \`orion unbind ${name}\` to start all of them without data`;

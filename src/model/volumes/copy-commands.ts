@@ -12,11 +12,17 @@ import {
 } from './status-schema.ts';
 
 export const failoverBodySchema = z.strictObject({
-  to: nameSchema.optional().describe('The node whose copy is used. Absent: the one with the newest copy.'),
+  to: nameSchema
+    .optional()
+    .describe(
+      'The node whose copy is used. Absent: of those that can run its services, the one with the newest copy.',
+    ),
   generation: generationSchema
     .pick({ epoch: true, number: true })
     .optional()
     .describe('The generation that the user has confirmed. An older copy is refused. Absent: any.'),
+  force: z.boolean().optional().describe('Fails over even if its services cannot run on that node.'),
+  empty: z.boolean().optional().describe('Volumes with `copies: 0` start empty even if they have backups.'),
 });
 
 export type FailoverBody = z.infer<typeof failoverBodySchema>;
@@ -27,6 +33,12 @@ export interface Failover {
   readonly volumes: readonly (VolumeEpoch & { readonly copy: Generation & { readonly uid: string } })[];
   /** The owner has lost the data, or another node has later data. So the owner need not be down. */
   readonly isOwnerOutdated: boolean;
+  /** From level 4 on: the volumes of the group that have no copies, and start empty. */
+  readonly emptied?: readonly VolumeEpoch[];
+  /** A node with a newer copy than `to`. */
+  readonly newerOn?: string;
+  /** The users need not fit `to`. */
+  readonly isForced?: true;
 }
 
 export type CopyCommand =

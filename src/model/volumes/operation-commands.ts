@@ -13,7 +13,11 @@ export type OperationRequest = {
 } & (
   | { readonly operation: 'move' }
   /** `sources`: by name, for the volume and any others that change with it. One that does not exist is created. */
-  | { readonly operation: 'restore' | 'import'; readonly sources: Readonly<Record<string, DataSource>> }
+  | {
+      readonly operation: 'restore' | 'import';
+      readonly sources: Readonly<Record<string, DataSource>>;
+      readonly isOwnerOutdated?: true;
+    }
 );
 
 /** Refused unless the volume `name` has the operation `id`, in the step that the command ends. */

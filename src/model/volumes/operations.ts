@@ -12,6 +12,7 @@ import type { Assignment, Job, Node, Service, Volume } from '../objects.ts';
 import {
   type App,
   type AppRows,
+  effectivePriority,
   misfitOfApp,
   needsOf,
   obstacleToMove,
@@ -41,7 +42,7 @@ export interface OperationRows extends AppRows {
 }
 
 /** What an operation does, whether or not it has begun. */
-export interface Intent extends Pick<VolumeOperation, 'kind' | 'to'> {
+export interface Intent extends Pick<VolumeOperation, 'kind' | 'to' | 'isOwnerOutdated'> {
   readonly volumes: readonly Volume[];
 }
 
@@ -128,9 +129,16 @@ export function usersAsApp(volumes: readonly Volume[], rows: OperationRows): App
 export function obstacleToOperation(intent: Intent, rows: OperationRows): string | undefined {
   const app = usersAsApp(intent.volumes, rows);
   const isInPlace = intent.volumes.every(({ status }) => status.node === intent.to);
+  const obstacle = obstacleInUsers(intent, app);
+  if (obstacle !== undefined || isInPlace) return obstacle;
+  if (rows.level < 4) return obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows);
+  // A user should not follow a hint only to learn that the target is too small.
   return (
-    obstacleInUsers(intent, app) ??
-    (isInPlace ? undefined : (obstacleInTies(intent, app, rows) ?? misfitOfTarget(intent.to, app, rows)))
+    misfitOfUsers(app, intent.to, rows) ??
+    cordonOf(intent.to, rows) ??
+    obstacleOnNode(intent.to, rows) ??
+    directoryLeftBehind(app, intent.to) ??
+    obstacleInTies(intent, app, rows)
   );
 }
 
@@ -142,26 +150,71 @@ function obstacleInUsers({ kind, to }: Intent, app: App): string | undefined {
   return once && `${once} runs only once, and has not ended: wait for it, or run \`orion stop ${once}\``;
 }
 
-/** Data that the users would leave behind. */
-function obstacleInTies(
-  { kind, to, volumes }: Intent,
-  { members }: App,
+function cordonOf(name: string, rows: OperationRows): string | undefined {
+  const node = rows.get('node', name);
+  return node?.spec.schedulable === false
+    ? `${name} is ${shownNodeState(node)}: \`orion node uncordon ${name}\` lets it take replicas`
+    : undefined;
+}
+
+/** Why the members of `app` could not run on the node `name`, even if it were not cordoned. `rivals` compete for its capacity. */
+export function misfitOfUsers(
+  app: App,
+  name: string,
   rows: OperationRows,
+  rivals = rivalsOf(app, rows.assignmentsOfNode(name)),
 ): string | undefined {
+  const found = rows.get('node', name);
+  if (found === undefined) return `there is no node "${name}"`;
+  if (found.status.leaving === true) return `${name} shuts down`;
+  const node = { ...found, spec: { ...found.spec, schedulable: true } };
+  const free = freeCapacityOf(node, rivals);
+  const misfit = misfitOfApp(app, needsOf(app, true), node, free);
+  if (misfit === undefined) return undefined;
+  const { filter, asking, member = app.members.map(({ metadata }) => metadata.name).join(', ') } = misfit;
+  return `${name} cannot take ${member} (${filter.name}: ${filter.detail(asking, node, free)})`;
+}
+
+/** A directory of another node than `to` that binds a member, with a hint. */
+export function directoryLeftBehind({ members }: App, to: string): string | undefined {
+  for (const member of members) {
+    const { name } = member.metadata;
+    const binding = activeBindings(member).find(({ node }) => node !== to);
+    if (binding !== undefined)
+      return `${name} also has data in a directory of ${binding.node}, which orion does not copy: bring it to ${to} while ${name} is stopped, or do without it, and run \`orion unbind ${name} --to ${to}\``;
+  }
+  return undefined;
+}
+
+/** The volumes of the users that are neither part of the operation nor on its target. From level 4 on, one without data follows them. */
+export function volumesLeftBehind({ to, volumes }: Intent, rows: OperationRows): readonly Volume[] {
+  const names = new Set(volumes.map(({ metadata }) => metadata.name));
+  return [...new Set(usersOf(volumes, rows).flatMap((member) => volumesOf(member, rows)))]
+    .filter(({ metadata, status }) => !names.has(metadata.name) && status.node !== to)
+    .filter(({ status }) => rows.level < 4 || status.phase === 'ready');
+}
+
+/** Whether the node of `other` cannot hand it over to the target of a restore or an import. */
+export const isStranded = (
+  { status }: Volume,
+  { volumes, isOwnerOutdated }: Intent,
+  rows: OperationRows,
+): boolean =>
+  !isAlive(status.node, rows) || (isOwnerOutdated === true && status.node === volumes[0]?.status.node);
+
+/** Data that the users would leave behind. */
+function obstacleInTies(intent: Intent, { members }: App, rows: OperationRows): string | undefined {
+  const { kind, to, volumes } = intent;
   for (const member of members) {
     const { name } = member.metadata;
     const binding = activeBindings(member).find(({ node }) => node !== to);
     if (binding !== undefined)
       return `${name} also has data in a directory of ${binding.node}: copy that and run \`orion unbind ${name}\`, or mark the mount as shared`;
   }
-  const names = new Set(volumes.map(({ metadata }) => metadata.name));
-  const left = members
-    .flatMap((member) => volumesOf(member, rows))
-    .filter(({ metadata, status }) => !names.has(metadata.name) && status.node !== to)
-    // A move may be one of several that bring the volumes of a service together.
-    .find(({ status }) =>
-      kind === 'move' ? status.node === volumes[0]?.status.node : isAlive(status.node, rows),
-    );
+  // A move may be one of several that bring the volumes of a service together.
+  const left = volumesLeftBehind(intent, rows).find((one) =>
+    kind === 'move' ? one.status.node === volumes[0]?.status.node : !isStranded(one, intent, rows),
+  );
   if (left === undefined) return undefined;
   const hint = kind === 'move' ? 'try again' : `run \`orion volume move ${left.metadata.name} ${to}\` first`;
   return `its users also mount the volume ${left.metadata.name} on ${left.status.node}: ${hint}`;
@@ -171,12 +224,7 @@ function misfitOfTarget(to: string, app: App, rows: OperationRows): string | und
   const node = rows.get('node', to);
   if (node === undefined) return `there is no node "${to}"`;
   const state = shownNodeState(node);
-  if (state !== 'ready') return `${to} is ${state}`;
-  const free = freeCapacityOf(node, rivalsOf(app, rows.assignmentsOfNode(to)));
-  const misfit = misfitOfApp(app, needsOf(app, true), node, free);
-  if (misfit === undefined) return undefined;
-  const { filter, asking, member = app.members.map(({ metadata }) => metadata.name).join(', ') } = misfit;
-  return `${to} cannot take ${member} (${filter.name}: ${filter.detail(asking, node, free)})`;
+  return state === 'ready' ? misfitOfUsers(app, to, rows) : `${to} is ${state}`;
 }
 
 /** Why the operation cannot begin. */
@@ -197,7 +245,33 @@ export function obstacleAtSource(volumes: readonly Volume[], rows: OperationRows
   const unready = volumes.find(({ status }) => status.phase !== 'ready');
   if (unready !== undefined) return `the volume ${unready.metadata.name} has not been created yet`;
   const node = volumes[0]?.status.node ?? '';
-  return isAlive(node, rows)
-    ? obstacleOnNode(node, rows)
-    : `its node ${node} is down: bring it back, or run \`orion volume failover ${volumes[0]?.metadata.name}\``;
+  const name = volumes[0]?.metadata.name;
+  if (placeProblem(rows.get('node', node)) !== undefined)
+    return `its disk on ${node} does not work: see \`orion describe volume ${name}\` for a failover or restore`;
+  if (isAlive(node, rows)) return obstacleOnNode(node, rows);
+  // Only the leader knows whether there is a copy.
+  return rows.level < 4
+    ? `its node ${node} is down: bring it back, or run \`orion volume failover ${name}\``
+    : `its node ${node} is down: bring it back, or see \`orion describe volume ${name}\` for a failover or restore`;
+}
+
+/** X5 for a failover, which needs neither the former node nor an end of its replicas. Its users may preempt others. */
+export function misfitAfterFailover(app: App, to: string, rows: OperationRows): string | undefined {
+  const priority = Math.min(...app.members.map((one) => effectivePriority(one, rows)));
+  const rivals = rivalsOf(app, rows.assignmentsOfNode(to)).filter(
+    (one) => isAttempt(one) || effectivePriority(rows.get('service', one.spec.service), rows) >= priority,
+  );
+  return misfitOfUsers(app, to, rows, rivals);
+}
+
+/** What a user must do before the members of `app` can start on `to` after a failover. They ignore a cordon until a deadline. */
+export function stepBeforeFailover(
+  app: App,
+  to: string,
+  rows: OperationRows,
+  nowMs: number,
+): string | undefined {
+  const isClosed =
+    app.members.length > 0 && Date.parse(rows.get('node', to)?.spec.drain?.deadline ?? '') <= nowMs;
+  return (isClosed ? cordonOf(to, rows) : undefined) ?? directoryLeftBehind(app, to);
 }

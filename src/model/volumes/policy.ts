@@ -19,10 +19,24 @@ export const policyOf = (spec: VolumeSpec): VolumePolicy => ({
   keepBeforeRollout: spec.keepBeforeRollout ?? 1,
 });
 
+/** A volume with neither copies nor backups has data that can be rebuilt. */
+export const isCache = ({ spec }: { readonly spec: VolumeSpec }): boolean =>
+  spec.copies === 0 && spec.backup === undefined;
+
+/** The volumes of a group whose `failover` counts. From level 4 on, caches follow the others. */
+export function decidingVolumes<One extends { readonly spec: VolumeSpec }>(
+  volumes: readonly One[],
+  level: number,
+): readonly One[] {
+  return level < 4 || volumes.every(isCache) ? volumes : volumes.filter((one) => !isCache(one));
+}
+
 /** Volumes fail over together, so each must allow it, and the most cautious values apply. */
 export function automaticFailoverOf(
-  volumes: readonly { readonly spec: VolumeSpec }[],
+  group: readonly { readonly spec: VolumeSpec }[],
+  level: number,
 ): Exclude<VolumePolicy['failover'], 'manual'> | undefined {
+  const volumes = decidingVolumes(group, level);
   const policies = volumes.flatMap(({ spec: { failover } }) =>
     typeof failover === 'object' ? failover : [],
   );

@@ -73,6 +73,12 @@ export const operationSchema = z.strictObject({
     .literal(true)
     .optional()
     .describe('A drain began this move, which ends if the drain is cancelled.'),
+  isOwnerOutdated: z
+    .literal(true)
+    .optional()
+    .describe(
+      'The node of the volume is up, but cannot serve it. So a restore may leave other volumes behind.',
+    ),
 });
 
 const taskKindSchema = z.enum(['copy', 'verify', 'backup', 'test']);
@@ -135,6 +141,13 @@ const scheduleStateSchema = z.strictObject({
 export const storedStatusShape = {
   holders: z.array(z.string()).optional().describe('The nodes that should have a copy. Absent: none.'),
   hadHolder: z.literal(true).optional().describe('It has lost all its holders at some time.'),
+  abandonedEpoch: z
+    .int()
+    .min(1)
+    .optional()
+    .describe(
+      'It had no copy, and has started empty after this epoch. Directories up to that one are set aside.',
+    ),
   origin: originSchema.optional().describe('Where the data of this epoch came from. Absent: it was created.'),
   fence: z
     .strictObject({
@@ -188,6 +201,23 @@ export const storedStatusShape = {
     .describe('Whether scheduled work succeeds in time.'),
 };
 
+const failoverPlanSchema = z.strictObject({
+  targets: z
+    .array(
+      z.strictObject({
+        node: z.string().describe('Its name.'),
+        copy: generationSchema
+          .optional()
+          .describe('What it continues from. Absent: all volumes start empty.'),
+        newerOn: z.string().optional().describe('A node with a newer copy, which this choice gives up.'),
+        obstacle: z.string().optional().describe('Why the services cannot run there, with a hint.'),
+      }),
+    )
+    .describe('The nodes on which it can continue, the best first.'),
+  emptied: z.array(z.string()).describe('The volumes of its group that have `copies: 0`, and start empty.'),
+  refusal: z.string().optional().describe('Why there is no target, or why the failover needs `empty`.'),
+});
+
 /** Added to reads by the leader, from the reports of agents. Not in watches. */
 export const liveStatusShape = {
   copies: z
@@ -204,6 +234,7 @@ export const liveStatusShape = {
     .literal(true)
     .optional()
     .describe('Its node has older data than a copy, or another directory than orion last saw.'),
+  failover: failoverPlanSchema.optional().describe('During an outage: what a failover would do.'),
   lost: z
     .literal(true)
     .optional()
@@ -222,3 +253,5 @@ export type Progress = z.infer<typeof progressSchema>;
 export type CopyMethod = z.infer<typeof copyMethodSchema>;
 export type Kept = z.infer<typeof keptSchema>;
 export type KeptCause = NonNullable<Kept['cause']>;
+export type FailoverPlan = z.infer<typeof failoverPlanSchema>;
+export type FailoverTarget = FailoverPlan['targets'][number];

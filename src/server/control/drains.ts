@@ -5,16 +5,18 @@
 //     with `everyNode`. After the deadline, copies do not count. The shared address has left it, if another node can hold that.
 // D2. After the deadline the remaining replicas are asked to stop, in one entry.
 // D3. The Drained condition is written only when its content changes: a waiting drain writes nothing.
+// D4. A drain is `Blocked` if it needs a user or its deadline, and `Waiting` if only programs that run once have yet to end.
 
 import type { Condition } from '../../model/metadata.ts';
 import { hasYetToLeave, sharedAddressIn } from '../../model/network/shared-address.ts';
 import type { Assignment, Node, Service } from '../../model/objects.ts';
-import { drainedType, drainMessageOf } from '../../model/scheduling/node.ts';
+import { appOf, runsOnce } from '../../model/scheduling/app.ts';
+import { blockedReason, drainedType, drainMessageOf } from '../../model/scheduling/node.ts';
 import { boundNode, unbindHint } from '../../model/services/binding.ts';
 import { progressingType } from '../../model/services/progress.ts';
 import { isLive, isReserving } from '../../model/services/replica.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
-import { usersOf } from '../../model/volumes/operations.ts';
+import { usersAsApp, usersOf } from '../../model/volumes/operations.ts';
 import type { View } from '../state/view.ts';
 import type { DrainCommand } from './plan.ts';
 import { waitText } from './scheduler/app-placement.ts';
@@ -70,24 +72,32 @@ function conditionOf(
     const message = `its copy of ${names} waits for another holder: \`orion get volumes\` shows problems`;
     return { type, status: 'False', reason: 'Moving', message };
   }
-  const users = new Set(usersOf(volumes, rowsOf(view)).map(({ metadata }) => metadata.name));
+  const rows = rowsOf(view);
+  const users = new Set(usersOf(volumes, rows).map(({ metadata }) => metadata.name));
   const obstacles = [
     ...groups.flatMap((group) => {
       const obstacle = obstacleToEvacuation(group, node, view);
-      return obstacle === undefined ? [] : [`volume ${group[0].metadata.name}: ${obstacle}`];
+      const { replicas } = usersAsApp(group, rows);
+      return obstacle === undefined
+        ? []
+        : { text: `volume ${group[0].metadata.name}: ${obstacle}`, replicas };
     }),
     ...left.flatMap((one) => {
-      const obstacle = users.has(one.spec.service) ? undefined : obstacleTo(one, node, draining);
-      return obstacle === undefined ? [] : [`${one.spec.service} ${one.spec.index}: ${obstacle}`];
+      const { service, index, workload } = one.spec;
+      const obstacle = users.has(service) ? undefined : obstacleTo(one, node, draining);
+      if (obstacle === undefined) return [];
+      const replicas = workload.app === undefined ? [one] : appOf(workload.app, view).replicas;
+      return { text: `${service} ${index}: ${obstacle}`, replicas };
     }),
   ];
   const more = obstacles.length - obstaclesShownMax;
   const parts = [
     leftText({ replica: left.length, volume: volumes.length }),
-    ...obstacles.slice(0, obstaclesShownMax),
+    ...obstacles.slice(0, obstaclesShownMax).map(({ text }) => text),
     ...(more > 0 ? [`${more} more wait, too`] : []),
   ];
-  const reason = obstacles.length === 0 ? 'Moving' : 'Blocked';
+  const isBlocked = obstacles.some(({ replicas }) => !replicas.some(runsOnce)); // D4
+  const reason = isBlocked ? blockedReason : obstacles.length > 0 ? 'Waiting' : 'Moving';
   return { type, status: 'False', reason, message: drainMessageOf(parts) };
 }
 
@@ -113,7 +123,8 @@ function obstacleTo(assignment: Assignment, node: Node, { view, pass }: Draining
       ? waitText(app, decision.explanation)
       : undefined;
   }
-  if (boundNode(service, spec.index) === spec.node) return `its data is on this node: ${unbindHint(service)}`;
+  if (boundNode(service, spec.index) === spec.node)
+    return `its data is on this node: ${unbindHint(service, node)}`;
   const { revision, conditions } = service.status;
   const successor = view
     .assignmentsOfService(spec.service)

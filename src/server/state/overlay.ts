@@ -327,6 +327,11 @@ export class Overlay {
     return this.#queues;
   }
 
+  /** Differs from `level` only in the entry that raises it. */
+  get levelAfter(): number {
+    return this.#raisedLevel ?? this.level;
+  }
+
   raiseLevel(level: number): void {
     this.#raisedLevel = level;
   }

@@ -2,7 +2,7 @@
 
 import { groupBy } from '../../lib/group-by.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
-import { byRunNumber, isActive, isFailure } from '../../model/jobs/jobs.ts';
+import { asService, byRunNumber, isActive, isFailure } from '../../model/jobs/jobs.ts';
 import type { Assignment, Job, Run, Service } from '../../model/objects.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
 import { awaitingSwap } from '../../model/services/models.ts';
@@ -17,6 +17,7 @@ import type { World } from '../model/world.ts';
 import { withLocalTimes } from '../time.ts';
 import { failureLine, failureOf, parseFailure } from './failure.ts';
 import { stepAfter, stepInQueue, stepToFit } from './next-step.ts';
+import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
 import { type NodeVerdict, type Why, whyAssignment, type WhyObjects, whyService } from './why.ts';
 
@@ -68,6 +69,37 @@ export const diagnose = (object: Service | Assignment, objects: WhyObjects): Dia
   object.kind === 'Service' ? diagnoseService(object, objects) : diagnoseReplica(object, objects);
 
 function diagnoseService(service: Service, objects: WhyObjects): Diagnosis {
+  const diagnosis = fromService(service, objects);
+  return diagnosis.state === 'stopped' ? diagnosis : withVolumeStep(diagnosis, service, objects);
+}
+
+/** A step that has been checked against the volumes takes the place of the general hints about data. */
+function withVolumeStep(
+  diagnosis: Diagnosis,
+  user: Service,
+  objects: Parameters<typeof stepWithVolumes>[1],
+): Diagnosis {
+  const { state, notes, placement } = diagnosis;
+  const step =
+    stepAfterOutage(user, objects) ?? (state === 'unplaced' ? stepWithVolumes(user, objects) : undefined);
+  if (step === undefined) return diagnosis;
+  const next = readable(step);
+  const nodes = placement?.nodes.map((one) => ({
+    ...one,
+    filters: one.filters.map(({ remedy, ...check }) =>
+      remedy === undefined || ['data', 'app'].includes(check.filter) ? check : { ...check, remedy },
+    ),
+  }));
+  return {
+    ...diagnosis,
+    needsAttention: true,
+    next,
+    notes: notes.filter((note) => note !== next),
+    ...(placement && nodes && { placement: { ...placement, nodes } }),
+  };
+}
+
+function fromService(service: Service, objects: WhyObjects): Diagnosis {
   const { name } = service.metadata;
   const why = whyService(service, objects);
   const state = serviceState(service, objects.assignments);
@@ -75,7 +107,11 @@ function diagnoseService(service: Service, objects: WhyObjects): Diagnosis {
   const usual = { ...fromState(name, state, why), placement: placementOf(subject, why.nodes) };
   switch (state.word) {
     case 'unplaced':
-      return { ...usual, cause: misfitText(why.nodes) ?? state.why, next: stepToFit(why.nodes) };
+      return {
+        ...usual,
+        cause: misfitText(why.nodes) ?? state.why,
+        next: stepToFit(why.nodes),
+      };
     case 'reverted':
       return { ...usual, where: conditionOf(service, progressingType)?.message.split(':')[0] };
     case 'stopped':
@@ -177,8 +213,14 @@ export function diagnoseJob(job: Job, objects: JobObjects): Diagnosis {
     notes: details.filter((line) => !line.startsWith(' ')).map(withLocalTimes), // Indented lines are output.
   };
   if (blockagesOf(job, objects.assignments).length > 0) return { ...usual, state: 'blocked' };
-  if (nodes.length > 0)
-    return { ...usual, state: 'unplaced', next: stepToFit(nodes), placement: placementOf('A run', nodes) };
+  if (nodes.length > 0) {
+    const placement = placementOf('A run', nodes);
+    return withVolumeStep(
+      { ...usual, state: 'unplaced', next: stepToFit(nodes), placement },
+      asService(job),
+      objects,
+    );
+  }
   const last = runs.findLast((run) => !isActive(run));
   return last !== undefined && isFailure(last.status.state) ? { ...usual, ...fromFailedRun(last) } : usual;
 }

@@ -2,12 +2,17 @@
 
 import type { Node, Volume } from '../../model/objects.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
-import type { Progress, VolumeOperation, VolumeTask } from '../../model/volumes/status-schema.ts';
+import type { FailoverBody } from '../../model/volumes/copy-commands.ts';
+import { chooseTarget } from '../../model/volumes/failover-choice.ts';
+import type {
+  FailoverTarget,
+  Progress,
+  VolumeOperation,
+  VolumeTask,
+} from '../../model/volumes/status-schema.ts';
 import type { PlannedVolume } from '../../protocol/api/dry-run.ts';
 import { bytesOf } from '../text.ts';
 import { timeText } from '../time.ts';
-
-type Copy = NonNullable<Volume['status']['copies']>[number];
 
 const operationVerbs: Readonly<Record<VolumeOperation['kind'], string>> = {
   move: 'moving to',
@@ -53,17 +58,14 @@ export function activityText({ status }: Volume, steps?: number): string {
 export const isUnavailable = ({ outcome }: PlannedVolume): boolean =>
   outcome === 'waits' || outcome === 'lost';
 
-/**
- * The copy that a failover to `to` would use; by default the newest on a node that is up. A string says why there is no failover.
- * `nodeOf` returns undefined for a deleted node.
- */
-export function failoverCopy(
+/** Where a failover would continue. A string says why there is none. `nodeOf` returns undefined for a deleted node. */
+export function failoverTarget(
   { metadata, status }: Volume,
   nodeOf: (name: string) => Node | undefined,
-  to?: string,
-): Copy | string {
+  wishes: Omit<FailoverBody, 'generation'> = {},
+): FailoverTarget | string {
   const volume = `volume/${metadata.name}`;
-  const { node, outage, copies } = status;
+  const { node, outage, copies = [] } = status;
   const isUp = (name: string): boolean => nodeOf(name)?.status.state === 'ready';
   if (outage === undefined) {
     if (node === undefined || status.phase !== 'ready') return `${volume} has no data yet`;
@@ -71,30 +73,38 @@ export function failoverCopy(
       ? `${node} is up: \`orion volume move ${metadata.name} NODE\` loses nothing`
       : `${node} is not known to be down yet: try again in a few seconds`;
   }
-  const usable = (copies ?? []).filter((copy) => isUp(copy.node));
-  if (usable.length === 0)
-    return `${volume} has no copy on a node that is up: bring a node with its data back, or restore a backup`;
-  return (
-    usable.find((copy) => copy.node === (to ?? copy.node)) ??
-    `${to} is not up, or has no copy of ${volume}: choose ${usable.map((copy) => copy.node).join(' or ')}`
-  );
+  // Leaders of 0.3.0 report only the copies.
+  const targets = copies.filter((one) => isUp(one.node)).map(({ node, ...copy }) => ({ node, copy }));
+  const refusal = 'it has no copy on a node that is up: bring a node with its data back, or restore a backup';
+  const plan = status.failover ?? { targets, emptied: [], ...(targets.length === 0 && { refusal }) };
+  const target = chooseTarget(plan, wishes);
+  return typeof target === 'string' ? `${volume} cannot fail over: ${target}` : target;
 }
+
+/** The request for exactly the failover that a user has confirmed. */
+export const confirmedFailover = ({ node, copy }: FailoverTarget): FailoverBody =>
+  copy === undefined ? {} : { to: node, generation: copy };
 
 /** The sentences that a user confirms. */
 export function failoverWarning(
-  { metadata, status: { node, groupedWith } }: Volume,
-  copy: Copy,
+  { metadata: { name }, status: { node, groupedWith = [], failover } }: Volume,
+  { node: to, copy, newerOn, obstacle }: FailoverTarget,
   { nodeOf, nowMs }: { readonly nodeOf: (name: string) => Node | undefined; readonly nowMs: number },
 ): readonly string[] {
   const isAway = node !== undefined && nodeOf(node)?.status.state !== 'ready';
-  return [
-    `volume/${metadata.name} continues on ${copy.node}, from a copy that is ${secondsText(secondsSince(copy.time, nowMs))} old.`,
-    `Writes after ${timeText(copy.time)} are lost.`,
-    ...(groupedWith === undefined ? [] : [`These volumes fail over with it: ${groupedWith.join(', ')}.`]),
-    ...(isAway
-      ? [
-          `If ${node} is only cut off, or boots without a leader, it may still write to its own directory, which it sets aside when it is connected again.`,
-        ]
-      : []),
+  const { emptied = [] } = failover ?? {};
+  const [first, ...others] = [name, ...groupedWith].filter((one) => !emptied.includes(one));
+  const lines = [
+    copy &&
+      `volume/${first} continues on ${to}, from a copy that is ${secondsText(secondsSince(copy.time, nowMs))} old.`,
+    copy && `Writes after ${timeText(copy.time)} are lost.`,
+    newerOn &&
+      `The copy on ${newerOn} is newer, and is given up. To use it instead, pass --to ${newerOn}, and --force if its services cannot run there.`,
+    copy && others.length > 0 && `These volumes fail over with it: ${others.join(', ')}.`,
+    ...emptied.map((one) => `volume/${one} has no copy, and starts empty.`),
+    obstacle && `Its services cannot run on ${to}, and stay down.`,
+    isAway &&
+      `If ${node} is only cut off, or boots without a leader, it may still write to its own directory, which it sets aside when it is connected again.`,
   ];
+  return lines.filter((line) => typeof line === 'string');
 }

@@ -258,7 +258,7 @@ export function withBinding(
   const own = nodes.find(({ metadata }) => metadata.name === bound);
   const split = splitData(service, index);
   const remedy =
-    split ?? `replica ${index} starts only on ${bound}: ${returnHint(own)}${unbindHint(service)}`;
+    split ?? `replica ${index} starts only on ${bound}: ${returnHint(own)}${unbindHint(service, own)}`;
   return verdicts.map(({ node, fits, filters }) => {
     const passed = node === bound && split === undefined;
     const verdict = passed

@@ -1,7 +1,7 @@
 // The actions on volumes. A row shows the progress of their work, and a message its result.
 
 import type { Node, Volume } from '../../model/objects.ts';
-import { failoverCopy, failoverWarning } from '../explain/volume-text.ts';
+import { confirmedFailover, failoverTarget, failoverWarning } from '../explain/volume-text.ts';
 import type { Write } from '../model/messages.ts';
 import { type Outcome, say } from '../model/outcome.ts';
 import { ask, deleteAction, line, send, write } from '../model/questions.ts';
@@ -83,15 +83,15 @@ function move({ metadata: { name }, status }: Volume, world: World): Outcome {
 function failover(volume: Volume, world: World): Outcome {
   const { name } = volume.metadata;
   const nodeOf = (node: string): Node | undefined => world.nodes.get(node);
-  const copy = failoverCopy(volume, nodeOf);
-  if (typeof copy === 'string') return say(copy);
-  const options = { to: copy.node, generation: copy };
+  const target = failoverTarget(volume, nodeOf);
+  if (typeof target === 'string') return say(target);
+  const options = confirmedFailover(target);
   return ask(
     `Fail over volume/${name}`,
-    failoverWarning(volume, copy, { nodeOf, nowMs: world.volumesReadMs }).map((text) => line(text)),
+    failoverWarning(volume, target, { nodeOf, nowMs: world.volumesReadMs }).map((text) => line(text)),
     [
       write(
-        `fail over volume/${name} to ${copy.node}`,
+        `fail over volume/${name}${options.to === undefined ? '' : ` to ${options.to}`}`,
         (client) => client.volume(name).failover(options),
         done,
       ),

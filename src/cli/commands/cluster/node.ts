@@ -60,7 +60,7 @@ export class NodeDrainCommand extends NodeCommand {
     category: 'Cluster',
     description: 'Move the replicas of a node to other nodes.',
     details:
-      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Volumes move without loss, and their services stop for the last copy. Replicas that are bound to the node by a host directory, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end.',
+      'The node takes no new replicas until `node uncordon`. Each replacement starts first, and the old replica stops once it is ready. Volumes move without loss, and their services stop for the last copy. Replicas that are bound to the node by a host directory, or fit no other node, stay until the deadline; without --deadline, they stay. Programs with `restart: never` also stay until they end. --wait exits with status 1 if the drain is blocked and has no deadline ahead, or after --timeout; the drain itself continues.',
     examples: [
       ['Before pi-2 is switched off', '$0 node drain pi-2 --wait'],
       ['Stop what is left after ten minutes', '$0 node drain pi-2 --deadline 10m --wait'],
@@ -71,39 +71,56 @@ export class NodeDrainCommand extends NodeCommand {
     description: 'When to stop the replicas that are left: 30s, 10m, 1h',
   });
   wait = Option.Boolean('--wait', false, {
-    description: 'Show progress and wait until the node is empty',
+    description: 'Show progress and wait until the node is empty, or the drain is blocked',
+  });
+  timeout = Option.String('--timeout', {
+    description: 'How long to wait: 30s, 5m, 1h (default: no limit; implies --wait)',
   });
 
   protected override async run(): Promise<void> {
     this.outputFormat();
     const deadlineSeconds =
       this.deadline === undefined ? undefined : Math.ceil(parseDuration(this.deadline, '--deadline') / 1_000);
+    const timeoutMs = this.timeout === undefined ? undefined : parseDuration(this.timeout, '--timeout');
+    const waits = this.wait || timeoutMs !== undefined;
     const client = this.client();
-    const more = this.wait ? '' : `. Follow it: orion node drain ${this.name} --wait`;
-    const services = this.wait ? [] : (await client.listAll('services')).items;
-    await this.report(client.drain(this.name, { deadlineSeconds }), `is being drained${more}`);
-    if (!this.wait) return this.#listBound(services);
+    const more = waits ? '' : `. Follow it: orion node drain ${this.name} --wait`;
+    const services = waits ? [] : (await client.listAll('services')).items;
+    const drained = client.drain(this.name, { deadlineSeconds });
+    await this.report(drained, `is being drained${more}`);
+    if (!waits) return this.#listBound(services, await drained);
     const { stderr } = this.context;
     const lines = new LiveLines(stderr);
     const say = (text: string): void => lines.note(text);
     const volumes = new LeavingVolumes(client, { node: this.name, lines, steps: progressSteps(stderr) });
-    const end = await interruptible(({ signal }) =>
-      followDrain(client, this.name, { signal, say, volumes }).finally(() => volumes.close()),
-    );
+    const end = await interruptible(async (stop) => {
+      const timer = timeoutMs === undefined ? undefined : setTimeout(() => stop.abort('late'), timeoutMs);
+      try {
+        const outcome = await followDrain(client, this.name, { signal: stop.signal, say, volumes });
+        return outcome === 'stopped' && stop.signal.reason === 'late' ? 'late' : outcome;
+      } finally {
+        clearTimeout(timer);
+        volumes.close();
+      }
+    });
     if (end === 'drained') return;
     this.exitCode = end === 'stopped' ? exitInterrupted : exitFailed;
-    this.say(
-      end === 'stopped'
-        ? `detached; the drain continues. Follow it: orion node drain ${this.name} --wait`
-        : `error: the drain of ${objectName('node', this.name)} was cancelled: it takes replicas again`,
-    );
+    const drain = `the drain of ${objectName('node', this.name)}`;
+    const follow = `Follow it: orion node drain ${this.name} --wait`;
+    const messages = {
+      stopped: `detached; the drain continues. ${follow}`,
+      late: `error: ${drain} is not done within ${this.timeout}, and continues. ${follow}`,
+      blocked: `error: ${drain} is blocked by what is listed above, and continues once that is resolved`,
+      cancelled: `error: ${drain} was cancelled: it takes replicas again`,
+    };
+    this.say(messages[end]);
   }
 
-  #listBound(services: readonly Service[]): void {
+  #listBound(services: readonly Service[], drained: Node): void {
     for (const service of services) {
       if (!activeBindings(service).some(({ node }) => node === this.name)) continue;
       const name = objectName('service', service.metadata.name);
-      this.say(`${name} does not move, because its data is on this node: ${unbindHint(service)}`);
+      this.say(`${name} does not move, because its data is on this node: ${unbindHint(service, drained)}`);
     }
   }
 }

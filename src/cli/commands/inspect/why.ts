@@ -41,15 +41,16 @@ export class WhyCommand extends OutputCommand {
     if (jobName !== undefined) return this.#explainJob(format, await client.get('jobs', jobName));
     const name = nameIn(this.name);
     const objects = await objectsNow(client, ['Service', 'Assignment', 'Node', 'Event']);
-    // Only apps need the jobs, which peers of the first release do not have.
-    const hasApps = objects.of('Service').some(({ spec }) => spec.app !== undefined);
+    // Only apps and volumes need the jobs, which peers of the first release do not have.
+    const hasTies = objects.of('Service').some(({ spec }) => (spec.app ?? spec.volumes) !== undefined);
+    const jobs = hasTies ? (await client.listAll('jobs')).items : [];
     const facts = {
       services: objects.of('Service'),
-      jobs: hasApps ? (await client.listAll('jobs')).items : [],
+      jobs,
       assignments: objects.of('Assignment'),
       nodes: objects.of('Node'),
       events: objects.of('Event'),
-      volumes: await this.#volumesOf(objects.of('Service')),
+      volumes: await this.#volumesOf([...objects.of('Service'), ...jobs]),
       wallMs: Date.now(),
     };
     const object = [...facts.services, ...facts.assignments].find(({ metadata }) => metadata.name === name);

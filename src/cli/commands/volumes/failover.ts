@@ -3,7 +3,7 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import type { Node } from '../../../model/objects.ts';
-import { failoverCopy, failoverWarning } from '../../../views/explain/volume-text.ts';
+import { confirmedFailover, failoverTarget, failoverWarning } from '../../../views/explain/volume-text.ts';
 import { confirm } from '../../confirm.ts';
 import { objectsNow } from '../inspect/observe.ts';
 import { VolumeCommand } from './volume-command.ts';
@@ -14,14 +14,22 @@ export class VolumeFailoverCommand extends VolumeCommand {
     category: 'Volumes',
     description: 'Continue from a copy when the node or disk of a volume is lost.',
     details:
-      'States the age of the copy, and asks for confirmation: writes since then are lost. All volumes of a service or app fail over together. A node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
+      'States the age of the copy, and asks for confirmation: writes since then are lost. All volumes of a service or app fail over together; those with `copies: 0` start empty. It is refused if the services cannot run on any node with a copy. A node that is only cut off may still write to its own directory. When it returns, it sets that directory aside, and `volume history` lists it.',
     examples: [
       ['Use the newest copy', '$0 volume failover db'],
       ['In a script', '$0 volume failover db --to pi-3 --yes'],
     ] as [string, string][],
   };
 
-  to = Option.String('--to', { description: 'Use the copy on this node (default: the newest copy)' });
+  to = Option.String('--to', {
+    description: 'Use the copy on this node (default: the newest copy on a node that can run the services)',
+  });
+  force = Option.Boolean('--force', false, {
+    description: 'Fail over even if the services cannot run on that node',
+  });
+  empty = Option.Boolean('--empty', false, {
+    description: 'Start volumes with `copies: 0` empty even if they have backups',
+  });
   yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
@@ -30,11 +38,15 @@ export class VolumeFailoverCommand extends VolumeCommand {
     const volume = await client.get('volumes', this.name);
     const objects = await objectsNow(client, ['Node']);
     const nodeOf = (name: string): Node | undefined => objects.get('Node', name);
-    const copy = failoverCopy(volume, nodeOf, this.to);
-    if (typeof copy === 'string') throw new OrionError('CONFLICT', copy);
-    this.say(failoverWarning(volume, copy, { nodeOf, nowMs: Date.now() }).join('\n'));
+    const consents = { ...(this.force && { force: true }), ...(this.empty && { empty: true }) };
+    const target = failoverTarget(volume, nodeOf, { to: this.to, ...consents });
+    if (typeof target === 'string') throw new OrionError('CONFLICT', target);
+    this.say(failoverWarning(volume, target, { nodeOf, nowMs: Date.now() }).join('\n'));
     if (!this.yes) await confirm(this.context, `this fails over the volume ${this.name}`);
-    const moved = await client.volume(this.name).failover({ to: copy.node, generation: copy });
-    await this.report(moved, `failed over to ${copy.node}`);
+    const moved = await client.volume(this.name).failover({ ...confirmedFailover(target), ...consents });
+    await this.report(
+      moved,
+      moved.status.phase === 'ready' && target.copy ? `failed over to ${target.node}` : 'failed over',
+    );
   }
 }

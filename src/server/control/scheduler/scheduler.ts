@@ -375,7 +375,8 @@ export class SchedulingPass {
     const { explanation, ...rest } = unplaced(new Map(reason && [[reason, 1]]), service);
     if (bound === undefined) return { ...rest, explanation: `${explanation} (${node})` };
     const state = place === undefined ? 'is gone' : stateOfBoundNode(service, place.candidate, reason);
-    const hint = returnHint(place?.candidate.standing.node) + unbindHint(service);
+    const home = place?.candidate.standing.node;
+    const hint = returnHint(home) + unbindHint(service, home);
     return { ...rest, explanation: `its data is on ${bound}, which ${state}: ${hint}` };
   }
 

@@ -7,7 +7,7 @@ import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { RowChange } from '../../state/view.ts';
 import { LeaderLoop } from '../leader-loop.ts';
 import { isDown, type VolumeFacts, type VolumeStep } from './copies.ts';
-import { chooseAutomatically, isFailoverDue, lastSignOf } from './failover.ts';
+import { chooseAutomatically, isFailoverDue, lastWriteOf } from './failover.ts';
 import { groupsIn, unreadyIn } from './groups.ts';
 import { type SpareBytesOf, HolderPass } from './holders.ts';
 import { copyLimits } from './limits.ts';
@@ -69,13 +69,9 @@ function failoverSteps(group: VolumeGroup, facts: VolumeFacts): readonly VolumeS
   // A restore onto another node is the user's own answer to the failure.
   const isReplaced = group.volumes.some(({ status }) => status.operation !== undefined);
   if (isReplaced || !isFailoverDue(group, facts)) return [];
-  const choice = chooseAutomatically(group, lastSignOf(group.node, facts), facts);
+  const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
   if (choice.kind !== 'chosen') return [];
-  const {
-    candidate: { to, volumes },
-    lostSeconds,
-  } = choice;
-  return [{ kind: 'volume.autoFailover', to, volumes, isOwnerOutdated: false, lostSeconds }];
+  return [{ kind: 'volume.autoFailover', ...choice.failover, lostSeconds: choice.lostSeconds }];
 }
 
 function fenceSteps({ node, volumes }: VolumeGroup, { states }: VolumeFacts): readonly VolumeStep[] {

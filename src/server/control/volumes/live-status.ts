@@ -3,19 +3,21 @@
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { backupWarnings } from '../../../model/volumes/backups.ts';
+import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
+import type { FailoverPlan } from '../../../model/volumes/status-schema.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
 import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
 import {
   type Candidate,
-  candidatesOf,
   chooseAutomatically,
   isOwnerOutdated,
-  lastSignOf,
+  lastWriteOf,
+  planFailover,
 } from './failover.ts';
-import { faultHint, faultText, isHeldBack } from './faults.ts';
+import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
 import { copyLimits } from './limits.ts';
 import { rowsOf } from './operation-rows.ts';
@@ -56,7 +58,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
       ...(pause !== undefined && { pause }),
       ...(running.length > 0 && { progress }),
       ...(groupedWith.length > 0 && { groupedWith }),
-      ...(outage !== undefined && { outage }),
+      ...(outage !== undefined && { outage, failover: shownPlan(volume, group, facts) }),
       ...(isHeldBack(volume, facts) && { heldBack: true }),
       ...(outage !== undefined && isLost(volume, facts) && { lost: true }),
       ...(warnings.length > 0 && { warnings }),
@@ -125,18 +127,39 @@ function wayOut(volume: Volume, group: VolumeGroup, facts: VolumeFacts): string 
   const waiting = unreportedNodes(facts)[0];
   if (waiting !== undefined) return `waiting for the report of ${waiting}`;
   if (laterData(volume, facts)?.kind === 'directory') return 'it continues from that directory';
-  const [best] = candidatesOf(group, facts);
-  if (best === undefined)
-    return `no node that is up has a whole copy; run \`orion volume restore ${name}\` to use a backup`;
-  const manual = `\`orion volume failover ${name}\` continues from ${copyText(best, facts)}`;
-  if (policyOf(volume.spec).failover === 'manual' || !isDown(group.node, facts.view)) return manual;
-  const choice = chooseAutomatically(group, lastSignOf(group.node, facts), facts);
+  const manual = manualWay(planFailover(group, name, facts), name, facts);
+  const isFailed = isDown(group.node, facts.view) || diskFailedMs(group, facts) !== undefined;
+  if (!isAutomatic(group) || !isFailed) return manual;
+  const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
   return choice.kind === 'chosen'
-    ? `it will fail over to ${copyText(choice.candidate, facts)}`
+    ? `it will fail over to ${copyText(choice.candidate, facts)}${emptiedText(choice.failover.emptied?.map((one) => one.name))}`
     : `it does not fail over by itself, because ${choice.reason}; ${manual}`;
 }
 
-export const copyText = ({ to, time }: Candidate, { states }: VolumeFacts): string =>
+const isAutomatic = ({ volumes }: VolumeGroup): boolean =>
+  volumes.some(({ spec }) => policyOf(spec).failover !== 'manual');
+
+function shownPlan({ metadata }: Volume, group: VolumeGroup, facts: VolumeFacts): FailoverPlan {
+  const { targets, emptied, refusal } = planFailover(group, metadata.name, facts);
+  return { targets, emptied, ...(refusal !== undefined && { refusal }) };
+}
+
+/** The next command that a user must run, with what it gives up. */
+export function manualWay(plan: FailoverPlan, name: string, facts: VolumeFacts): string {
+  const target = chooseTarget(plan);
+  if (typeof target === 'string') return target;
+  const { node, copy, newerOn } = target;
+  const command = `\`orion volume failover ${name}\``;
+  if (copy === undefined)
+    return `${command} gives up the data of ${plan.emptied.join(', ')}, and starts empty`;
+  const older = newerOn === undefined ? '' : `, since ${newerOn} with its newer copy cannot run its services`;
+  return `${command} continues from ${copyText({ to: node, time: copy.time }, facts)}${older}${emptiedText(plan.emptied)}`;
+}
+
+const emptiedText = (names: readonly string[] = []): string =>
+  names.length === 0 ? '' : `; ${names.join(', ')} ${names.length === 1 ? 'starts' : 'start'} empty`;
+
+export const copyText = ({ to, time }: Pick<Candidate, 'to' | 'time'>, { states }: VolumeFacts): string =>
   `the copy on ${to}, which is ${secondsText(secondsSince(time, states.wallMs()))} old`;
 
 function copyWarnings(

@@ -3,11 +3,12 @@
 import type { Volume } from '../../../model/objects.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
 import type { PlannedVolume } from '../../../protocol/api/dry-run.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
-import { candidatesOf, chooseAutomatically, isOwnerOutdated, lastSignOf } from './failover.ts';
+import { chooseAutomatically, isOwnerOutdated, lastWriteOf, planFailover } from './failover.ts';
 import { groupsIn } from './groups.ts';
-import { copiesOf, copyText } from './live-status.ts';
+import { copiesOf, copyText, manualWay } from './live-status.ts';
 
 interface VolumeLoss {
   readonly volumes: readonly PlannedVolume[];
@@ -22,14 +23,16 @@ export function planVolumeLoss(node: string, facts: VolumeFacts): VolumeLoss {
     if (holdersOf(group).includes(node))
       volumes.push(...group.volumes.filter(isCopied).map((one) => lostCopy(one, group, node, facts)));
     if (group.node !== node) continue;
-    const choice = chooseAutomatically(group, lastSignOf(node, facts), facts);
+    const choice = chooseAutomatically(group, lastWriteOf(group, facts), facts);
     if (choice.kind !== 'chosen') {
       volumes.push(...group.volumes.map((one) => stranded(one, group, choice.reason, facts)));
       continue;
     }
     const text = `fails over to ${copyText(choice.candidate, facts)}; later writes are lost`;
-    for (const { metadata } of group.volumes)
-      volumes.push({ name: metadata.name, outcome: 'failsOver', text });
+    for (const one of group.volumes) {
+      const fate = isCopied(one) ? text : `has \`copies: 0\`, and starts empty on ${choice.candidate.to}`;
+      volumes.push({ name: one.metadata.name, outcome: 'failsOver', text: fate });
+    }
     for (const { metadata } of group.users) failovers.set(metadata.name, choice.candidate.to);
   }
   return { volumes, failovers };
@@ -43,13 +46,22 @@ function stranded(
 ): PlannedVolume {
   const users = group.users.map(({ metadata }) => metadata.name).join(', ');
   const waiting = users === '' ? '' : `; ${users} would wait`;
-  const best = candidatesOf(group, facts).find(({ to }) => to !== group.node);
-  if (best !== undefined) {
-    const why = typeof spec.failover === 'object' ? ` (${reason})` : '';
-    const text = `needs \`orion volume failover ${name}\`${why} to continue from ${copyText(best, facts)}; later writes are lost${waiting}`;
-    return { name, outcome: 'waits', text };
-  }
-  return { name, outcome: 'lost', text: `has ${lossText(status, facts)}${waiting}` };
+  const plan = planFailover(group, name, facts, true);
+  const way = `${manualWay(plan, name, facts)}${waiting}`;
+  const [best] = plan.targets;
+  const isEmptied = plan.emptied.includes(name);
+  if (best === undefined && status.backup === undefined)
+    return { name, outcome: 'lost', text: `has ${lossText(status, facts)}${waiting}` };
+  if (best?.copy === undefined || (isEmptied && !isCache({ spec })))
+    return { name, outcome: 'lost', text: `has ${lossText(status, facts)}; ${way}` };
+  if (isEmptied)
+    return { name, outcome: 'waits', text: `has \`copies: 0\`, and starts empty in a failover: ${way}` };
+  const why = typeof spec.failover === 'object' ? ` (${reason})` : '';
+  return {
+    name,
+    outcome: 'waits',
+    text: `needs a manual failover${why}, which loses the writes since its copy: ${way}`,
+  };
 }
 
 const lossText = ({ backup }: Volume['status'], { states }: VolumeFacts): string =>

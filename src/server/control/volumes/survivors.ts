@@ -15,6 +15,7 @@ export function survivorsOf(volume: Volume, { view, states }: VolumeFacts): read
   const all = states
     .named(metadata.name)
     .filter(({ uid, isNew, epoch }) => !isNew || (isReady && uid === metadata.uid && epoch === status.epoch)) // S2
+    .filter(({ uid, epoch }) => uid !== metadata.uid || epoch > (status.abandonedEpoch ?? 0))
     .toSorted((a, b) => b.epoch - a.epoch || rank(b) - rank(a));
   const own = all.filter(({ uid }) => uid === metadata.uid);
   if (own.length > 0 || (isReady && !isUnconfirmed(volume, view.clusterId))) return own;

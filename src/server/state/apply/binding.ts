@@ -7,7 +7,8 @@
 //     same name and image volumes.
 // D5. If some replicas are stranded, `orion unbind` applies only to those: the others keep their bindings.
 // D6. For a member of an app, `orion unbind` applies to all members.
-// D7. `orion unbind` never leaves a `ready` volume behind. Any other has no data yet, and follows the bindings.
+// D7. `orion unbind` never releases a `ready` volume. Any other has no data yet, and follows the bindings. From level 4 on, the
+//     directories of a service with a volume go first, and the volume follows by a move, a failover or a restore.
 
 import { limits } from '../../../lib/limits.ts';
 import type { CommandResult } from '../../../model/command.ts';
@@ -26,6 +27,7 @@ import {
 } from '../../../model/services/binding.ts';
 import type { Binding, ReplicaData } from '../../../model/services/data-schema.ts';
 import { isReady } from '../../../model/services/replica.ts';
+import { isAlive } from '../../../model/volumes/operations.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
 import { byCodeUnits } from '../row.ts';
@@ -182,11 +184,17 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
     return refused('CONFLICT', `"${name}" runs with the app "${app}", whose replicas move only together.`);
   }
   const owners = app === undefined ? [owner] : overlay.membersOf(app);
-  for (const { metadata, status } of owners) {
+  const goesFirst = overlay.level >= 4 && owners.some((one) => unboundBindings(one, node).length > 0); // D7
+  for (const { metadata, status } of goesFirst ? [] : owners) {
     const volume = status.volumes?.find(
       (one) => one.node !== node && overlay.get('volume', one.name)?.status.phase === 'ready', // D7
     );
     if (volume === undefined) continue;
+    if (overlay.level >= 4 && !isAlive(volume.node, overlay))
+      return refused(
+        'CONFLICT',
+        `Only the volume "${volume.name}" binds "${metadata.name}": see \`orion describe volume ${volume.name}\` for a failover or restore.`,
+      );
     const message = `"${metadata.name}" mounts the volume "${volume.name}", which is on ${volume.node}. \`orion volume move ${volume.name} NODE\` moves both. To start without its data, mount a volume with another name.`;
     return refused('CONFLICT', message);
   }

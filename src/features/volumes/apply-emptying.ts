@@ -1,0 +1,47 @@
+// Starts a volume without copies again, empty, when the others of its group leave its node (V8 of schema.ts).
+
+import type { Volume } from '../../model/objects.ts';
+import { isUnconfirmed } from '../../model/volumes/inheritance.ts';
+import { type Intent, isStranded, volumesLeftBehind } from '../../model/volumes/operations.ts';
+import { isCache } from '../../model/volumes/policy.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { withoutWork } from './apply-epoch.ts';
+import { volumeLimits } from './limits.ts';
+
+/** It becomes `pending`, so it gets the node of its group, and its first replica creates it like a new one. */
+export function startEmpty(overlay: Overlay, volume: Volume, cause: string): void {
+  const { name, uid } = volume.metadata;
+  const {
+    node,
+    origin: _origin,
+    holders: _holders,
+    ...status
+  } = withoutWork(overlay, volume.status, 'the volume started empty');
+  const isFirstAfterRestore = isUnconfirmed(volume, overlay.clusterId); // V7
+  const epoch = status.epoch + (isFirstAfterRestore ? volumeLimits.epochsSkippedAfterRestore : 0);
+  overlay.put('volume', {
+    ...volume,
+    status: {
+      ...status,
+      ...(isFirstAfterRestore && { confirmedIn: overlay.clusterId }),
+      phase: 'pending',
+      epoch,
+      abandonedEpoch: epoch,
+    },
+  });
+  recordEvent(overlay, {
+    regarding: { kind: 'Volume', name, uid },
+    type: 'Warning',
+    reason: 'VolumeEmptied',
+    message: `it has \`copies: 0\`, and starts empty after ${cause}; ${node} sets its directory aside`,
+    source: 'scheduler',
+  });
+}
+
+/** The caches that would be all that keeps the users from starting after a restore or an import. */
+export function strandedCaches(overlay: Overlay, intent: Intent): readonly Volume[] {
+  if (overlay.level < 4 || intent.kind === 'move') return [];
+  const left = volumesLeftBehind(intent, overlay);
+  return left.every((one) => isCache(one) && isStranded(one, intent, overlay)) ? left : [];
+}

@@ -1,0 +1,115 @@
+// Where the volumes of an unavailable group can continue, and the hints that lead there. Each hint names one command that is
+// accepted now. Pure.
+
+import type { Volume } from '../../../model/objects.ts';
+import type { App } from '../../../model/scheduling/app.ts';
+import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import {
+  type Intent,
+  misfitAfterFailover,
+  misfitOfUsers,
+  obstacleOnNode,
+  obstacleToBegin,
+  stepBeforeFailover,
+  usersAsApp,
+  volumesLeftBehind,
+} from '../../../model/volumes/operations.ts';
+import type { VolumeFacts } from './copies.ts';
+import { rowsOf } from './operation-rows.ts';
+
+/** How well the users of a group can run on a node after a failover. */
+export interface Fitness {
+  /** 0: they can. 1: after the step in `obstacle`. 2: they do not fit. */
+  readonly rank: number;
+  /** Their other volumes are there. */
+  readonly isHome: boolean;
+  readonly obstacle?: string;
+}
+
+/** The connected nodes that can take a volume, by name. */
+export const usableNodes = ({ view, states }: VolumeFacts): readonly string[] =>
+  [...states.current.keys()].filter((node) => obstacleOnNode(node, rowsOf(view)) === undefined).sort();
+
+/** `command`: the failover, for the hint. */
+export function fitnessOf(group: VolumeGroup, to: string, command: string, facts: VolumeFacts): Fitness {
+  const rows = rowsOf(facts.view);
+  const app = usersAsApp(group.volumes, rows);
+  const isHome = app.members.some(({ status }) => status.volumes?.some(({ node }) => node === to));
+  const misfit = misfitAfterFailover(app, to, rows);
+  if (misfit === undefined) {
+    const obstacle = stepBeforeFailover(app, to, rows, facts.states.wallMs());
+    return obstacle === undefined ? { rank: 0, isHome } : { rank: 1, isHome, obstacle };
+  }
+  return { rank: 2, isHome, obstacle: `${misfit}: ${misfitHint(app, group, command, facts)}` };
+}
+
+function misfitHint(app: App, { node: owner }: VolumeGroup, command: string, facts: VolumeFacts): string {
+  const other = usableNodes(facts).find(
+    (node) => node !== owner && misfitOfUsers(app, node, rowsOf(facts.view)) === undefined,
+  );
+  return other === undefined
+    ? 'no node can run its services, so add one that can, free capacity, or change their requirements; --force fails over without them'
+    : `\`${command} --force\` fails over without its services, and it can then move to ${other}`;
+}
+
+export interface RestoreSite {
+  readonly intent: Intent;
+  readonly obstacle: string | undefined;
+}
+
+/**
+ * Where a backup of `volume` is restored. `preferred`: the nodes to which the rest of its group can fail over. `isOwnerUsable`: its
+ * node can store data, although it may have lost this volume. Undefined if no node is up.
+ */
+export function restoreSiteOf(
+  volume: Volume,
+  {
+    group,
+    preferred,
+    isOwnerUsable,
+    isOwnerOutdated,
+  }: {
+    readonly group: VolumeGroup;
+    readonly preferred: readonly string[];
+    readonly isOwnerUsable: boolean;
+    readonly isOwnerOutdated: boolean;
+  },
+  facts: VolumeFacts,
+): RestoreSite | undefined {
+  const rows = rowsOf(facts.view);
+  const intentOn = (to: string): Intent => ({
+    kind: 'restore',
+    to,
+    volumes: [volume],
+    ...(isOwnerOutdated && { isOwnerOutdated }),
+  });
+  const siteOn = (to: string): RestoreSite => ({
+    intent: intentOn(to),
+    obstacle: obstacleToBegin(intentOn(to), rows),
+  });
+  if (isOwnerUsable) return siteOn(group.node);
+  const usable = usableNodes(facts).filter((node) => node !== group.node);
+  const homes = volumesLeftBehind(intentOn(group.node), rows).flatMap(({ status }) => status.node ?? []);
+  const nodes = [...new Set([...homes, ...preferred, ...holdersOf(group), ...usable])].filter((node) =>
+    usable.includes(node),
+  );
+  const app = usersAsApp([volume], rows);
+  const fitting = nodes.filter((node) => misfitOfUsers(app, node, rows) === undefined);
+  const sites = (fitting.length > 0 ? fitting : nodes).map(siteOn);
+  return sites.find(({ obstacle }) => obstacle === undefined) ?? sites[0];
+}
+
+/** For a volume that has no copy: the next step towards its backup, or what is lost. */
+export function restoreHint(
+  { metadata: { name }, spec, status }: Volume,
+  site: RestoreSite | undefined,
+): string {
+  if (spec.backup === undefined)
+    return `${name} has no backup either, so its data is lost unless ${status.node} or a copy returns`;
+  if (status.backup === undefined)
+    return `no backup of ${name} is known, so its data is lost unless ${status.node} returns or \`orion volume history ${name}\` lists one`;
+  if (site === undefined) return `no node is up that could restore the backup of ${name}`;
+  return site.obstacle === undefined
+    ? `\`orion volume restore ${name}\` continues from its backup`
+    : `the backup of ${name} cannot be restored yet, because ${site.obstacle}`;
+}

@@ -1,0 +1,159 @@
+// Failovers and restores of groups with uncopied volumes, the checks of their targets, and drains, at level 4 and through the CLI.
+
+import { expect, onTestFinished, test } from 'vitest';
+import { like } from '../wording.ts';
+import { type CopyWorld, mounting } from './copy-world.ts';
+import { mount } from './data-world.ts';
+import { HintWorld } from './hint-world.ts';
+
+const failover = { afterSeconds: 10 };
+const cache = { name: 'cache', copies: 0 };
+const files = { name: 'files', copies: 0, backup: { to: 'nas' } };
+
+/** The app runs on n1, and has its copies and backups. */
+async function running(app: Parameters<CopyWorld['applyApp']>[0]): Promise<HintWorld> {
+  const it = await HintWorld.start();
+  onTestFinished(() => it.close());
+  expect(it.world.applyApp(app).kind).toBe('applied');
+  await it.pass(6);
+  it.backUp();
+  return it;
+}
+
+async function lose(it: HintWorld): Promise<void> {
+  it.world.kill('n1');
+  await it.pass(16);
+}
+
+/** Returns its output, after its effects. */
+async function orion(it: HintWorld, line: string, exitCode = 0): Promise<string> {
+  const outcome = await it.orion(...line.split(' '));
+  expect(outcome).toMatchObject({ exitCode });
+  await it.pass(4);
+  return outcome.stderr + outcome.stdout;
+}
+
+test('a cache starts empty after a failover, and its directory is set aside when the owner returns', async () => {
+  const it = await running({ services: { db: mounting('data', 'cache') }, volumes: [cache] });
+  const { world } = it;
+  expect(await orion(it, 'plan --lose n1', 1)).toMatch(/volume\/cache .*starts empty/);
+  await lose(it);
+  expect(await orion(it, 'volume failover data --yes')).toMatch(/volume\/cache .*starts empty/);
+  expect([world.where(), world.events('VolumeFailedOver')]).toEqual([
+    ['db@n2'],
+    [like('… cache starts empty')],
+  ]);
+  world.connect('n1');
+  await it.pass(4);
+  expect(world.status('cache')).toMatchObject({ phase: 'ready', node: 'n2', epoch: 2 });
+  expect(world.disk('n1').setAside.map(({ name }) => name)).toContain('cache');
+});
+
+test('the old directory of a cache does not return while its service is stopped', async () => {
+  const it = await running({ services: { db: mounting('data', 'cache') }, volumes: [cache] });
+  const { world } = it;
+  await orion(it, 'stop db');
+  await lose(it);
+  await orion(it, 'volume failover cache --yes');
+  world.connect('n1');
+  await it.pass(4);
+  expect([world.status('cache').node, world.disk('n1').directories.has('cache')]).toEqual(['n2', false]);
+});
+
+test.each([
+  [cache, ['db@n2']],
+  [files, []],
+])('an automatic failover empties only a cache: %j', async (other, where) => {
+  const it = await running({
+    services: { db: mounting('data', other.name) },
+    volumes: [{ name: 'data', failover }, other],
+  });
+  await lose(it);
+  expect(it.world.where()).toEqual(where);
+});
+
+test('a volume with backups but no copies is restored first, or starts empty on request', async () => {
+  for (const steps of [['restore files', 'failover data'], ['failover data --empty']]) {
+    const it = await running({ services: { db: mounting('data', 'files') }, volumes: [files] });
+    await lose(it);
+    expect(await orion(it, 'volume failover data --yes', 5)).toMatch(/orion volume restore files.*--empty/);
+    for (const step of steps) await orion(it, `volume ${step} --yes`);
+    expect([it.world.where(), it.world.events('VolumeEmptied').length]).toEqual([
+      ['db@n2'],
+      2 - steps.length,
+    ]);
+  }
+});
+
+test('a restore on another node takes the caches of the group along', async () => {
+  const it = await running({ services: { db: mounting('files', 'cache') }, volumes: [files, cache] });
+  await lose(it);
+  await orion(it, 'volume restore files --yes');
+  expect(it.world.where()).toEqual(['db@n2']);
+});
+
+test('a failover gives up no write for a node that is full, unless it is forced', async () => {
+  const it = await running({ services: { db: { ...mounting('data'), resources: { cpu: 3 } } } });
+  const { world } = it;
+  await world.deploy({ replicas: 1, resources: { cpu: 3, memory: 0 } }, 'other');
+  await lose(it);
+  expect(await orion(it, 'volume failover data --yes', 5)).toMatch(/n2 cannot take db .*--force.* n3/);
+  expect(world.failOver()).toMatch(/n2 cannot take db/);
+  await orion(it, 'volume failover data --yes --force');
+  expect(await orion(it, 'why db')).toContain('`orion volume move data n3`');
+});
+
+test.each(['manual', failover])(
+  'an older copy on a node that can run the service comes first: %j',
+  async (policy) => {
+    const it = await running({ volumes: [{ name: 'data', copies: 2, failover: policy }] });
+    const { world } = it;
+    world.lagging.add('n3');
+    await it.pass(2);
+    world.kill('n1');
+    world.connect('n2', { runtimes: ['node'] });
+    await it.pass(16);
+    if (policy === 'manual')
+      expect(await orion(it, 'volume failover data --yes')).toMatch(/copy on n2 is newer/);
+    expect([world.where(), world.events('VolumeFailedOver')]).toEqual([
+      ['db@n3'],
+      [like('… newer copy on n2 …')],
+    ]);
+  },
+);
+
+test('a failed disk fails over by itself', async () => {
+  const it = await running({ volumes: [{ name: 'data', failover }] });
+  it.breakDisk('n1', 'failing');
+  await it.pass(5);
+  expect(it.world.status().node).toBe('n1');
+  await it.pass(10);
+  expect(it.world.where()).toEqual(['db@n2']);
+});
+
+test.each([true, false])(
+  'a service with a volume and a directory moves by unbind and move; app: %s',
+  async (together) => {
+    const it = await running({
+      services: { db: { mounts: [{ volume: 'data', target: '/v' }, mount] } },
+      together,
+    });
+    expect(await orion(it, 'volume move data n3', 5)).toContain('`orion unbind db --to n3`');
+    await orion(it, 'unbind db --to n3');
+    await orion(it, 'volume move data n3');
+    expect(it.world.where()).toEqual(['db@n3']);
+  },
+);
+
+test('a volume that is added on a draining node follows the others', async () => {
+  const it = await running({});
+  const { world } = it;
+  await orion(it, 'node cordon n1');
+  world.applyApp({ services: { db: mounting('data', 'new') } });
+  world.lab.time += 3_600_000;
+  await it.pass(2);
+  expect(world.status('new')).toMatchObject({ phase: 'creating', node: 'n1' });
+  await orion(it, 'node drain n1');
+  await it.pass(6);
+  expect([world.where(), world.status('new')]).toMatchObject([['db@n2'], { phase: 'ready', node: 'n2' }]);
+});
