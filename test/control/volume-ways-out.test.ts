@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { like } from '../wording.ts';
-import { type CopyWorld, mounting } from './copy-world.ts';
+import { CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
 import { HintWorld } from './hint-world.ts';
 
@@ -32,6 +32,18 @@ async function orion(it: HintWorld, line: string, exitCode = 0): Promise<string>
   await it.pass(4);
   return outcome.stderr + outcome.stdout;
 }
+
+test('a group with a cache is fenced when level 4 begins, without a restart', async () => {
+  const world = await CopyWorld.with({
+    services: { db: mounting('data', 'cache') },
+    volumes: [{ name: 'data', failover }, cache],
+  });
+  const before = world.rows().map(({ metadata }) => metadata.name);
+  expect(world.status().fence).toBeUndefined();
+  world.lab.raiseLevel(4);
+  await world.pass(2);
+  expect([world.status().fence?.acknowledged, [...world.processesOf('n1')]]).toEqual([true, before]);
+});
 
 test('a cache starts empty after a failover, and its directory is set aside when the owner returns', async () => {
   const it = await running({ services: { db: mounting('data', 'cache') }, volumes: [cache] });
@@ -70,6 +82,15 @@ test.each([
   });
   await lose(it);
   expect(it.world.where()).toEqual(where);
+});
+
+test('a cache also starts empty in a restored cluster', async () => {
+  const it = await running({ services: { db: mounting('data', 'cache') }, volumes: [cache] });
+  it.world.backUp()();
+  await it.pass(3);
+  await lose(it);
+  await orion(it, 'volume failover data --yes');
+  expect(it.world.where()).toEqual(['db@n2']);
 });
 
 test('a volume with backups but no copies is restored first, or starts empty on request', async () => {

@@ -1,6 +1,6 @@
-// Failovers of a group of two volumes in a secure cluster of real processes: automatic ones, and one after a disk was wiped.
+// Failovers of a group of two volumes and a cache in a secure cluster of real processes: automatic ones, and one after a disk was wiped.
 
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { journey } from '../journey.ts';
@@ -11,12 +11,17 @@ let rig: VolumeRig;
 beforeAll(async () => {
   rig = await VolumeRig.start();
   const failover = { afterSeconds: 10, maxAgeSeconds: 3_600 };
-  await rig.apply('shop', [notesService('shop', { mounts: [{ volume: 'shop' }, { volume: 'uploads' }] })], {
-    volumes: [
-      { name: 'shop', failover },
-      { name: 'uploads', failover, exclude: ['cache'] },
-    ],
-  });
+  await rig.apply(
+    'shop',
+    [notesService('shop', { mounts: [{ volume: 'shop' }, { volume: 'uploads' }, { volume: 'thumbs' }] })],
+    {
+      volumes: [
+        { name: 'shop', failover },
+        { name: 'uploads', failover, exclude: ['cache'] },
+        { name: 'thumbs', copies: 0 },
+      ],
+    },
+  );
 });
 
 afterAll(() => rig.stop());
@@ -27,6 +32,7 @@ journey('a group of volumes loses one node after the other', (step) => {
     const from = (await rig.untilVolume('shop', 'is fenced', ({ fence }) => fence?.acknowledged === true))
       .status.node;
     for (const file of ['photo', 'cache']) writeFileSync(join(rig.dataOf('uploads', from), file), file);
+    writeFileSync(join(rig.dataOf('thumbs', from), 'small'), '');
     await rig.client.volume('shop').copy();
 
     const silent = rig.agent(from);
@@ -36,11 +42,15 @@ journey('a group of volumes loses one node after the other', (step) => {
     expect(await rig.addNote('shop', 'two')).toEqual(['one', 'two']);
     expect(readFileSync(join(rig.dataOf('uploads', status.node), 'photo'), 'utf8')).toBe('photo');
     expect(() => readFileSync(join(rig.dataOf('uploads', status.node), 'cache'))).toThrow('ENOENT');
+    expect(readdirSync(rig.dataOf('thumbs', status.node))).toEqual([]);
     expect((await rig.cli('get', 'events')).stdout).toMatch(/VolumeFailedOver.* old/);
 
     silent.resume();
     await rig.untilCopied('shop');
     await rig.untilCopied('uploads');
+    await rig.cluster.until('the former cache is set aside', async () =>
+      (await rig.client.volume('thumbs').history()).entries.some(({ kind }) => kind === 'kept'),
+    );
     expect(rig.cluster.servicePids(silent)).toEqual([]);
   });
 

@@ -108,14 +108,18 @@ export class VolumeRestoreCommand extends VolumeCommand {
   /** Returns `at` for exactly the entry that the user has confirmed. */
   async #confirmed(at: string | undefined): Promise<string | undefined> {
     const { name } = this;
-    const { usedBy, node } = (await this.client().get('volumes', name)).status;
+    const { usedBy, node, failover } = (await this.client().get('volumes', name)).status;
     const { entries, warnings } = await this.client().volume(name).history();
     for (const warning of warnings) this.say(`warning: ${warning}`);
     const entry = chooseEntry(name, entries, at);
+    const caches = failover?.emptied.filter((one) => one !== name) ?? [];
     const effects = [
       `this replaces the volume ${name} with ${describe(entry)}`,
       ...(entry.kind === 'backup' || entry.node === node ? [] : [`moves it to ${entry.node}`]),
       ...(usedBy.length === 0 ? [] : [`restarts ${usedBy.join(', ')}`]),
+      ...(caches.length === 0
+        ? []
+        : [`starts those of ${caches.join(', ')} empty that stay behind without a backup`]),
     ];
     this.say(
       'The replaced data stays in the history for at least 7 days, and until three later restores or imports.',

@@ -3,7 +3,7 @@
 //     which has one if it was a holder until a restore or an import.
 // D2. A former owner gives up its directory only while the new owner serves the volume. Until then, it has no claim to start on.
 // D3. A copy that is given up is removed at once only if nothing suggests that it is the last intact one of its generation.
-// D3. The directory of a volume that starts empty is set aside at once, or its node might take it for the new one.
+// D4. The directory of a volume that starts empty is set aside at once, or its node might take it for the new one.
 
 import type { Volume } from '../../../model/objects.ts';
 import { copyIdOf } from '../../../model/volumes/backups.ts';
@@ -48,7 +48,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     if (phase === 'ready' || abandonedEpoch === undefined) continue;
     const order = { ...discardOf(volume), epoch: abandonedEpoch + 1 };
     for (const { node, kind, uid, epoch } of facts.states.named(order.name))
-      if (kind === 'directory' && uid === order.uid && epoch <= abandonedEpoch) of(node).discard.push(order); // D3
+      if (kind === 'directory' && uid === order.uid && epoch <= abandonedEpoch) of(node).discard.push(order); // D4
   }
   return orders;
 }

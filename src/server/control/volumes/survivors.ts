@@ -1,6 +1,7 @@
 // The data of a volume's name on all connected nodes. After a restore of the cluster, it may be later than the state knows.
 // S1. Data with another uid counts only if the former cluster made it, the state has no confirmed data, and no node has the volume's uid.
 // S2. A directory on which no program has started is not data, unless the volume is ready.
+// S3. Nor is one that a failover has given up, and no node is awaited for it.
 
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isInherited, isUnconfirmed } from '../../../model/volumes/inheritance.ts';
@@ -15,7 +16,7 @@ export function survivorsOf(volume: Volume, { view, states }: VolumeFacts): read
   const all = states
     .named(metadata.name)
     .filter(({ uid, isNew, epoch }) => !isNew || (isReady && uid === metadata.uid && epoch === status.epoch)) // S2
-    .filter(({ uid, epoch }) => uid !== metadata.uid || epoch > (status.abandonedEpoch ?? 0))
+    .filter(({ uid, epoch }) => uid !== metadata.uid || epoch > (status.abandonedEpoch ?? 0)) // S3
     .toSorted((a, b) => b.epoch - a.epoch || rank(b) - rank(a));
   const own = all.filter(({ uid }) => uid === metadata.uid);
   if (own.length > 0 || (isReady && !isUnconfirmed(volume, view.clusterId))) return own;
@@ -48,8 +49,10 @@ export const unreportedNodes = ({ view, states }: VolumeFacts): readonly string[
  * A node of the former cluster that may have data of a volume that is not ready. One that is down counts only if that cluster knew
  * the volume, or a single dead node would block all new volumes.
  */
-export function awaitedNode({ metadata }: Volume, facts: VolumeFacts): string | undefined {
+export function awaitedNode(volume: Volume, facts: VolumeFacts): string | undefined {
+  const { metadata } = volume;
   const { clusterId, nodes } = facts.view;
+  if (volume.status.abandonedEpoch !== undefined && !isUnconfirmed(volume, clusterId)) return undefined; // S3
   const unreported = unreportedNodes(facts);
   const mayHaveData = ({ metadata: { name, uid }, status }: Node): boolean =>
     isInherited(uid, clusterId) &&
