@@ -216,7 +216,7 @@ export function planFailover(
     return { node, ...(copy && { copy }), ...(newerOn && { newerOn }), ...(obstacle && { obstacle }) };
   });
   const hintFor = (volume: Volume): string =>
-    restoreHint(volume, siteOf(volume, group, { options, isOwnerGone }, facts));
+    restoreHint(volume, siteOf(volume, group, { options, isOwnerGone }, facts), facts);
   const plan = { scope, options, targets, emptied: scope.emptied.map(({ metadata }) => metadata.name) };
   if (targets.length === 0) return { ...plan, refusal: whyNoTarget(scope, hintFor, facts) };
   if (backedUp === undefined) return plan;

@@ -4,6 +4,7 @@
 import type { Volume } from '../../../model/objects.ts';
 import type { App } from '../../../model/scheduling/app.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import {
   type Intent,
   misfitAfterFailover,
@@ -100,13 +101,13 @@ export function restoreSiteOf(
 }
 
 /** For a volume that has no copy: the next step towards its backup, or what is lost. */
-export function restoreHint(
-  { metadata: { name }, spec, status }: Volume,
-  site: RestoreSite | undefined,
-): string {
+export function restoreHint(volume: Volume, site: RestoreSite | undefined, { view }: VolumeFacts): string {
+  const { spec, status } = volume;
+  const { name } = volume.metadata;
   if (spec.backup === undefined)
     return `${name} has no backup either, so its data is lost unless ${status.node} or a copy returns`;
-  if (status.backup === undefined)
+  // A restored cluster does not know the backups that were made after its own.
+  if (status.backup === undefined && !isUnconfirmed(volume, view.clusterId))
     return `no backup of ${name} is known, so its data is lost unless ${status.node} returns or \`orion volume history ${name}\` lists one`;
   if (site === undefined) return `no node is up that could restore the backup of ${name}`;
   return site.obstacle === undefined
