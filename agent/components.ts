@@ -72,7 +72,7 @@ import { RolloutKeeper } from './volumes/history/rollouts.ts';
 import { localSources } from './volumes/history/sources.ts';
 import { OrderFollower } from './volumes/orders/follower.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
-import { spareBytesIn } from './volumes/space.ts';
+import { spareBytesIn, usageOf } from './volumes/space.ts';
 import { Volumes } from './volumes/volumes.ts';
 
 export type Components = Awaited<ReturnType<typeof createComponents>>;
@@ -163,6 +163,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     tunnels.onReplicas();
     volumes.onReplicas();
     const assigned = supervisor.placeOf(status.assignmentId)?.assigned;
+    if (assigned?.volumes !== undefined && status.state === 'failed') volumeHost.place.suspect();
     masking.status(status, assigned, (masked) => {
       if (assigned !== undefined) maskedLogs.onReport(assigned, masked.message);
       session.send(session.capabilities.has('health') ? masked : forFirstRelease(masked));
@@ -212,11 +213,12 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     pausing,
     assigned: () => supervisor.assigned,
     isUsed: (name) => volumes.isUsed(name),
+    recordsPlaces: () => session.capabilities.has('level4'),
+    onPlace: () => volumes.onPlace(),
     send: (state) => session.capabilities.has('copies') && session.send({ type: 'volumes.state', ...state }),
     log,
   });
   const volumes: Volumes = new Volumes({
-    directory: directory.path,
     runtimes,
     user,
     assigned: () => supervisor.assigned,
@@ -270,6 +272,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     urlOf: (service) => network.urlOf(service),
     isWaking: (service) => network.isWaking(service),
     isRecovering: (service) => network.isRecovering(service),
+    faultOf: (assigned) => volumeHost.faultOf(assigned),
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
     log,
   });
@@ -345,7 +348,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     isAssigned,
     directory: directory.path,
     gpus: async () => (session.capabilities.has('hardware') ? machine.measureGpus() : undefined),
-    spareBytes: async () => (session.capabilities.has('copies') ? spareBytesIn(directory.path) : undefined),
+    spareBytes: async () => (session.capabilities.has('copies') ? spareBytesIn(volumeHost.place) : undefined),
+    volumeDisks: async () => usageOf(session.capabilities.has('level4') ? volumeHost.disks() : []),
     sampleMs: timing.usageSampleMs,
     send: (message) => session.capabilities.has('usage') && session.send(message),
     log,

@@ -33,9 +33,11 @@ export function findUnmounted(
   return undefined;
 }
 
+export const ownMountPoints = (): ReadonlySet<string> => mountPointsIn(ownMountInfo());
+
 /** The innermost mount point above `path`. It does not follow symbolic links, so a file system that hangs cannot block it. */
 export const mountPointOf = (path: string): string =>
-  [...mountPointsIn(ownMountInfo())].reduce(
+  [...ownMountPoints()].reduce(
     (inner, point) => (point.length > inner.length && isWithin(path, [point]) ? point : inner),
     '/',
   );

@@ -129,6 +129,8 @@ export interface SupervisorOptions {
   /** V8. */
   readonly isWaking: (service: string) => boolean;
   readonly isRecovering: (service: string) => boolean;
+  /** Why a replica must not go on, such as a failed disk. It is stopped as if it were unhealthy. */
+  readonly faultOf?: (assigned: Assigned) => string | undefined;
   /** The service's `rollout.drainSeconds` while this replica has open requests, otherwise 0. */
   readonly drainSecondsOf: (assigned: Assigned) => number;
   readonly log: Log;
@@ -639,13 +641,13 @@ export class Supervisor {
     return replica.phase.kind === 'running' && workload.ports.length > 0 && isReady;
   }
 
-  /** Finds the exits of adopted processes, and faults that only the runtime sees. */
+  /** Finds the exits of adopted processes, and faults that only the runtime or the node sees. */
   #pollLive(): void {
     for (const unit of this.#units.values()) {
       const { phase, assigned } = unit.replica;
       if (phase.kind !== 'starting' && phase.kind !== 'running') continue;
       const runtime = this.#runtimeOf(unit);
-      const fault = runtime.faultOf?.(assigned);
+      const fault = runtime.faultOf?.(assigned) ?? this.#options.faultOf?.(assigned);
       if (unit.adopted && !runtime.isAlive(phase.process)) void this.#onEnded(unit, phase.process);
       else if (fault !== undefined) this.#onUnhealthy(assigned.assignmentId, phase.process, fault);
     }

@@ -36,6 +36,7 @@ export interface UsageMeterOptions {
   readonly gpus: () => Promise<readonly GpuUsage[] | undefined>;
   /** For copies of volumes. Undefined: the leader has no use for it. */
   readonly spareBytes: () => Promise<number | undefined>;
+  readonly volumeDisks?: () => Promise<Disk[]>;
   readonly sampleMs: number;
   /** Sends to the leader, if it supports the message. */
   readonly send: (message: AgentUp) => void;
@@ -69,6 +70,7 @@ export class UsageMeter {
   #trends = new Trends();
   #disk: Disk | undefined;
   #spareBytes: number | undefined;
+  #volumeDisks: Disk[] = [];
   #gpus: readonly GpuUsage[] | undefined;
   #timer: NodeJS.Timeout | undefined;
 
@@ -140,6 +142,7 @@ export class UsageMeter {
       type: 'usage',
       ...(this.#disk && { disk: this.#disk }),
       ...(this.#spareBytes !== undefined && { spareBytes: this.#spareBytes }),
+      ...(this.#volumeDisks.length > 0 && { volumeDisks: this.#volumeDisks }),
       ...(this.#gpus && { gpus: [...this.#gpus] }),
       replicas: measured.map(({ stats }) => stats),
     });
@@ -184,6 +187,10 @@ export class UsageMeter {
         free: hasInodes ? bavail * bsize : 0,
       };
     });
+    void this.#options.volumeDisks?.().then(
+      (disks) => (this.#volumeDisks = disks),
+      () => {},
+    );
     void this.#options.spareBytes().then(
       (bytes) => (this.#spareBytes = bytes),
       () => {},

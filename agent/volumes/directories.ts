@@ -8,6 +8,7 @@
 // D1. A volume appears with one rename, complete and durable. It disappears with one, too.
 // D2. A directory is removed only if its marker has the uid of a deleted volume, or if it is empty and no program has started on it.
 // D3. Directories are 0700, until a program that is not root needs the path.
+// D4. While the place is missing, it has no volumes, and nothing is created or removed there (places/place.ts).
 
 import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
@@ -16,7 +17,9 @@ import { promisify } from 'node:util';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { isErrno, readWhole, writeWhole } from '../files.ts';
-import { dataName, isDiskMissing, volumesDirectoryOf } from './paths.ts';
+import { dataName, volumesDirectoryOf } from './paths.ts';
+import { writeEvenIfFull } from './places/disk-errors.ts';
+import type { PlaceGuard } from './places/guard.ts';
 
 export const markerName = 'volume.json';
 
@@ -24,16 +27,16 @@ const run = promisify(execFile);
 
 export class VolumeDirectories {
   readonly #root: string;
+  readonly #place: PlaceGuard | undefined;
 
-  constructor(agentDirectory: string) {
+  constructor(agentDirectory: string, place?: PlaceGuard) {
     this.#root = volumesDirectoryOf(agentDirectory);
+    this.#place = place;
   }
 
-  /** Why no volume can be created or removed now. */
+  /** D4. Why no volume can be created or removed now. */
   obstacle(): string | undefined {
-    return isDiskMissing(this.#root)
-      ? `the target of the link ${this.#root} is missing: mount its disk`
-      : undefined;
+    return this.#place?.obstacle();
   }
 
   /** Without links: an operator may have moved `volumes/` to another disk. */
@@ -46,16 +49,18 @@ export class VolumeDirectories {
   }
 
   hasData(name: string): boolean {
-    return isDirectory(this.dataOf(name));
+    return this.obstacle() === undefined && isDirectory(this.dataOf(name));
   }
 
   /** Throws CONFIG_INVALID if it is damaged. */
   markerOf(name: string): VolumeMarker | undefined {
+    if (this.obstacle() !== undefined) return undefined;
     return readWhole(join(this.pathOf(name), markerName), volumeMarkerSchema);
   }
 
   mark(name: string, marker: VolumeMarker): void {
-    writeWhole(join(this.pathOf(name), markerName), marker);
+    this.#place?.use();
+    writeEvenIfFull(join(this.pathOf(name), markerName), marker);
   }
 
   /** Every directory with a valid marker. */
@@ -71,6 +76,7 @@ export class VolumeDirectories {
 
   /** D1. Turns `directory`, which has a durable `data`, into the volume, and removes its other files. The name must be free. */
   install(name: string, directory: string, marker: VolumeMarker): void {
+    this.#place?.use();
     writeWhole(join(directory, markerName), marker);
     fs.chmodSync(directory, 0o700);
     fs.renameSync(directory, this.pathOf(name));
@@ -101,10 +107,12 @@ export class VolumeDirectories {
 
   /** Runs `work` with an empty directory on the file system of the volumes, and removes what is left of it. */
   async stage(name: string, work: (directory: string) => Promise<void>): Promise<void> {
+    this.#place?.use();
     if (fs.mkdirSync(this.#root, { recursive: true, mode: 0o700 }) !== undefined)
       syncDirectory(join(this.#root, '..'));
     await this.#removeStaged(name);
     try {
+      this.#place?.use();
       await work(fs.mkdtempSync(this.pathOf(`.new.${name}.`)));
     } finally {
       await this.#removeStaged(name);

@@ -17,7 +17,8 @@ import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-s
 import { type Kept, keptSchema } from '../../src/model/volumes/status-schema.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { entriesIn, removeAll, syncDirectory } from './directories.ts';
-import { dataName, isDiskMissing, volumesDirectoryOf } from './paths.ts';
+import { dataName, volumesDirectoryOf } from './paths.ts';
+import type { PlaceGuard } from './places/guard.ts';
 
 export type Area = 'copies' | 'sending' | 'staged' | 'kept' | 'scratch';
 
@@ -36,9 +37,11 @@ export type KeptEntry = Kept & KeptRecord;
 
 export class VolumeLayout {
   readonly #root: string;
+  readonly #place: PlaceGuard | undefined;
 
-  constructor(agentDirectory: string) {
+  constructor(agentDirectory: string, place?: PlaceGuard) {
     this.#root = volumesDirectoryOf(agentDirectory);
+    this.#place = place;
   }
 
   /** Without links. Creates nothing. */
@@ -48,8 +51,7 @@ export class VolumeLayout {
 
   /** Like {@link pathOf}, but creates the area. Throws if the disk of the volumes is missing. */
   prepare(area: Area, entry = ''): string {
-    if (isDiskMissing(this.#root))
-      throw new Error(`the target of the link ${this.#root} is missing: mount its disk`);
+    this.#place?.use();
     if (fs.mkdirSync(this.pathOf(area), { recursive: true, mode: 0o700 }) !== undefined) {
       syncDirectory(this.#root);
       syncDirectory(dirname(this.#root));
@@ -58,7 +60,7 @@ export class VolumeLayout {
   }
 
   entriesOf(area: Area): string[] {
-    return entriesIn(this.pathOf(area));
+    return this.#place?.obstacle() === undefined ? entriesIn(this.pathOf(area)) : [];
   }
 
   /** The entry in `staged` for the origin `id` of a volume. */
@@ -94,6 +96,7 @@ export class VolumeLayout {
 
   /** Y1. Turns `directory`, which has a durable `data`, into kept data. */
   keep(directory: string, record: KeptRecord): void {
+    this.#place?.use();
     writeWhole(join(directory, keptName), record);
     fs.chmodSync(directory, 0o700);
     this.move(directory, 'kept', `${record.name.slice(0, 63)}-${record.reason}-${randomUUID().slice(0, 8)}`);

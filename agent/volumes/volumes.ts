@@ -28,7 +28,7 @@ import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { SystemUser } from '../users/users.ts';
-import { isEmpty, markerName, VolumeDirectories } from './directories.ts';
+import { isEmpty, markerName, type VolumeDirectories } from './directories.ts';
 import type { OrderFollower } from './orders/follower.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
@@ -36,15 +36,16 @@ import { seed, type Seeder, seedLate } from './seeding.ts';
 const pollMs = 50;
 
 export interface VolumesOptions {
-  /** The agent's directory. */
-  readonly directory: string;
   readonly runtimes: Runtimes;
   /** The user of processes, if it is not the agent's. */
   readonly user: SystemUser | undefined;
   /** All replicas on this node, running or not. */
   readonly assigned: () => readonly Assigned[];
   readonly running: () => readonly Assigned[];
-  readonly orders: Pick<OrderFollower, 'awaitedBy' | 'refusalOf' | 'onUsers' | 'remove'>;
+  readonly orders: Pick<
+    OrderFollower,
+    'directories' | 'place' | 'inspect' | 'awaitedBy' | 'refusalOf' | 'onUsers' | 'remove'
+  >;
   readonly send: (message: Extract<AgentUp, { type: 'volumes' }>) => void;
   readonly log: Log;
 }
@@ -86,7 +87,7 @@ export class Volumes {
 
   constructor(options: VolumesOptions) {
     this.#options = options;
-    this.#directories = new VolumeDirectories(options.directory);
+    this.#directories = options.orders.directories;
   }
 
   /** Sends what the cluster has not recorded yet, if anything. */
@@ -111,6 +112,11 @@ export class Volumes {
     if (assigned().some(({ workload }) => workload.volumes !== undefined)) orders.onUsers();
   }
 
+  /** V3. A deletion waits while the place is missing. */
+  onPlace(): void {
+    this.#removeUnused();
+  }
+
   /** V7. */
   areAway({ held, workload, volumes: claims = [] }: Assigned): boolean {
     const isAway = ({ volume }: VolumeMount): boolean => {
@@ -129,7 +135,7 @@ export class Volumes {
     return users.some(({ workload }) => mountsVolume(workload, name));
   }
 
-  /** V6. The orders may change while a volume is provided, so all are verified again in the turn of the admission. */
+  /** V6. The orders and the disk may change while a volume is provided, so all are verified again in the turn of the admission. */
   async #admit(launch: Launch): Promise<Failure | undefined> {
     const { orders } = this.#options;
     for (;;) {
@@ -137,6 +143,7 @@ export class Volumes {
       const failed = await this.#provideAll(launch);
       if (failed !== undefined || !launch.isWanted()) return failed;
       const assigned = launch.latest();
+      orders.inspect();
       const isSettled = before.every(
         (claim) => (orders.awaitedBy(claim) ?? orders.refusalOf(claim)) === undefined,
       );
@@ -155,6 +162,7 @@ export class Volumes {
     const { volumes = [] } = launch.replica.assigned.workload;
     // Whole volumes first: only their mounts get the files of the image.
     for (const mount of volumes.toSorted((a, b) => Number('subPath' in a) - Number('subPath' in b))) {
+      this.#options.orders.inspect();
       await this.#untilAllowed(launch, mount);
       const problem = await launch
         .waitFor(`its volume ${mount.volume}`, this.#provide(launch, mount))
@@ -199,6 +207,7 @@ export class Volumes {
       const { isNew, ...volume } = claim;
       if (isNew === undefined)
         return this.#options.orders.refusalOf(volume) ?? this.#inTurn(name, () => this.#open(volume, seeder));
+      await waitWhile(() => this.#options.orders.place.isUndecided);
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
       const problem = await this.#inTurn(name, () => this.#create(volume, seeder));
       if (problem !== undefined) return problem;
@@ -243,6 +252,8 @@ export class Volumes {
   /** V2. */
   async #open({ name, uid, epoch }: VolumeEpoch, seeder: Seeder): Promise<string | undefined> {
     const directories = this.#directories;
+    const obstacle = directories.obstacle();
+    if (obstacle !== undefined) return obstacle;
     const { assigned, mount, runtime } = seeder;
     const marker = directories.markerOf(name);
     if (marker?.uid !== uid || marker.epoch !== epoch || !directories.hasData(name)) {
@@ -262,6 +273,7 @@ export class Volumes {
 
   /** V3. */
   #removeUnused(): void {
+    if (this.#directories.obstacle() !== undefined) return;
     for (const deletion of this.#deleted.values()) {
       const { volume } = deletion;
       const isUsed = this.#options

@@ -7,7 +7,6 @@ import { expect, onTestFinished, test, vi } from 'vitest';
 import { asDamaged, filesOf, writeRecord } from '../../agent/volumes/copier/records.ts';
 import { VolumeDirectories } from '../../agent/volumes/directories.ts';
 import { Sizes } from '../../agent/volumes/orders/sizes.ts';
-import { spareBytesIn } from '../../agent/volumes/space.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { GroupOrder, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { impatient, script, temporaryDirectory } from '../agent/rig.ts';
@@ -204,7 +203,6 @@ test('a new owner without its disk reports the volume as missing, and promotes i
   });
   order(holder, { ...group, owner: 'node-2', volumes: [from(1)] });
   await reported(holder, 'a missing volume', ({ missing }) => missing[0]);
-  expect(await spareBytesIn(holder.dataDir)).toBeLessThan(0);
 
   fs.renameSync(join(disk, 'away'), join(disk, 'mounted'));
   await holder.run('second', appending, { ...claim, epoch: 2 });

@@ -18,7 +18,12 @@ import { FrameBuffer, FrameParser } from './frames.ts';
 import { copierLimits } from './limits.ts';
 import { keySchema } from './records.ts';
 
-const offerSchema = volumeEpochSchema.extend({ key: keySchema, digest: z.string().optional() });
+const offerSchema = volumeEpochSchema.extend({
+  key: keySchema,
+  digest: z.string().optional(),
+  /** The newest generation on this holder that the owner's data descends from (lineage.ts). Absent before 0.4.0. */
+  follows: z.int().optional(),
+});
 
 const messageSchema = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('hello'), volumes: z.array(offerSchema).min(1).max(copierLimits.volumesMax) }),

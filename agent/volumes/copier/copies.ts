@@ -14,6 +14,7 @@ import { syncDirectory } from '../directories.ts';
 import { Access } from './access.ts';
 import { Channel } from './channel.ts';
 import { receiveGroup } from './receiver.ts';
+import { recheck } from './recheck.ts';
 import { filesOf } from './records.ts';
 import type { Sender } from './sender.ts';
 import { Shelf } from './shelf.ts';
@@ -52,6 +53,7 @@ export class Copies {
   }
 
   list(): WholeCopy[] {
+    recheck(this.#shelf);
     return [...this.#shelf.records.values()].flatMap(({ name, uid, whole }) =>
       whole === undefined ? [] : { name, uid, generation: whole.generation },
     );

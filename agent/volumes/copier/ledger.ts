@@ -30,6 +30,8 @@ const recordSchema = z.object({
   index: z.string(),
   timeMs: z.int(),
   mapped: z.array(z.string().regex(/^\d+$/)),
+  /** See lineage.ts. */
+  hasLineage: z.boolean().optional(),
 });
 
 export interface Ledger {
@@ -74,7 +76,9 @@ export async function updateLedger(
   const { digest, outset } = index;
   const mapped = [...outset.mapped].map(String);
   const record = { key, epoch, number, digest, index: basename(file), timeMs: outset.timeMs, mapped };
-  writeWhole(join(directory, recordName), record satisfies z.infer<typeof recordSchema>);
+  writeWhole(join(directory, recordName), { ...record, hasLineage: true } satisfies z.infer<
+    typeof recordSchema
+  >);
   for (const name of fs.readdirSync(directory))
     if (name.startsWith('index.') && name !== record.index) fs.unlinkSync(join(directory, name));
   return { key, last: { epoch, number, digest }, index: { ...index, file } };

@@ -11,6 +11,8 @@ import type { MessageOf, Offer } from './channel.ts';
 import { Incoming, type Transfer } from './incoming.ts';
 import type { Commit } from './journal.ts';
 import { copierLimits } from './limits.ts';
+import { assertDescends } from './lineage.ts';
+import { recheck } from './recheck.ts';
 import { filesOf } from './records.ts';
 import type { Shelf } from './shelf.ts';
 import { createDataDirectory } from './subvolumes.ts';
@@ -27,11 +29,14 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   const { channel, journal, shelf } = reception;
   const uids = offers.map(({ uid }) => uid);
   await shelf.settle(uids);
+  recheck(shelf);
   const volumes: Incoming[] = [];
   for (const offer of offers) volumes.push(await prepare(offer, reception));
   let current: Incoming | undefined;
   try {
     for (current of volumes) await current.sendBase();
+    // After the base, from which the owner learns that it must hold the volume back.
+    for (const { offer, whole } of volumes) assertDescends(offer, whole?.generation);
     for (;;) {
       const message = await channel.receive('pass', 'commit');
       current = message.kind === 'pass' ? volumes[uids.indexOf(message.uid)] : undefined;

@@ -13,6 +13,7 @@ import { capture, type Captured } from './capture.ts';
 import { type Holder, HolderLink } from './holder-link.ts';
 import { type Ledger, readLedger, updateLedger } from './ledger.ts';
 import { copierLimits } from './limits.ts';
+import type { Descent } from './lineage.ts';
 import { measure } from './local-copy.ts';
 import { compareStamps } from './scan.ts';
 import type { PauseLengths } from './stills.ts';
@@ -26,6 +27,7 @@ export interface SentVolume {
   readonly epoch: number;
   readonly data: string;
   readonly exclude: readonly string[];
+  readonly descent?: Descent;
 }
 
 export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
@@ -130,13 +132,17 @@ export class Sender {
     const volumes: (SentVolume & { readonly ledger: Ledger })[] = [];
     for (const volume of push.volumes)
       volumes.push({ ...volume, ledger: await this.#ledgerOf(volume.uid, work) });
-    const offersTo = (position: number): Parameters<HolderLink['open']>[0] =>
-      volumes.map(({ name, uid, epoch, ledger: { key, index } }) => ({
-        offer: { name, uid, epoch, key, digest: index?.digest },
+    const offersTo = ({ node }: HolderLink, position: number): Parameters<HolderLink['open']>[0] =>
+      volumes.map(({ name, uid, epoch, descent, ledger: { key, index } }) => ({
+        offer: { name, uid, epoch, key, digest: index?.digest, follows: descent?.follows(node) },
         own: index?.file ?? '',
         theirs: join(scratch, `base.${position}.${uid}`),
       }));
-    await Promise.all(links.map((link, position) => link.open(offersTo(position))));
+    await Promise.all(links.map((link, position) => link.open(offersTo(link, position))));
+    for (const { uid, descent } of volumes)
+      descent?.compare(
+        links.map(({ node, holdings }) => ({ node, generation: holdings.get(uid)?.generation })),
+      );
     signal.throwIfAborted();
 
     const sources = volumes.map(({ uid, data, exclude, ledger: { key, index } }) => {
@@ -155,9 +161,17 @@ export class Sender {
     const { captured, indexes } = await capture(sources, { pausing: push, scratch, work, pauseLengths });
 
     const commit: { digest: string; generation: Generation }[] = [];
-    for (const [position, { uid, epoch, ledger }] of volumes.entries()) {
+    for (const [position, { uid, epoch, ledger, descent }] of volumes.entries()) {
       const index = present(indexes[position], 'each volume has an index');
-      const number = numberOf({ uid, epoch, digest: index.digest }, ledger, links);
+      const number = numberOf(
+        { uid, epoch, digest: index.digest, floor: descent?.highest ?? 0 },
+        ledger,
+        links,
+      );
+      descent?.offer(
+        links.flatMap(({ node, error }) => (error === undefined ? node : [])),
+        number,
+      );
       this.#ledgers.set(
         uid,
         await updateLedger(join(this.#directory, uid), ledger, { epoch, number }, index),
@@ -188,15 +202,15 @@ export class Sender {
   }
 }
 
-/** Holders count too, in case the ledger was lost. */
+/** Holders and the lineage count too, in case the ledger was lost. */
 function numberOf(
-  { uid, epoch, digest }: { uid: string; epoch: number; digest: string },
+  { uid, epoch, digest, floor }: { uid: string; epoch: number; digest: string; floor: number },
   { last }: Ledger,
   links: readonly HolderLink[],
 ): number {
   const numbers = [last, ...links.map(({ holdings }) => holdings.get(uid)?.generation)].map((generation) =>
     generation?.epoch === epoch ? generation.number : 0,
   );
-  const highest = Math.max(...numbers);
+  const highest = Math.max(floor, ...numbers);
   return last?.epoch === epoch && last.digest === digest && last.number === highest ? highest : highest + 1;
 }

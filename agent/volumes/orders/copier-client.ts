@@ -10,6 +10,7 @@ import type { Pause } from '../copier/writers.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import type { Pausing } from '../pausing/pausing.ts';
+import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierState } from '../replication/calls.ts';
 import { CopierProcess } from './copier-process.ts';
 import type { HeldGeneration, Work } from './extension.ts';
@@ -18,6 +19,7 @@ export interface CopierClientOptions {
   /** The agent's directory. */
   readonly directory: string;
   readonly nodeId: string;
+  readonly place: Pick<Place, 'lend'>;
   readonly pausing: Pick<Pausing, 'writersOf' | 'resumeAll'>;
   readonly onChange: () => void;
   readonly log: Log;
@@ -61,6 +63,13 @@ export class CopierClient {
       this.#readers.delete(id);
       await reading?.catch(() => {});
     }
+  }
+
+  /** All that the copier has reported is about another directory. */
+  forget(): void {
+    this.process.restart();
+    this.state = undefined;
+    this.problem = undefined;
   }
 
   #handlers(): AgentCalls {

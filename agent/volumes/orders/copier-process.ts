@@ -14,6 +14,7 @@ import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import { readLock } from '../../lock.ts';
 import { identify, isAlive } from '../../runtimes/process/process-table.ts';
+import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierCalls, CopierConfig } from '../replication/calls.ts';
 import { type InputOf, Link, type LinkMessage, type OutputOf } from '../replication/link.ts';
 import type { Work } from './extension.ts';
@@ -30,6 +31,7 @@ export interface CopierProcessOptions {
   /** The agent's directory. */
   readonly directory: string;
   readonly nodeId: string;
+  readonly place: Pick<Place, 'lend'>;
   readonly handlers: AgentCalls;
   /** `problem`: undefined if it was not needed any more. */
   readonly onExit: (problem: string | undefined) => void;
@@ -85,6 +87,11 @@ export class CopierProcess {
     }
   }
 
+  /** Ends the copier. The next one reads its directory again. */
+  restart(): void {
+    this.#end(undefined);
+  }
+
   close(): void {
     this.#isClosed = true;
     clearTimeout(this.#idle);
@@ -134,9 +141,9 @@ export class CopierProcess {
 
   /** Throws some errors, such as ENOMEM. The child emits the others. */
   #fork(): ChildProcess {
-    const { directory, nodeId } = this.#options;
+    const { directory, nodeId, place } = this.#options;
     try {
-      return fork(helperPath('copier'), [directory, nodeId], {
+      return fork(helperPath('copier'), [directory, nodeId, place.lend() ?? ''], {
         stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
         env: { ...process.env, MALLOC_ARENA_MAX: '1' },
         // Frees buffers early: a third less memory during a transfer.

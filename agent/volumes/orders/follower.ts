@@ -5,20 +5,30 @@
 // C3. Nothing starts on a volume that the orders call outdated, or whose users a move, restore or import has stopped.
 // C4. With automatic failover, a start needs the orders of the current session: the volume may have failed over since the last one.
 // C5. The first report waits for the copier, so that the leader never takes a holder for one without copies.
+// C6. The files decide over the orders: a volume with a fault neither runs nor is copied (places/faults.ts).
 
 import { dirname, join } from 'node:path';
-import { messageOf } from '../../../src/lib/errors.ts';
+import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import type { CredentialFile } from '../../../src/platform/pki/credentials.ts';
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type {
+  GroupOrder,
+  VolumeOrders,
+  VolumeState,
+  Witness,
+} from '../../../src/protocol/agent/volume-orders.ts';
 import { hasProc } from '../../runtimes/process/process-table.ts';
 import type { DesiredSet } from '../../session/desired.ts';
 import { removeAll, VolumeDirectories } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
-import { dataName } from '../paths.ts';
+import { dataName, volumesDirectoryOf } from '../paths.ts';
+import { Faults } from '../places/faults.ts';
+import { memoryDirectoryOf } from '../places/memory.ts';
+import { Place } from '../places/place.ts';
 import type { JobInput, JobName, JobOutput } from '../replication/jobs.ts';
 import { CopierClient, type CopierClientOptions } from './copier-client.ts';
 import type { VolumeExtension, VolumeHost, Work } from './extension.ts';
@@ -35,7 +45,7 @@ const retryMs = 1_000;
 /** Orders follow their assignments at once. A replica whose directory is not there waits this long for them. */
 const ordersMs = 5_000;
 
-export interface FollowerOptions extends Omit<CopierClientOptions, 'onChange'> {
+export interface FollowerOptions extends Omit<CopierClientOptions, 'onChange' | 'place'> {
   readonly credentials: CredentialFile;
   readonly insecure: boolean;
   readonly desired: DesiredSet;
@@ -43,14 +53,20 @@ export interface FollowerOptions extends Omit<CopierClientOptions, 'onChange'> {
   readonly assigned: () => readonly Assigned[];
   /** Whether a program runs on the volume of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
+  /** Whether the peer of the last session does. */
+  readonly recordsPlaces: () => boolean;
+  /** The place may have become usable. */
+  readonly onPlace: () => void;
   readonly send: (state: VolumeState) => void;
   readonly log: Log;
 }
 
 export class OrderFollower implements VolumeHost {
+  readonly place: Place;
   readonly layout: VolumeLayout;
+  readonly directories: VolumeDirectories;
   readonly #options: FollowerOptions;
-  readonly #directories: VolumeDirectories;
+  readonly #faults: Faults;
   readonly #orders: SavedOrders;
   readonly #copier: CopierClient;
   readonly #ownership: Ownership;
@@ -62,6 +78,8 @@ export class OrderFollower implements VolumeHost {
   #source: 'disk' | 'earlier' | 'session' = 'disk';
   /** When the last assignments came from a leader that sends orders. */
   #assignmentsMs = -Infinity;
+  #witnesses: readonly Witness[] = [];
+  #diskErrors = 0;
   #phase: 'new' | 'running' | 'closed' = 'new';
   #isReviewDue = false;
   #retry: NodeJS.Timeout | undefined;
@@ -71,17 +89,23 @@ export class OrderFollower implements VolumeHost {
     const { directory, nodeId, isUsed, log } = options;
     const onChange = (): void => this.onChange();
     this.#options = options;
-    this.layout = new VolumeLayout(directory);
-    this.#directories = new VolumeDirectories(directory);
+    const place = (this.place = new Place({
+      name: defaultPlace,
+      root: volumesDirectoryOf(directory),
+      agentDirectory: directory,
+      awaitsOrders: () => this.#phase === 'running' && this.#source === 'disk' && options.recordsPlaces(),
+    }));
+    this.layout = new VolumeLayout(directory, place);
+    this.directories = new VolumeDirectories(directory, place);
     this.#orders = new SavedOrders(directory);
-    this.#copier = new CopierClient({ ...options, onChange });
+    this.#copier = new CopierClient({ ...options, place, onChange });
     this.#tasks = new Tasks(onChange, log);
-    this.#sizes = new Sizes(this.#directories, onChange);
+    this.#sizes = new Sizes(this.directories, onChange);
     this.#reporter = new Reporter(options.send);
     this.#ownership = new Ownership({
       nodeId,
       layout: this.layout,
-      directories: this.#directories,
+      directories: this.directories,
       orders: () => this.orders(),
       isUsed,
       copies: () => (this.#copier.problem === undefined ? this.#copier.state?.copies : undefined),
@@ -93,9 +117,34 @@ export class OrderFollower implements VolumeHost {
       onChange,
       log,
     });
+    this.#faults = this.#createFaults();
     options.credentials.onChange(onChange);
     for (const entry of this.layout.entriesOf('scratch'))
       this.#inBackground(removeAll(this.layout.pathOf('scratch', entry)));
+  }
+
+  #createFaults(): Faults {
+    const { place, layout, directories } = this;
+    const { directory, isUsed, onPlace, log } = this.#options;
+    return new Faults({
+      place,
+      layout,
+      directories,
+      memory: memoryDirectoryOf(directory),
+      owned: () => this.#ownership.owned,
+      isComing: (volume) => this.#ownership.isComing(volume),
+      witnesses: () => [...this.#witnesses, ...(this.#copier.state?.witnesses ?? [])],
+      isCompared: (uid) => this.#copier.state?.compared?.includes(uid) === true,
+      isUsed,
+      copy: ({ volumes }, signal) =>
+        this.#copier.process.call('copy', { volumes, isFinal: true }, { signal, onProgress: () => {} }),
+      onPlaceChange: () => {
+        log(place.report(), 'the disk for volumes has changed');
+        this.#copier.forget();
+        onPlace();
+      },
+      onChange: () => this.onChange(),
+    });
   }
 
   extend(extension: VolumeExtension): void {
@@ -114,6 +163,7 @@ export class OrderFollower implements VolumeHost {
     this.#tasks.want([]);
     for (const extension of this.#extensions) extension.close?.();
     this.#ownership.close();
+    this.#faults.close();
     this.#sizes.close();
     this.#reporter.reset();
     this.#copier.process.close();
@@ -136,11 +186,15 @@ export class OrderFollower implements VolumeHost {
 
   /** Returns a reason to close the session, if any. */
   onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>, clusterId: string): string | undefined {
-    const { type: _type, version, places: _places, witnesses: _witnesses, ...orders } = message;
+    const { type: _type, version, places, witnesses = [], ...orders } = message;
     if (!this.#orders.accept({ clusterId, version, orders }))
       return 'the orders about volumes are older than those already accepted';
+    const isFirst = this.#source === 'disk';
     this.#source = 'session';
+    this.#witnesses = witnesses;
+    this.place.onOrders(places);
     this.#review();
+    if (isFirst) this.#options.onPlace();
     for (const extension of this.#extensions) extension.onOrders?.(orders);
     return undefined;
   }
@@ -164,10 +218,12 @@ export class OrderFollower implements VolumeHost {
   }
 
   async run<Name extends JobName>(name: Name, input: JobInput<Name>, work: Work): Promise<JobOutput<Name>> {
+    this.place.use();
     return (await this.#copier.process.call('job', { name, input }, work)) as JobOutput<Name>;
   }
 
-  readonly withGenerations: VolumeHost['withGenerations'] = (volumes, work, read) => {
+  readonly withGenerations: VolumeHost['withGenerations'] = async (volumes, work, read) => {
+    this.#assertReadable(volumes);
     const owned = this.#ownership.owned
       .flatMap((group) => group.volumes)
       .filter((one) => volumes.some(({ uid }) => uid === one.uid));
@@ -187,18 +243,43 @@ export class OrderFollower implements VolumeHost {
     });
   };
 
-  /** C3, C4. What a replica with this claim must wait for, if anything. */
+  /** C6. Reads the files again, as before a start. */
+  inspect(): void {
+    this.#faults.review();
+  }
+
+  /** C6. Why a replica must stop, if so. */
+  faultOf({ volumes = [] }: Assigned): string | undefined {
+    const group = volumes.map(({ uid }) => this.#groupOf(uid)).find((one) => one !== undefined);
+    const fault = group && this.#faults.faultOf(group);
+    return fault && `the volume ${fault.name} cannot be used: ${fault.message}`;
+  }
+
+  /** A path on each disk with volumes or copies. */
+  disks(): readonly string[] {
+    const { id, problem } = this.place.report();
+    if (id === undefined || problem?.kind === 'missing') return [];
+    const volumes = this.#ownership.owned.flatMap((group) => group.volumes);
+    return [this.place.root, ...this.#faults.inspector.mountsOf(volumes)];
+  }
+
+  /** C3, C4, C6. What a replica with this claim must wait for, if anything. */
   awaitedBy(claim: VolumeEpoch): string | undefined {
     const { name, uid, epoch } = claim;
     if (this.refusalOf(claim) !== undefined) return undefined;
-    const group = this.#ownership.owned.find(({ volumes }) => volumes.some((one) => one.uid === uid));
+    const group = this.#groupOf(uid);
+    const awaited = group && this.#faults.awaitedBy(group, claim);
+    if (awaited !== undefined) return awaited;
     const volume = group?.volumes.find((one) => one.uid === uid && one.epoch === epoch);
     if (volume !== undefined && this.#ownership.isComing(volume)) return `the data of its volume ${name}`;
     if (volume?.operation !== undefined && volume.operation.step !== 'preparing')
       return `the ${volume.operation.kind} of its volume ${name}`;
+    const mayGetOrders = performance.now() - this.#assignmentsMs < ordersMs;
+    // The first orders of a session may name a copy that is ahead.
+    const needsOrders = group?.fence !== undefined || (mayGetOrders && this.#options.recordsPlaces());
     const isInDoubt = this.#ownership.has(claim)
-      ? this.#ownership.isHandedOver(name) || (group?.fence !== undefined && this.#source !== 'session')
-      : volume === undefined && performance.now() - this.#assignmentsMs < ordersMs;
+      ? this.#ownership.isHandedOver(name) || (needsOrders && this.#source !== 'session')
+      : volume === undefined && mayGetOrders;
     return isInDoubt ? `the leader to confirm that its volume ${name} is on this node` : undefined;
   }
 
@@ -210,10 +291,27 @@ export class OrderFollower implements VolumeHost {
 
   /** Removes all that this node has of a deleted volume, other than its directory. */
   async remove(volume: VolumeId): Promise<void> {
-    const { layout } = this;
+    const { layout, place } = this;
+    const obstacle = place.obstacle();
+    if (obstacle !== undefined) throw new Error(obstacle);
     if (layout.entriesOf('copies').includes(volume.uid)) await this.#copier.process.call('remove', volume);
     for (const { uid, path } of layout.kept()) if (uid === volume.uid) await layout.discard(dirname(path));
     this.onChange();
+  }
+
+  #groupOf(uid: string): GroupOrder | undefined {
+    return this.#ownership.owned.find(({ volumes }) => volumes.some((one) => one.uid === uid));
+  }
+
+  /** C6. `mustWrite`: a move also marks the directory. */
+  #assertReadable(volumes: readonly VolumeId[], mustWrite = false): void {
+    this.place.use();
+    this.inspect();
+    for (const group of volumes.flatMap(({ uid }) => this.#groupOf(uid) ?? [])) {
+      const fault = this.#faults.faultOf(group);
+      if (fault !== undefined && (mustWrite || this.#faults.stampsOf(group) === undefined))
+        throw new OrionError('CONFLICT', `${fault.message}: see \`orion describe volume ${fault.name}\``);
+    }
   }
 
   /** C1. */
@@ -232,7 +330,13 @@ export class OrderFollower implements VolumeHost {
   }
 
   #follow(): void {
-    this.#ownership.review(this.#source === 'session' && this.#orders.isSaved);
+    const isConfirmed = this.#source === 'session' && this.#orders.isSaved;
+    const { diskErrors = 0 } = this.#copier.state ?? {};
+    if (diskErrors > this.#diskErrors) this.place.suspect();
+    this.#diskErrors = diskErrors;
+    this.#faults.followPlace();
+    if (this.place.problem === undefined) this.#ownership.review(isConfirmed);
+    this.#faults.review(isConfirmed);
     const isCopierWanted = this.#configureCopier();
     if (this.#source !== 'disk') this.#followTasks(); // C2
     const isKnown = this.#copier.state !== undefined || !isCopierWanted; // C5
@@ -243,15 +347,15 @@ export class OrderFollower implements VolumeHost {
   #configureCopier(): boolean {
     const { nodeId, credentials, insecure } = this.#options;
     const { groups, discard } = this.orders();
-    const owned = this.#ownership.owned.filter(({ volumes }) =>
-      volumes.every((one) => this.#ownership.has(one)),
-    );
+    const owned = this.#ownership.owned.filter((group) => this.#faults.stampsOf(group) !== undefined);
+    const unusable = this.#ownership.owned.filter((group) => !owned.includes(group));
+    const takesCopies = this.place.problem === undefined;
     const held = groups.filter(
-      ({ owner, holders }) => owner !== nodeId && holders.some(({ node }) => node === nodeId),
+      ({ owner, holders }) => takesCopies && owner !== nodeId && holders.some(({ node }) => node === nodeId),
     );
     const sent = owned.filter(({ holders }) => holders.length > 0);
     const hasFiles = this.layout.entriesOf('copies').length + this.layout.entriesOf('sending').length > 0;
-    const isWanted = sent.length + held.length > 0 || hasFiles;
+    const isWanted = sent.length + held.length > 0 || (hasFiles && takesCopies);
     const elsewhere = groups.filter((group) => !owned.includes(group));
     this.#copier.process.configure(
       {
@@ -259,7 +363,13 @@ export class OrderFollower implements VolumeHost {
         held,
         discard,
         awaited: elsewhere.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
-        handedOver: this.#directories.list().flatMap(({ uid, handedOver }) => (handedOver ? uid : [])),
+        stamps: Object.fromEntries(
+          owned.flatMap((group) => Object.entries(this.#faults.stampsOf(group) ?? {})),
+        ),
+        handedOver: [
+          ...this.directories.list().flatMap(({ uid, handedOver }) => (handedOver ? uid : [])),
+          ...unusable.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
+        ],
         credentials: credentials.current,
         insecure,
       },
@@ -284,7 +394,11 @@ export class OrderFollower implements VolumeHost {
       ownership: this.#ownership,
       extensions: this.#extensions,
       isUsed: this.#options.isUsed,
-      copy: (request, work) => this.#copier.process.call('copy', request, work),
+      copy: async (request, work) => {
+        this.#assertReadable(request.volumes, request.to !== undefined);
+        this.#configureCopier();
+        return this.#copier.process.call('copy', request, work);
+      },
     };
     this.#tasks.want(this.orders().groups.flatMap((group) => tasksOf(group, context)));
     for (const path of abandonedStagings(this.layout, this.orders()))
@@ -306,11 +420,19 @@ export class OrderFollower implements VolumeHost {
       parts.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
     const mayFence = hasProc && this.#orders.isSaved && desired.unsaved === undefined; // Guards need /proc.
     const fenced = this.#ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
-    const copyEntries = this.layout.entriesOf('copies');
+    // A copy on a disk that fails can be neither promoted nor restored.
+    const copyEntries = this.place.problem === undefined ? this.layout.entriesOf('copies') : [];
+    const faults = this.#faults.state();
+    const unusable = faults.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
+    // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
+    const directories = this.directories
+      .list()
+      .filter(({ uid }) => this.#options.recordsPlaces() || faults.every((one) => one.uid !== uid));
     return {
       ...(copier?.port !== undefined && { port: copier.port }),
-      directories: this.#directories.list().map((directory) => this.#reportOf(directory)),
-      missing,
+      directories: directories.map((directory) => this.#reportOf(directory)),
+      missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
+      ...(this.#options.recordsPlaces() && { places: [this.place.report()], faults }),
       copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
       kept: this.layout.kept().map(({ rollout: _rollout, ...kept }) => kept),
       fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
@@ -322,7 +444,15 @@ export class OrderFollower implements VolumeHost {
 
   #reportOf({ name, uid, epoch, isNew }: VolumeMarker & VolumeId): VolumeState['directories'][number] {
     const figures = this.#copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
-    return { ...figures, ...this.#sizes.of(uid), name, uid, epoch, ...(isNew !== undefined && { isNew }) };
+    const volume = { name, uid, epoch };
+    const hasLineage = this.#options.recordsPlaces() && this.#groupOf(uid) !== undefined;
+    return {
+      ...figures,
+      ...this.#sizes.of(uid),
+      ...volume,
+      ...(isNew !== undefined && { isNew }),
+      ...(hasLineage && { lineage: this.#faults.inspector.lineageOf(volume) }),
+    };
   }
 
   #inBackground(removal: Promise<void>): void {

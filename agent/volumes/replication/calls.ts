@@ -3,7 +3,12 @@
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import type { Credentials } from '../../../src/platform/pki/credentials.ts';
-import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type {
+  GroupOrder,
+  VolumeOrders,
+  VolumeState,
+  Witness,
+} from '../../../src/protocol/agent/volume-orders.ts';
 import type { Pause } from '../copier/writers.ts';
 import type { HeldGeneration, Work } from '../orders/extension.ts';
 import type { JobName } from './jobs.ts';
@@ -16,7 +21,9 @@ export interface CopierConfig {
   readonly discard: VolumeOrders['discard'];
   /** The uids of the volumes in the orders, other than those of `owned`. */
   readonly awaited: readonly string[];
-  /** The uids of directories that have left for a move. Their indexes stay, so that they can become copies. */
+  /** By uid, for `owned`: the directories that the agent has seen (places/sights.ts). An agent before 0.4.0 sends none. */
+  readonly stamps?: Readonly<Record<string, string>>;
+  /** The uids of volumes whose indexes stay: they have left for a move and can become copies, or have a fault. */
   readonly handedOver: readonly string[];
   /** Undefined in an insecure cluster. */
   readonly credentials: Credentials | undefined;
@@ -24,7 +31,13 @@ export interface CopierConfig {
   readonly insecure: boolean;
 }
 
-export type CopierState = Pick<VolumeState, 'port' | 'directories' | 'copies' | 'progress' | 'warnings'>;
+export type CopierState = Pick<VolumeState, 'port' | 'directories' | 'copies' | 'progress' | 'warnings'> & {
+  /** The uids of the volumes about which it has asked the holders, and the copies that are ahead. */
+  readonly compared?: readonly string[];
+  readonly witnesses?: readonly Witness[];
+  /** How often a file system has returned an error. */
+  readonly diskErrors?: number;
+};
 
 /** By uid. */
 export type Generations = Readonly<Record<string, Generation>>;

@@ -13,6 +13,7 @@ import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Copies } from '../copier/copies.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
+import type { PlaceGuard } from '../places/guard.ts';
 import type { CopierConfig, CopierState } from './calls.ts';
 
 const verification = { firstMs: 3_600_000, everyMs: 86_400_000, bytesPerSecond: 20_000_000 };
@@ -22,6 +23,8 @@ type Reader = (held: readonly HeldGeneration[], signal?: AbortSignal) => Promise
 interface HoldingOptions {
   readonly nodeId: string;
   readonly copies: Copies;
+  readonly place: PlaceGuard;
+  readonly onError: (error: unknown) => void;
   readonly onChange: () => void;
   readonly log: Log;
 }
@@ -65,10 +68,11 @@ export class Holding {
 
   /** The owner gets the reason of a failure, and reports it. */
   receive(stream: Duplex, from: string | undefined): void {
-    const { copies, onChange } = this.#options;
+    const { copies, onChange, onError } = this.#options;
     copies
       .receive(stream, (volumes) => volumes.forEach((one) => this.#admit(one, from)))
-      .then(onChange, onChange);
+      .catch(onError)
+      .finally(onChange);
   }
 
   async hold(volumes: readonly VolumeId[], signal: AbortSignal, read: Reader): Promise<void> {
@@ -121,6 +125,7 @@ export class Holding {
 
   /** L1. */
   #admit({ name, uid, epoch }: VolumeEpoch, from: string | undefined): void {
+    this.#options.place.use();
     const group = this.#held.find(({ volumes }) =>
       volumes.some((one) => one.uid === uid && one.epoch === epoch),
     );

@@ -1,5 +1,5 @@
 // The copier: the process that reads, sends and receives the data of volumes, so that the agent never waits for that work.
-// Arguments: the agent's directory and the node's name. orders/copier-process.ts runs it.
+// Arguments: the agent's directory, the node's name, and the stamp of the place. orders/copier-process.ts runs it.
 
 import type { Log } from '../../../src/lib/log.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
@@ -8,7 +8,13 @@ import { Sender } from '../copier/sender.ts';
 import { VolumeDirectories } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
+import { volumesDirectoryOf } from '../paths.ts';
+import { isDiskError } from '../places/disk-errors.ts';
+import { guardOfCopier } from '../places/guard.ts';
+import { memoryDirectoryOf } from '../places/memory.ts';
+import { Senders } from '../places/spare.ts';
 import type { AgentCalls, CopierCalls, CopierConfig, CopierState, Loan } from './calls.ts';
+import { Descents } from './descents.ts';
 import { Holding } from './holding.ts';
 import { jobs } from './jobs.ts';
 import { Link, type LinkMessage } from './link.ts';
@@ -19,9 +25,14 @@ import { writersThrough } from './writers.ts';
 process.on('disconnect', () => process.kill(process.pid, 'SIGKILL'));
 if (!process.connected) process.exit(1);
 
-const [directory = '', nodeId = ''] = process.argv.slice(2);
-const layout = new VolumeLayout(directory);
-const directories = new VolumeDirectories(directory);
+/** How often it compares its records with the disk, besides at each use. */
+const recheckMs = 5_000;
+
+const [directory = '', nodeId = '', stamp = ''] = process.argv.slice(2);
+// The agent starts another copier once the place is back.
+const place = guardOfCopier(volumesDirectoryOf(directory), stamp || undefined, () => process.exit(1));
+const layout = new VolumeLayout(directory, place);
+const directories = new VolumeDirectories(directory, place);
 /** Messages wait here until the copies are loaded. */
 const early: unknown[] = [];
 const keepEarly = (message: unknown): void => void early.push(message);
@@ -37,9 +48,14 @@ const transport = new NodeTransport({
   onConnection: (...call) => holding.receive(...call),
   log,
 });
-const holding = new Holding({ nodeId, copies, onChange, log });
+let diskErrors = 0;
+const onError = (error: unknown): void => void (diskErrors += Number(isDiskError(error)));
+const descents = new Descents({ layout, directories, memory: memoryDirectoryOf(directory), onChange });
+const holding = new Holding({ nodeId, copies, place, onError, onChange, log });
 const owning = new Owning({
-  sender,
+  senders: new Senders(sender, layout.pathOf('sending'), directory),
+  descents,
+  onError,
   transport,
   layout,
   directories,
@@ -61,6 +77,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       heldUids = held.flatMap(({ volumes }) => volumes.map(({ uid }) => uid));
       void transport.configure({ credentials, insecure, listens: heldUids.length > 0 });
       holding.configure(config);
+      descents.configure(config);
       owning.configure(config);
       onChange();
     },
@@ -86,11 +103,14 @@ function onChange(): void {
   // Before the result of a call that has caused the change.
   queueMicrotask(() => {
     isReportDue = false;
+    place.use();
     const [own, held] = [owning.state(), holding.state()];
     const warnings = [...own.warnings, ...held.warnings, ...listenWarnings()];
     tell('state', {
       ...own,
       ...held,
+      ...descents.state(),
+      diskErrors,
       warnings,
       ...(transport.port !== undefined && { port: transport.port }),
     });
@@ -107,6 +127,18 @@ function tell<Name extends 'log' | 'state'>(name: Name, input: Parameters<AgentC
   link.call(name, input as never).catch(() => {});
 }
 
-const onMessage = (message: unknown): void => link.onMessage(message as LinkMessage);
+let listed = '';
+setInterval(() => {
+  place.use();
+  const last = listed;
+  listed = JSON.stringify(copies.list());
+  if (listed !== last) onChange();
+}, recheckMs);
+
+function onMessage(message: unknown): void {
+  place.use();
+  link.onMessage(message as LinkMessage);
+}
+
 process.on('message', onMessage).off('message', keepEarly);
 for (const message of early.splice(0)) onMessage(message);

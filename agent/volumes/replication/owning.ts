@@ -14,12 +14,14 @@ import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
-import type { Pushed, Sender } from '../copier/sender.ts';
+import type { Pushed } from '../copier/sender.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import type { Work } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
+import type { Senders } from '../places/spare.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
+import type { Descents } from './descents.ts';
 import { Figures } from './figures.ts';
 import { type Attempt, costMsOf, dueMsOf, isCopiedRegularly, moveOf, type Plan, planOf } from './schedule.ts';
 import type { TimedWriters } from './writers.ts';
@@ -31,7 +33,9 @@ const progressMs = 1_000;
 const silentFailures = 2;
 
 interface OwningOptions {
-  readonly sender: Sender;
+  readonly senders: Senders;
+  readonly descents: Descents;
+  readonly onError: (error: unknown) => void;
   readonly transport: Pick<NodeTransport, 'connect'>;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
@@ -146,6 +150,7 @@ export class Owning {
       onProgress: (doneBytes, totalBytes) =>
         work.onProgress({ activity: 'copying on its node', doneBytes, totalBytes }),
     });
+    for (const volume of volumes) this.#options.descents.assertUnchanged(volume);
     return { time };
   }
 
@@ -201,7 +206,7 @@ export class Owning {
     return this.#inTurn(uidsOf(plan.volumes), async () => {
       work.signal.throwIfAborted();
       const { order } = group;
-      const { sender, transport, writersOf } = this.#options;
+      const { senders, descents, transport, writersOf } = this.#options;
       const holders = plan.holders.flatMap(({ node, address, port }) =>
         port === undefined ? [] : { node, connect: () => transport.connect({ node, address, port }) },
       );
@@ -217,8 +222,13 @@ export class Owning {
         this.#report(group, plan, problems, pushed);
       };
       try {
+        const sender = await senders.choose(uidsOf(plan.volumes));
         const pushed = await sender.push({
-          volumes: plan.volumes.map((volume) => ({ ...volume, data: this.#dataOf(volume) })),
+          volumes: plan.volumes.map((volume) => ({
+            ...volume,
+            data: this.#dataOf(volume),
+            descent: descents.of(volume),
+          })),
           holders,
           writers,
           pauseMs: order.pauseSeconds * 1_000,
@@ -229,6 +239,7 @@ export class Owning {
         record(problemsOf(pushed), pushed);
         return pushed;
       } catch (error) {
+        this.#options.onError(error);
         if (!work.signal.aborted) record([messageOf(error)]);
         throw error;
       }
@@ -257,15 +268,16 @@ export class Owning {
   /** U2. */
   #dataOf({ name, uid, epoch }: VolumeId & { readonly epoch?: number }): string {
     const { directories } = this.#options;
+    this.#options.descents.assertUnchanged({ name, uid });
     const marker = directories.markerOf(name);
     if (marker?.uid === uid && marker.epoch === (epoch ?? marker.epoch)) return directories.dataOf(name);
     throw new OrionError('NOT_FOUND', `the directory of ${name} is missing or was replaced`);
   }
 
   #forgetAllBut(needed: readonly string[]): void {
-    const { layout, sender, log, onChange } = this.#options;
+    const { layout, senders, log, onChange } = this.#options;
     for (const uid of layout.entriesOf('sending').filter((entry) => !needed.includes(entry)))
-      this.#inTurn([uid], () => sender.forget(uid)).then(onChange, (error: unknown) =>
+      this.#inTurn([uid], () => senders.forget(uid)).then(onChange, (error: unknown) =>
         log({ uid, error: messageOf(error) }, 'failed to remove an index'),
       );
   }

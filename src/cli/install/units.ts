@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { volumesDirectoryOf } from '../../../agent/volumes/paths.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Program } from '../../platform/fs/installed-releases.ts';
 import { proxyUser, serviceUser } from './accounts.ts';
@@ -13,6 +14,7 @@ import {
   peerDirectory,
   variablesFile,
 } from './machine.ts';
+import { afterMountsOf } from './mount-units.ts';
 import { packageDirectory } from './program.ts';
 import type { System } from './system.ts';
 import { filesOfUnit, flagIn, valuesOf } from './unit-files.ts';
@@ -110,6 +112,7 @@ export function unitsOf(
       ...start(peer),
       ...(isElsewhere && { StateDirectory: `ReadWritePaths=${peer.dataDir}` }),
     });
+    units.set(peerUnit, `${units.get(peerUnit)}${afterMountsOf([peer.dataDir])}`);
   }
   if (agent !== undefined) {
     const users = Object.entries({ '--run-as': serviceUser, '--proxy-as': proxyUser });
@@ -119,6 +122,7 @@ export function unitsOf(
     if (engineUnit !== undefined)
       units.set(shutdownUnit, `${units.get(shutdownUnit)}\n[Unit]\nAfter=${engineUnit}\n`);
     add(agentUnit, start(agent, ...users.filter(([flag]) => flagIn(agent.args, flag) === undefined).flat()));
+    units.set(agentUnit, `${units.get(agentUnit)}${afterMountsOf([volumesDirectoryOf(agent.dataDir)])}`);
   }
   return units;
 }

@@ -118,7 +118,11 @@ function percentile95({ latencies }: RecentTraffic): number {
 export const readers: Readonly<Record<MetricName, Reader>> = {
   'node.cpuPercent': ofNodes(({ cpu, capacity }) => percent(cpu, capacity.cpu)),
   'node.memoryPercent': ofNodes(({ memory, capacity }) => percent(memory, capacity.memory)),
-  'node.diskPercent': ofNodes(({ disk, capacity }) => percent(disk, capacity.disk)),
+  'node.diskPercent': ofNodes(({ disk, capacity, volumeDisks = [] }) => {
+    const all = [percent(disk, capacity.disk), ...volumeDisks.map(({ used, size }) => percent(used, size))];
+    const known = all.filter((one) => one !== undefined);
+    return known.length === 0 ? undefined : Math.max(...known);
+  }),
   'gpu.celsius': ofGpus(({ celsius }) => celsius),
   'gpu.loadPercent': ofGpus(({ load }) => percent(load, 1)),
   'gpu.memoryPercent': ofGpus(({ memory }, capacity) => percent(memory, capacity)),

@@ -41,6 +41,7 @@ import {
   replicaHistorySchema,
   serviceTotalSchema,
   usageRangeSchema,
+  volumeDisksMax,
 } from './usage.ts';
 import { volumeOrdersShape, volumeStateShape } from './volume-orders.ts';
 
@@ -122,6 +123,8 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     disk: diskSchema.optional(),
     /** What copies of volumes may still take (capability `copies`). Negative: the agent refuses them. */
     spareBytes: z.number().optional(),
+    /** The disks of its places, and those that are mounted within its volumes. */
+    volumeDisks: z.array(diskSchema).max(volumeDisksMax).optional(),
     /** Only to peers with `hardware`. */
     gpus: z.array(gpuUsageSchema).max(64).optional(),
     replicas: z.array(measuredReplicaSchema),

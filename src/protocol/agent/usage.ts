@@ -39,6 +39,11 @@ const nodeUsageSchema = z.strictObject({
   cpu,
   memory,
   disk: disk.exactOptional(),
+  volumeDisks: z
+    .array(z.strictObject({ used: z.int().min(0), size: z.int().min(0) }))
+    .readonly()
+    .exactOptional()
+    .describe('bytes of the disks with its volumes and copies, the fullest first; absent: it has used none'),
   gpus: z
     .array(gpuUsageSchema)
     .readonly()
@@ -76,6 +81,8 @@ export const measuredReplicaSchema = z.strictObject({
 export type MeasuredReplica = z.infer<typeof measuredReplicaSchema>;
 
 /** Of the file system with the data directory of an agent, in bytes. */
+export const volumeDisksMax = 64;
+
 export const diskSchema = z.strictObject({
   used: z.int().min(0),
   size: z.int().min(0),

@@ -41,17 +41,20 @@ export class FleetUsage implements UsageSource {
   readonly #options: FleetUsageOptions;
   readonly #reports = new Map<
     string,
-    Pick<Report, 'disk' | 'spareBytes' | 'gpus'> & { readonly replicas: ReadonlyMap<string, MeasuredReplica> }
+    Pick<Report, 'disk' | 'spareBytes' | 'volumeDisks' | 'gpus'> & {
+      readonly replicas: ReadonlyMap<string, MeasuredReplica>;
+    }
   >();
 
   constructor(options: FleetUsageOptions) {
     this.#options = options;
   }
 
-  onReport(node: string, { disk, spareBytes, gpus, replicas }: Report): void {
+  onReport(node: string, { disk, spareBytes, volumeDisks, gpus, replicas }: Report): void {
     this.#reports.set(node, {
       disk,
       spareBytes,
+      volumeDisks,
       gpus,
       replicas: new Map(replicas.map((one) => [one.assignmentId, one])),
     });
@@ -140,13 +143,16 @@ export class FleetUsage implements UsageSource {
   #nodeUsage(node: string, used: Resources): readonly NodeUsage[] {
     const row = this.#options.view.nodes.get(node);
     if (row === undefined) return [];
-    const { disk, gpus } = this.#reports.get(node) ?? {};
+    const { disk, volumeDisks, gpus } = this.#reports.get(node) ?? {};
     const { cpu, memory, gpus: all } = row.status.capacity;
     return [
       {
         node,
         ...used,
         ...(disk !== undefined && { disk: disk.used }),
+        ...(volumeDisks !== undefined && {
+          volumeDisks: volumeDisks.map(({ used, size }) => ({ used, size })),
+        }),
         ...(gpus !== undefined && { gpus }),
         capacity: {
           cpu,

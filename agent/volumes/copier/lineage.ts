@@ -1,0 +1,148 @@
+// Keeps the lineage of a volume (src/model/volumes/lineage.ts), and refuses a push that would overwrite writes which the owner lacks.
+//
+// N1. It is in the volume's own directory, as `lineage.json`, so that it shares the fate of the data.
+// N2. An offer is durable before a holder may commit it. If the disk takes nothing, it is kept until the next boot. After that, the
+//     holder counts as ahead, which may be true: the last writes to a failing disk may not have reached it.
+// N3. The owner and the holder both check, so that one side of 0.4.0 is enough where the other keeps no lineage.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import { OrionError } from '../../../src/lib/errors.ts';
+import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
+import {
+  emptyLineage,
+  isAhead,
+  type Lineage,
+  mergeLineages,
+  offeredTo,
+  withOffer,
+} from '../../../src/model/volumes/lineage.ts';
+import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import { lineageSchema, type Witness } from '../../../src/protocol/agent/volume-orders.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { makePrivate } from '../../private-directory.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { writeEvenIfFull } from '../places/disk-errors.ts';
+import { isOwnDirectory } from '../places/memory.ts';
+import type { Offer } from './channel.ts';
+
+const recordSchema = lineageSchema.extend({ epoch: z.int() });
+
+/** The part of a ledger's record (ledger.ts) that others read. A release without lineages drops `hasLineage`. */
+const sentSchema = z.object({
+  epoch: z.int(),
+  number: z.int(),
+  index: z.string(),
+  hasLineage: z.boolean().optional(),
+});
+
+export const readSent = (ledger: string): z.infer<typeof sentSchema> | undefined =>
+  unlessUnreadable(() => readWhole(join(ledger, 'sent.json'), sentSchema));
+
+export interface LineagePaths {
+  /** The volume's own directory. */
+  readonly directory: string;
+  /** The directory of its ledger. */
+  readonly ledger: string;
+  /** N2. See places/memory.ts. */
+  readonly memory: string;
+}
+
+export class LineageFile {
+  readonly #volume: VolumeEpoch;
+  readonly #paths: LineagePaths;
+  readonly #file: string;
+  readonly #unsavedFile: string;
+
+  constructor(volume: VolumeEpoch, paths: LineagePaths) {
+    this.#volume = volume;
+    this.#paths = paths;
+    this.#file = join(paths.directory, 'lineage.json');
+    this.#unsavedFile = join(paths.memory, `lineage.${volume.uid}.json`);
+  }
+
+  read(): Lineage {
+    const sent = readSent(this.#paths.ledger);
+    const inherited = sent?.epoch === this.#volume.epoch && sent.hasLineage !== true ? sent.number : 0;
+    const unsaved = isOwnDirectory(this.#paths.memory) ? this.#readFile(this.#unsavedFile) : emptyLineage;
+    return [unsaved, { offered: {}, inherited }].reduce(mergeLineages, this.#readFile(this.#file));
+  }
+
+  /** N2. Writes only a change. */
+  offer(nodes: readonly string[], number: number): void {
+    const lineage = withOffer(this.read(), nodes, number);
+    if (isDeepStrictEqual(lineage, this.#readFile(this.#file))) return;
+    const record = { epoch: this.#volume.epoch, ...lineage };
+    try {
+      writeEvenIfFull(this.#file, record);
+    } catch {
+      makePrivate(this.#paths.memory);
+      return writeWhole(this.#unsavedFile, record);
+    }
+    if (isOwnDirectory(this.#paths.memory)) fs.rmSync(this.#unsavedFile, { force: true });
+  }
+
+  #readFile(file: string): Lineage {
+    const { epoch, ...lineage } = unlessUnreadable(() => readWhole(file, recordSchema)) ?? {
+      epoch: 0,
+      ...emptyLineage,
+    };
+    return epoch === this.#volume.epoch ? lineage : emptyLineage;
+  }
+}
+
+/** One volume during a push. The sender calls the methods in this order. */
+export class Descent {
+  readonly #volume: VolumeEpoch;
+  readonly #file: LineageFile;
+  readonly #lineage: Lineage;
+  readonly #options: DescentOptions;
+
+  constructor(volume: VolumeEpoch, file: LineageFile, options: DescentOptions) {
+    this.#volume = volume;
+    this.#file = file;
+    this.#lineage = file.read();
+    this.#options = options;
+  }
+
+  follows(node: string): number {
+    return offeredTo(this.#lineage, node);
+  }
+
+  /** N3. Throws if a copy is ahead. No holder then gets the push. */
+  compare(copies: readonly { readonly node: string; readonly generation: Generation | undefined }[]): void {
+    const { name, uid, epoch } = this.#volume;
+    const { node, generation } =
+      copies.find((copy) => isAhead(copy.generation, { epoch, follows: this.follows(copy.node) })) ?? {};
+    const witness = node && generation ? { uid, node, epoch, number: generation.number } : undefined;
+    this.#options.onCompared(witness);
+    if (witness !== undefined)
+      throw new OrionError('CONFLICT', `the copy of ${name} on ${node} has writes that its owner lacks`);
+  }
+
+  /** No new generation may have this number, or a lower one, even if the ledger is lost. */
+  get highest(): number {
+    return Math.max(this.#lineage.inherited, ...Object.values(this.#lineage.offered));
+  }
+
+  /** N2. Precedes the ledger, which then no longer shows an inherited generation. */
+  offer(nodes: readonly string[], number: number): void {
+    this.#options.assertUnchanged();
+    this.#file.offer(nodes, number);
+  }
+}
+
+interface DescentOptions {
+  /** With the copy that is ahead, if there is one. */
+  readonly onCompared: (witness: Witness | undefined) => void;
+  /** Throws unless the capture has read the volume's own directories. */
+  readonly assertUnchanged: () => void;
+}
+
+/** N3, on the holder. */
+export function assertDescends({ name, epoch, follows }: Offer, copy: Generation | undefined): void {
+  if (follows !== undefined && isAhead(copy, { epoch, follows }))
+    throw new OrionError('CONFLICT', `its copy of ${name} has writes that the owner lacks`);
+}

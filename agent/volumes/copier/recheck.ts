@@ -1,0 +1,23 @@
+// Corrects a holder's records in memory by those on its disk, which may have been rolled back or emptied while the copier ran.
+
+import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import { isDirectory, unlessUnreadable } from '../directories.ts';
+import { filesOf, readRecord } from './records.ts';
+import type { Shelf } from './shelf.ts';
+
+/** Only the time of a generation, and a commit whose journal is still to be applied, may be ahead of the disk. */
+export function recheck(shelf: Shelf): void {
+  const { directory, records } = shelf;
+  for (const [uid, { whole }] of records) {
+    if (whole === undefined || !shelf.isSettled([uid])) continue;
+    const stored = unlessUnreadable(() =>
+      isDirectory(filesOf(directory, uid).data) ? readRecord(directory, uid) : undefined,
+    );
+    if (stored === undefined) records.delete(uid);
+    else if (
+      stored.whole?.digest !== whole.digest ||
+      compareGenerations(stored.whole.generation, whole.generation)
+    )
+      records.set(uid, stored);
+  }
+}

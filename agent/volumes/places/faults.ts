@@ -1,0 +1,191 @@
+// Watches the place and the volumes of this node, and says which groups must not run, and which must not be copied.
+//
+// F1. The fault of one volume stops its whole group, which fails over as one.
+// F2. A disk that has only turned read-only is still copied, once more after the replicas have ended. So a failover loses nothing.
+// F3. After the agent's start, or the return of the place, nothing starts until the copier has asked the holders what they have.
+//     That needs no leader. The wait is bounded, since a holder may be down.
+// F4. The leader may be failing a fenced group over just as its disk returns. So the group waits for longer than a lease: by then
+//     the leader has the new report, or the node counts as cut off.
+
+import * as fs from 'node:fs';
+import { limits } from '../../../src/lib/limits.ts';
+import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
+import type { GroupOrder, VolumeFault, Witness } from '../../../src/protocol/agent/volume-orders.ts';
+import { ownMountPoints } from '../../mounts/mount-points.ts';
+import { isCopiedRegularly } from '../replication/schedule.ts';
+import { type Inspection, Inspector, type InspectorOptions } from './inspector.ts';
+
+const pollMs = 1_000;
+/** F3. */
+const comparisonMs = 10_000;
+/** F2. */
+const lastCopyMs = 300_000;
+
+export interface FaultsOptions extends InspectorOptions {
+  readonly owned: () => readonly GroupOrder[];
+  /** Whether a promotion will bring the volume's directory. */
+  readonly isComing: (volume: GroupOrder['volumes'][number]) => boolean;
+  readonly witnesses: () => readonly Witness[];
+  /** F3. Whether the copier has asked the holders about this volume. */
+  readonly isCompared: (uid: string) => boolean;
+  readonly isUsed: (name: string) => boolean;
+  /** F2. */
+  readonly copy: (group: GroupOrder, signal: AbortSignal) => Promise<unknown>;
+  /** The place has gone, has returned, or is another directory. Called before anything else sees that. */
+  readonly onPlaceChange: () => void;
+  readonly onChange: () => void;
+}
+
+export class Faults {
+  readonly inspector: Inspector;
+  readonly #options: FaultsOptions;
+  /** By uid. */
+  #inspections = new Map<string, Inspection & { readonly volume: VolumeEpoch }>();
+  /** F2, by the uid of a group's first volume. */
+  readonly #lastCopies = new Map<string, 'running' | 'ended'>();
+  /** F4, by uid: when its group last had a fault of its disk. */
+  readonly #failedMs = new Map<string, number>();
+  #place: { readonly stamp: string | undefined; readonly sinceMs: number } | undefined;
+  #summary = '';
+  #poll: NodeJS.Timeout | undefined;
+  #isClosed = false;
+
+  constructor(options: FaultsOptions) {
+    this.#options = options;
+    this.inspector = new Inspector(options);
+  }
+
+  /** Reads the files again. `isConfirmed`: the orders are those of the current leader. */
+  review(isConfirmed = false): void {
+    const { place, owned, isComing, witnesses, onChange } = this.#options;
+    this.followPlace();
+    const volumes = owned().flatMap((group) => group.volumes);
+    const mountPoints = volumes.length === 0 ? new Set<string>() : ownMountPoints();
+    const heard = witnesses();
+    const report = place.report();
+    this.#inspections = new Map(
+      volumes
+        .filter((volume) => report.problem !== undefined || !isComing(volume))
+        .map(({ name, uid, epoch }) => {
+          const volume = { name, uid, epoch };
+          return [uid, { volume, ...this.inspector.inspect(volume, mountPoints, heard) }];
+        }),
+    );
+    this.inspector.save(isConfirmed ? volumes.map(({ uid }) => uid) : undefined);
+    for (const uid of this.#failedMs.keys()) if (!this.#inspections.has(uid)) this.#failedMs.delete(uid);
+    for (const group of owned()) {
+      if ((this.faultOf(group)?.kind ?? 'heldBack') === 'heldBack') continue;
+      for (const { uid } of group.volumes) this.#failedMs.set(uid, performance.now());
+    }
+    if ((report.id ?? report.problem) !== undefined) this.#schedulePoll();
+    const summary = JSON.stringify([report, this.#place?.stamp, [...this.#inspections.values()]]);
+    if (summary !== this.#summary) onChange();
+    this.#summary = summary;
+  }
+
+  /** The first step of {@link review}. */
+  followPlace(): void {
+    const state = this.#options.place.state();
+    const stamp = state.kind === 'present' ? state.stamp : state.kind;
+    const last = this.#place;
+    if (last !== undefined && last.stamp === stamp) return;
+    // One that has just got its identity is still the same directory.
+    const isSame = last !== undefined && last.stamp === undefined && state.kind === 'present';
+    this.#place = { stamp, sinceMs: isSame ? last.sinceMs : performance.now() };
+    this.inspector.reload();
+    if (last !== undefined && !isSame) this.#options.onPlaceChange();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#poll);
+  }
+
+  /** F1. */
+  faultOf({ volumes }: GroupOrder): Omit<VolumeFault, 'isSettled'> | undefined {
+    return this.#faultsOf(volumes)[0];
+  }
+
+  /** F2. By uid, the stamps of the directories that the copier may read. Undefined if it must leave the group alone. */
+  stampsOf({ volumes }: GroupOrder): Record<string, string> | undefined {
+    const stamps = volumes.flatMap(({ uid }) => {
+      const stamp = this.#inspections.get(uid)?.stamp;
+      return stamp === undefined ? [] : [[uid, stamp] as const];
+    });
+    return stamps.length === volumes.length ? Object.fromEntries(stamps) : undefined;
+  }
+
+  /** F1, F3, F4. What the replicas of a group must wait for, if anything. */
+  awaitedBy(group: GroupOrder, { name, uid }: VolumeEpoch): string | undefined {
+    const fault = this.faultOf(group);
+    if (fault?.kind === 'heldBack') return `the volume ${fault.name}, which is held back: ${fault.message}`;
+    if (fault !== undefined)
+      return `the disk of the volume ${fault.name}, which is ${fault.kind}: ${fault.message}`;
+    const nowMs = performance.now();
+    if (group.fence !== undefined && nowMs - (this.#failedMs.get(uid) ?? -Infinity) < limits.nodeDownMs)
+      return `the leader to confirm that its volume ${name} has not failed over`;
+    const isFresh = nowMs - (this.#place?.sinceMs ?? nowMs) < comparisonMs;
+    const isCompared = group.volumes.some((one) => this.#options.isCompared(one.uid));
+    return isFresh && !isCompared && isCopiedRegularly(group) && this.stampsOf(group) !== undefined
+      ? `the comparison of its volume ${name} with its copies`
+      : undefined;
+  }
+
+  /** F2. Call it after the copier has its configuration. */
+  state(): VolumeFault[] {
+    const { owned, isUsed } = this.#options;
+    const stopped = owned().filter(
+      (group) => this.faultOf(group) !== undefined && !group.volumes.some(({ name }) => isUsed(name)),
+    );
+    for (const uid of this.#lastCopies.keys())
+      if (!stopped.some(({ volumes }) => volumes[0]?.uid === uid)) this.#lastCopies.delete(uid);
+    return owned().flatMap((group) => {
+      const settled = stopped.includes(group) && this.#hasSentAll(group) && ({ isSettled: true } as const);
+      return this.#faultsOf(group.volumes).map((fault) => Object.assign(fault, settled));
+    });
+  }
+
+  #faultsOf(volumes: readonly VolumeEpoch[]): VolumeFault[] {
+    return volumes.flatMap(({ uid, epoch }) => {
+      const { volume, fault } = this.#inspections.get(uid) ?? {};
+      return fault === undefined || volume?.epoch !== epoch
+        ? []
+        : { ...volume, kind: fault.kind, message: fault.message };
+    });
+  }
+
+  /** F2. A copy that fails does not hold the failover up: the leader knows how old the last one is. */
+  #hasSentAll(group: GroupOrder): boolean {
+    const { copy, onChange } = this.#options;
+    const key = group.volumes[0]?.uid ?? '';
+    if (this.stampsOf(group) === undefined || !isCopiedRegularly(group)) return true;
+    if (this.#lastCopies.has(key)) return this.#lastCopies.get(key) === 'ended';
+    this.#lastCopies.set(key, 'running');
+    const onEnd = (): void => {
+      if (this.#lastCopies.has(key)) this.#lastCopies.set(key, 'ended');
+      onChange();
+    };
+    copy(group, AbortSignal.timeout(lastCopyMs)).then(onEnd, onEnd);
+    return false;
+  }
+
+  #schedulePoll(): void {
+    if (this.#isClosed) return;
+    this.#poll ??= setTimeout(() => void this.#look(), pollMs);
+  }
+
+  /** The first calls wait for a disk that hangs without blocking the agent. */
+  async #look(): Promise<void> {
+    const { place, onChange } = this.#options;
+    try {
+      const mounts = this.inspector.mountsOf([...this.#inspections.values()].map(({ volume }) => volume));
+      await Promise.allSettled([place.root, ...mounts].map((path) => fs.promises.stat(path)));
+      await place.maybeProbe();
+      this.#poll = undefined;
+      if (!this.#isClosed) this.review();
+    } catch {
+      this.#poll = undefined;
+      onChange(); // That review logs the error, and is repeated.
+    }
+  }
+}

@@ -1,0 +1,191 @@
+// Finds out why this node cannot use a volume that it owns, from the files and from the copies that it has heard of.
+//
+//   .sights.json         in the place: what was last seen of each volume (sights.ts). Not in its directory, which may be the mount
+//   NAME/witness.json    the copy that is ahead of the volume, so that it stays held back while that holder is down
+//
+// I1. Both count for one epoch. So a failover, a restore and `volume accept` release the volume, and so does the return of its files.
+
+import { join, relative } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
+import { isAhead, type Lineage, offeredTo } from '../../../src/model/volumes/lineage.ts';
+import { type VolumeFault, type Witness, witnessSchema } from '../../../src/protocol/agent/volume-orders.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { LineageFile } from '../copier/lineage.ts';
+import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
+import type { VolumeLayout } from '../layout.ts';
+import { dataName } from '../paths.ts';
+import type { DiskFailure } from './disk-errors.ts';
+import type { Place } from './place.ts';
+import { hasSentFiles } from './sent-files.ts';
+import {
+  failureIn,
+  findReplaced,
+  findUnmounted,
+  type Sight,
+  sightSchema,
+  stampOf,
+  survey,
+} from './sights.ts';
+
+/** By uid. */
+const sightsSchema = z.record(
+  z.string(),
+  z.object({ epoch: z.int(), sights: z.array(sightSchema).readonly() }),
+);
+
+type Sights = z.infer<typeof sightsSchema>;
+
+type Fault = Pick<VolumeFault, 'kind' | 'message'>;
+
+export interface Inspection {
+  readonly fault?: Fault | undefined;
+  /** Of its directories, if they are the right ones and can be read. */
+  readonly stamp?: string;
+}
+
+export interface InspectorOptions {
+  readonly place: Place;
+  readonly directories: VolumeDirectories;
+  readonly layout: VolumeLayout;
+  /** See places/memory.ts. */
+  readonly memory: string;
+}
+
+export class Inspector {
+  readonly #options: InspectorOptions;
+  #sights: Sights = {};
+  #savedSights: Sights = {};
+  /** By uid: the stamp of directories that lacked files. Copying some files there must not release the volume. */
+  readonly #rejected = new Map<string, { readonly stamp: string; readonly sight: Sight }>();
+  /** By uid, in case the disk takes no file. */
+  readonly #witnesses = new Map<string, Witness>();
+
+  constructor(options: InspectorOptions) {
+    this.#options = options;
+  }
+
+  /** The place is another directory than before. */
+  reload(): void {
+    this.#sights = this.#savedSights = unlessUnreadable(() => readWhole(this.#file, sightsSchema)) ?? {};
+    this.#rejected.clear();
+  }
+
+  /** Writes only a change. The next call tries again after a failure. `uids`: the volumes to remember; default: all. */
+  save(uids?: readonly string[]): void {
+    const { place } = this.#options;
+    if (place.obstacle() !== undefined) return;
+    for (const map of [this.#rejected, this.#witnesses])
+      for (const uid of map.keys()) if (uids?.includes(uid) === false) map.delete(uid);
+    this.#sights = Object.fromEntries(
+      Object.entries(this.#sights).filter(([uid]) => uids?.includes(uid) ?? true),
+    );
+    if (isDeepStrictEqual(this.#sights, this.#savedSights)) return;
+    unlessUnreadable(() => {
+      writeWhole(this.#file, this.#sights);
+      this.#savedSights = this.#sights;
+    });
+  }
+
+  /** Their writable mount points. */
+  mountsOf(volumes: readonly VolumeEpoch[]): string[] {
+    return volumes.flatMap((volume) =>
+      (this.#known(volume) ?? [])
+        .filter(({ isMount, isWritable }) => isMount && isWritable)
+        .map(({ path }) => join(this.#options.directories.pathOf(volume.name), path)),
+    );
+  }
+
+  lineageOf(volume: VolumeEpoch): Lineage {
+    const { directories, layout, memory } = this.#options;
+    const paths = {
+      directory: directories.pathOf(volume.name),
+      ledger: layout.pathOf('sending', volume.uid),
+      memory,
+    };
+    return new LineageFile(volume, paths).read();
+  }
+
+  /** `volume` must not be waiting for its promotion. One without a directory has no fault, unless its disk is the cause. */
+  inspect(volume: VolumeEpoch, mountPoints: ReadonlySet<string>, witnesses: readonly Witness[]): Inspection {
+    const { place, directories } = this.#options;
+    const state = place.state();
+    if (state.kind !== 'present') return { fault: state };
+    if (state.failure?.isReadable === false) return { fault: failing(state.failure) };
+    const { name, uid, epoch } = volume;
+    const directory = directories.pathOf(name);
+    const known = this.#known(volume);
+    const found = survey(directory, mountPoints);
+    const failure = failureIn(known ?? [], found) ?? state.failure;
+    if (failure?.isReadable === false) return { fault: failing(failure) };
+    const marker = unlessUnreadable(() =>
+      directories.hasData(name) ? directories.markerOf(name) : undefined,
+    );
+    const unmounted = findUnmounted(known ?? [], found.sights);
+    if (unmounted !== undefined) {
+      const message = `nothing is mounted at ${join(directory, unmounted.path)} any more`;
+      return { fault: { kind: marker?.uid === uid ? 'heldBack' : 'missing', message } };
+    }
+    const isThere = marker?.uid === uid && marker.epoch === epoch;
+    if (!isThere && failure !== undefined) return { fault: failing(failure) };
+    if (marker?.uid !== uid || marker.epoch > epoch) return {};
+    if (marker.epoch < epoch)
+      return heldBack(`${directory} is from before its last move, failover or restore`);
+    const ahead = this.#findAhead(volume, witnesses);
+    if (ahead !== undefined) return heldBack(`its files are older than the copy on ${ahead.node}`);
+    const replaced = known && this.#findReplaced(volume, known, found.sights);
+    if (replaced !== undefined)
+      return heldBack(`${join(directory, replaced.path)} is not the directory that orion last saw`);
+    if (failure === undefined) this.#sights = { ...this.#sights, [uid]: { epoch, sights: found.sights } };
+    return { fault: failure && failing(failure), stamp: stampOf(found.sights) };
+  }
+
+  get #file(): string {
+    return join(this.#options.place.root, '.sights.json');
+  }
+
+  /** I1. */
+  #known({ uid, epoch }: VolumeEpoch): readonly Sight[] | undefined {
+    const known = this.#sights[uid];
+    return known?.epoch === epoch ? known.sights : undefined;
+  }
+
+  #findReplaced(
+    { name, uid, epoch }: VolumeEpoch,
+    known: readonly Sight[],
+    found: readonly Sight[],
+  ): Sight | undefined {
+    const { directories, layout } = this.#options;
+    const stamp = `${epoch} ${stampOf(found)}`;
+    const rejected = this.#rejected.get(uid);
+    if (rejected?.stamp === stamp) return rejected.sight;
+    const sent = { ledger: layout.pathOf('sending', uid), data: directories.dataOf(name), epoch };
+    const sight = findReplaced(known, found, (path) =>
+      hasSentFiles(sent, relative(dataName, path || dataName)),
+    );
+    if (sight !== undefined) this.#rejected.set(uid, { stamp, sight });
+    return sight;
+  }
+
+  /** I1. */
+  #findAhead(volume: VolumeEpoch, witnesses: readonly Witness[]): Witness | undefined {
+    const { name, uid, epoch } = volume;
+    const file = join(this.#options.directories.pathOf(name), 'witness.json');
+    const saved = unlessUnreadable(() => readWhole(file, witnessSchema));
+    const candidates = [saved, this.#witnesses.get(uid), ...witnesses].flatMap((one) =>
+      one?.uid === uid ? one : [],
+    );
+    if (candidates.length === 0) return undefined;
+    const lineage = this.lineageOf(volume);
+    const ahead = candidates.find((one) => isAhead(one, { epoch, follows: offeredTo(lineage, one.node) }));
+    if (ahead === undefined || ahead === saved) return ahead;
+    this.#witnesses.set(uid, ahead);
+    unlessUnreadable(() => writeWhole(file, ahead));
+    return ahead;
+  }
+}
+
+const heldBack = (message: string): Inspection => ({ fault: { kind: 'heldBack', message } });
+
+const failing = ({ message }: DiskFailure): Fault => ({ kind: 'failing', message });

@@ -1,0 +1,195 @@
+// One place of this node (src/model/volumes/place-schema.ts): whether its directory is the right one, and whether its disk works.
+//
+// P1. It gets an identity before its first file. One that an earlier release has used gets it at once.
+// P2. The identity is remembered in the agent's directory and by the cluster, whose record wins. An agent that remembers none
+//     creates none before it has the orders of its leader: its whole directory may be an empty mount point.
+// P3. Each use reads the identity again. A result lasts only until the next `await`.
+// P4. An idle node is not written to. A test write follows only a sign of trouble.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import type { Place as PlaceReport } from '../../../src/model/volumes/place-schema.ts';
+import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { entriesIn, unlessUnreadable } from '../directories.ts';
+import { isDiskMissing } from '../paths.ts';
+import { type DiskFailure, failureOf, findFailure, isDiskError } from './disk-errors.ts';
+import type { PlaceGuard } from './guard.ts';
+import { createIdentity, findIdentity, type Found, identityFileOf } from './identity.ts';
+
+/** P4. The least time between two test writes. */
+const probeMs = 5_000;
+
+/** `places.json` in the agent's directory: the identity of each place, by its name. */
+const memorySchema = z.object({ format: z.literal(1), ids: z.record(z.string(), z.string()) });
+
+export interface PlaceOptions {
+  readonly name: string;
+  readonly root: string;
+  readonly agentDirectory: string;
+  /** P2. A leader that records places has yet to send its first orders. */
+  readonly awaitsOrders: () => boolean;
+}
+
+export type PlaceState =
+  /** `stamp` is absent until it has an identity. */
+  | {
+      readonly kind: 'present';
+      readonly stamp: string | undefined;
+      readonly failure: DiskFailure | undefined;
+    }
+  | { readonly kind: 'missing' | 'failing'; readonly message: string };
+
+export class Place implements PlaceGuard {
+  readonly root: string;
+  readonly #options: PlaceOptions;
+  readonly #memoryFile: string;
+  #id: string | undefined;
+  #savedId: string | undefined;
+  /** A user has accepted the loss of `#id`. */
+  #isGivenUp = false;
+  /** P3. */
+  #state: PlaceState | undefined;
+  #probe: { isDue: boolean; atMs: number; failure?: DiskFailure } = { isDue: false, atMs: -Infinity };
+
+  constructor(options: PlaceOptions) {
+    this.root = options.root;
+    this.#options = options;
+    this.#memoryFile = join(options.agentDirectory, 'places.json');
+    this.#id = this.#savedId = this.#remembered()[options.name];
+  }
+
+  /** P2. */
+  get isUndecided(): boolean {
+    return this.state().kind === 'present' && this.#id === undefined && this.#options.awaitsOrders();
+  }
+
+  /** P2. */
+  onOrders(places: VolumeOrders['places'] = []): void {
+    const record = places.find(({ name }) => name === this.#options.name);
+    if (record !== undefined) this.#id = record.isGivenUp ? (this.#id ?? record.id) : record.id;
+    this.#isGivenUp = record?.isGivenUp === true && record.id === this.#id;
+    this.#state = undefined;
+  }
+
+  state(): PlaceState {
+    if (this.#state === undefined) queueMicrotask(() => (this.#state = undefined)); // P3
+    return (this.#state ??= this.#look());
+  }
+
+  get problem(): PlaceReport['problem'] {
+    const state = this.state();
+    if (state.kind !== 'present') return state;
+    return state.failure && { kind: 'failing', message: state.failure.message };
+  }
+
+  report(): PlaceReport {
+    const { problem } = this;
+    const id = this.#id;
+    return { name: this.#options.name, ...(id !== undefined && { id }), ...(problem && { problem }) };
+  }
+
+  obstacle(): string | undefined {
+    const state = this.state();
+    if (state.kind !== 'present') return `the disk for volumes is ${state.kind}: ${state.message}`;
+    return this.isUndecided ? 'the leader has yet to confirm the disk for volumes' : undefined;
+  }
+
+  /** P1. */
+  use(): void {
+    const obstacle = this.obstacle();
+    if (obstacle !== undefined) throw new Error(obstacle);
+    // With data but no identity, the disk is full or read-only. It must still be possible to free it, or to leave it.
+    if (this.#id !== undefined || hasData(this.root)) return;
+    createIdentity(this.root);
+    this.#state = this.#look();
+  }
+
+  /** Like {@link use}, for a copier. Returns the stamp that it must find. */
+  lend(): string | undefined {
+    this.use();
+    const state = this.state();
+    return state.kind === 'present' ? state.stamp : undefined;
+  }
+
+  /** P4. A replica has ended, or a copy has failed. */
+  suspect(): void {
+    this.#probe.isDue = true;
+  }
+
+  /** P4. Makes the test write, if one is due. After a failure, each is, until one succeeds. */
+  async maybeProbe(): Promise<void> {
+    const { isDue, atMs, failure } = this.#probe;
+    if ((!isDue && failure === undefined) || performance.now() - atMs < probeMs) return;
+    if (this.#id === undefined || this.obstacle() !== undefined) return;
+    const probe = (this.#probe = { ...this.#probe, isDue: false, atMs: performance.now() });
+    const file = join(this.root, '.probe');
+    try {
+      await fs.promises.writeFile(file, 'probe', { flush: true });
+      delete probe.failure;
+    } catch (error) {
+      if (isDiskError(error)) probe.failure = failureOf(this.root, error);
+      else delete probe.failure;
+    }
+    await fs.promises.unlink(file).catch(() => {});
+  }
+
+  #look(): PlaceState {
+    const { root } = this;
+    const found = this.#adopt(findIdentity(root));
+    this.#save();
+    if (found.kind === 'unreadable') return { kind: 'failing', message: found.failure.message };
+    const stamp = found.kind === 'identified' && found.id === this.#id ? found.stamp : undefined;
+    if (stamp === undefined && (this.#id !== undefined || isDiskMissing(root))) {
+      delete this.#probe.failure;
+      return { kind: 'missing', message: absenceOf(root, found) };
+    }
+    // A disk that the kernel calls read-only needs no test write.
+    if (this.#probe.failure?.isReadable === true) delete this.#probe.failure;
+    return {
+      kind: 'present',
+      stamp,
+      failure: findFailure(root, identityFileOf(root)) ?? this.#probe.failure,
+    };
+  }
+
+  /** P1. Takes the directory as it is, if the place has no identity to insist on. */
+  #adopt(found: Found): Found {
+    if (this.#id !== undefined && !this.#isGivenUp) return found;
+    let adopted = found;
+    if (found.kind === 'anonymous' && (this.#isGivenUp || hasData(this.root))) {
+      unlessUnreadable(() => createIdentity(this.root)); // The next look tries again.
+      adopted = findIdentity(this.root);
+    }
+    if (adopted.kind === 'identified') [this.#id, this.#isGivenUp] = [adopted.id, false];
+    return adopted;
+  }
+
+  /** The next look tries again after a failure. */
+  #save(): void {
+    if (this.#id === this.#savedId) return;
+    unlessUnreadable(() => {
+      const ids = { ...this.#remembered(), [this.#options.name]: this.#id };
+      writeWhole(this.#memoryFile, { format: 1, ids });
+      this.#savedId = this.#id;
+    });
+  }
+
+  #remembered(): Readonly<Record<string, string>> {
+    return unlessUnreadable(() => readWhole(this.#memoryFile, memorySchema))?.ids ?? {};
+  }
+}
+
+/** A volume, a copy or kept data. Other files do not count, since a new disk may have some. */
+const hasData = (root: string): boolean =>
+  entriesIn(root).some((name) =>
+    ['.copies', '.kept'].includes(name)
+      ? entriesIn(join(root, name)).length > 0
+      : fs.existsSync(join(root, name, 'volume.json')),
+  );
+
+function absenceOf(root: string, found: Found): string {
+  if (isDiskMissing(root)) return `the target of the link ${root} is missing`;
+  return `${root} ${found.kind === 'identified' ? 'has the identity of another disk' : 'lacks its identity'}`;
+}

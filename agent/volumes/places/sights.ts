@@ -1,0 +1,104 @@
+// What orion has seen of the directories of a volume: `data`, and each mount point at or below the volume's own directory.
+//
+// S1. Nothing is written into a user's directory, so its time of creation identifies it. Device numbers change at a boot.
+// S2. A mount point that is gone always holds the volume back.
+// S3. Another directory, or a new mount, is taken over only if it has the files that were there. So a user can move data to a disk.
+
+import * as fs from 'node:fs';
+import { join, relative } from 'node:path';
+import { z } from 'zod';
+import { isWithin } from '../../../src/model/security/privileges.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { dataName } from '../paths.ts';
+import { type DiskFailure, failureOf, findFailure, isDiskError } from './disk-errors.ts';
+
+/** Of one volume. */
+const mountsMax = 256;
+
+export const sightSchema = z.object({
+  /** From the volume's own directory, which is the empty path. */
+  path: z.string(),
+  /** S1. `0` on a file system that does not record it. */
+  birth: z.string(),
+  isMount: z.boolean(),
+  isFilled: z.boolean(),
+  isWritable: z.boolean(),
+});
+
+export type Sight = z.infer<typeof sightSchema>;
+
+export interface Survey {
+  readonly sights: readonly Sight[];
+  /** By path. */
+  readonly failures: ReadonlyMap<string, DiskFailure>;
+}
+
+/** `directory` is the volume's own, without links. */
+export function survey(directory: string, mountPoints: ReadonlySet<string>): Survey {
+  const data = join(directory, dataName);
+  const mounts = [...mountPoints].filter((point) => point === directory || isWithin(point, [data]));
+  const failures = new Map<string, DiskFailure>();
+  const sights = [...new Set([data, ...mounts.toSorted().slice(0, mountsMax)])].flatMap((full): Sight[] => {
+    const path = relative(directory, full);
+    try {
+      const { birthtimeNs } = fs.lstatSync(full, { bigint: true });
+      const failure = findFailure(full);
+      if (failure !== undefined) failures.set(path, failure);
+      const birth = String(hasBirthTimes() ? birthtimeNs : 0);
+      return [
+        { path, birth, isMount: mountPoints.has(full), isFilled: isFilled(full), isWritable: !failure },
+      ];
+    } catch (error) {
+      if (isDiskError(error)) failures.set(path, failureOf(full, error));
+      return [];
+    }
+  });
+  return { sights, failures };
+}
+
+/** Equal for the same directories. */
+export const stampOf = (sights: readonly Sight[]): string =>
+  JSON.stringify(sights.map(({ path, birth, isMount }) => [path, birth, isMount]));
+
+/** A mount that was read-only from the start is meant to be. */
+export const failureIn = (known: readonly Sight[], { failures }: Survey): DiskFailure | undefined =>
+  [...failures].find(
+    ([path, { isReadable }]) => !isReadable || known.some((one) => one.path === path && one.isWritable),
+  )?.[1];
+
+/** S2. */
+export const findUnmounted = (known: readonly Sight[], found: readonly Sight[]): Sight | undefined =>
+  known.find(({ path, isMount }) => isMount && !found.some((one) => one.path === path && one.isMount));
+
+/** S3. `hasFiles`: whether a path has the files of the last copy; undefined if that had none there. */
+export function findReplaced(
+  known: readonly Sight[],
+  found: readonly Sight[],
+  hasFiles: (path: string) => boolean | undefined,
+): Sight | undefined {
+  return found.find(({ path, birth, isMount, isFilled: isFilledNow }) => {
+    const before = known.find((one) => one.path === path);
+    const isNewMount = isMount && before?.isMount !== true;
+    if (!isNewMount && (before?.birth ?? birth) === birth) return false;
+    const wasFilled = before?.isFilled === true;
+    return (wasFilled && !isFilledNow) || !(hasFiles(path) ?? (isNewMount || !wasFilled));
+  });
+}
+
+/** A new ext4 has `lost+found`. A mounted file, and a directory that the agent may not read, count as filled. */
+const isFilled = (path: string): boolean =>
+  unlessUnreadable(() => {
+    const directory = fs.opendirSync(path, { bufferSize: 2 });
+    try {
+      const first = directory.readSync();
+      return first !== null && (first.name !== 'lost+found' || directory.readSync() !== null);
+    } finally {
+      directory.closeSync();
+    }
+  }) ?? true;
+
+let canTellBirth: boolean | undefined;
+
+/** Without statx, Node returns the time of the last change instead. That shows in /proc, which records no time of creation. */
+const hasBirthTimes = (): boolean =>
+  (canTellBirth ??= fs.statSync('/proc/self/', { throwIfNoEntry: false })?.birthtimeMs === 0);

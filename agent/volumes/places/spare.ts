@@ -1,0 +1,89 @@
+// Where an owner keeps the files of a copy in progress while its own disk is full or read-only, so that its data can still leave.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { makePrivate } from '../../private-directory.ts';
+import { copierLimits } from '../copier/limits.ts';
+import { readSent } from '../copier/lineage.ts';
+import { Sender } from '../copier/sender.ts';
+import { removeAll, unlessUnreadable } from '../directories.ts';
+import { findFailure } from './disk-errors.ts';
+import { memoryDirectoryOf } from './memory.ts';
+
+export class Senders {
+  readonly #own: Sender;
+  readonly #directory: string;
+  /** The agent's directory may be on another disk. Memory is the last resort. */
+  readonly #spares: readonly string[];
+  /** By uid: its sender in a spare directory. */
+  readonly #displaced = new Map<string, { readonly sender: Sender; readonly directory: string }>();
+
+  /** `directory` is that of `own`. */
+  constructor(own: Sender, directory: string, agentDirectory: string) {
+    this.#own = own;
+    this.#directory = directory;
+    this.#spares = [agentDirectory, memoryDirectoryOf(agentDirectory)].map((one) => join(one, 'spare'));
+  }
+
+  /** For the next push of a group. */
+  async choose(uids: readonly string[]): Promise<Sender> {
+    const directory = isUsable(this.#directory) ? undefined : this.#prepareSpare();
+    const [first = ''] = uids;
+    const last = this.#displaced.get(first);
+    if (
+      last !== undefined &&
+      last.directory === directory &&
+      uids.every((uid) => this.#displaced.get(uid) === last)
+    )
+      return last.sender;
+    for (const uid of uids) await this.#dropSpare(uid);
+    if (directory === undefined) return this.#own;
+    const displaced = { sender: new Sender({ directory }), directory };
+    for (const uid of uids) {
+      copyLedger(join(this.#directory, uid), join(directory, uid));
+      this.#displaced.set(uid, displaced);
+    }
+    return displaced.sender;
+  }
+
+  async forget(uid: string): Promise<void> {
+    await this.#dropSpare(uid);
+    await this.#own.forget(uid);
+  }
+
+  #prepareSpare(): string | undefined {
+    return this.#spares.find((spare) =>
+      unlessUnreadable(() => {
+        const parent = join(spare, '..');
+        if (spare === this.#spares.at(-1)) makePrivate(parent);
+        if (!isUsable(parent)) return false;
+        makePrivate(spare);
+        return true;
+      }),
+    );
+  }
+
+  /** Also that of an earlier copier. */
+  async #dropSpare(uid: string): Promise<void> {
+    this.#displaced.delete(uid);
+    for (const spare of this.#spares) await removeAll(join(spare, uid)).catch(() => {});
+  }
+}
+
+/** With more than the reserve of an owner, so that a copy does not begin where it cannot end. */
+function isUsable(directory: string): boolean {
+  const { ownerReserveBytes, reserveShare } = copierLimits;
+  const { bavail, blocks, bsize, files, ffree } = fs.statfsSync(directory);
+  const hasSpace = bavail * bsize >= 1.5 * Math.min(ownerReserveBytes, blocks * bsize * reserveShare);
+  const hasInodes = files === 0 || ffree >= 1.5 * Math.min(copierLimits.reserveFiles, files * reserveShare);
+  return hasSpace && hasInodes && findFailure(directory) === undefined;
+}
+
+/** With it, only the changed files are read. */
+function copyLedger(from: string, to: string): void {
+  const index = readSent(from)?.index;
+  if (index === undefined) return;
+  fs.mkdirSync(to, { recursive: true, mode: 0o700 });
+  fs.symlinkSync(join(from, index), join(to, index));
+  fs.writeFileSync(join(to, 'sent.json'), fs.readFileSync(join(from, 'sent.json')));
+}
