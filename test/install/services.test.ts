@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { agentArguments, type InstalledMachine, peerArguments } from '../../src/cli/install/machine.ts';
+import { afterMountsOf } from '../../src/cli/install/mount-units.ts';
 import { forServices } from '../../src/cli/install/program.ts';
 import { assertUsable } from '../../src/cli/install/services.ts';
 import type { System } from '../../src/cli/install/system.ts';
@@ -184,4 +185,14 @@ test('a program in a home directory is copied with npm and its packages, and the
   // A directory that orion did not create is never replaced.
   fs.rmSync(join(target, 'copied-by-orion'));
   expect(() => forServices({ node, mainFile }, system)).toThrow(/no place for a copy/);
+});
+
+test('units wait for the mounts of their data, and need none of them', () => {
+  const units = unitsOf(daemonsOf(machine, '/mnt/my-ssd/orion'), program);
+  expect(units.get(agentUnit)).toContain(String.raw` mnt-my\x2dssd-orion-agent-volumes.mount`);
+  expect(units.get(peerUnit)).toContain(String.raw`After=mnt.mount mnt-my\x2dssd.mount`);
+  expect([...units.values()].join('\n')).not.toMatch(/^(Requires|BindsTo|Requisite).*(mount|Mounts)/m);
+  expect(afterMountsOf(['/v'], new Set(['/v/db/data/my photos', '/var']))).toContain(
+    'After=v.mount v-db-data-my\\x20photos.mount\n',
+  );
 });

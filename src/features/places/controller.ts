@@ -1,9 +1,9 @@
 // Records the places that agents report. Only a change enters the log, and a node without a report keeps its record.
 
+import { recordsAfter } from '../../model/volumes/places.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
 import { same } from '../../server/state/same.ts';
-import { recordsAfter } from './apply.ts';
 import type { PlaceCommand } from './schema.ts';
 
 interface PlaceControllerOptions extends VolumeFacts {

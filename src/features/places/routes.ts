@@ -2,6 +2,7 @@
 
 import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
+import type { CommandBody } from '../../model/command.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import type { Volume } from '../../model/objects.ts';
 import { defaultPlace } from '../../model/volumes/places.ts';
@@ -16,10 +17,10 @@ import { epochOf, type VolumeFacts } from '../../server/control/volumes/copies.t
 import { isHeldBack } from '../../server/control/volumes/faults.ts';
 import { groupIn } from '../../server/control/volumes/groups.ts';
 import { directoryIn } from '../../server/control/volumes/states.ts';
-import { acceptDiskBodySchema, acceptVolumeBodySchema, type PlaceCommand } from './schema.ts';
+import { acceptDiskBodySchema, acceptVolumeBodySchema } from './schema.ts';
 
 type Named = { Params: { name: string } };
-type Acceptance = Extract<PlaceCommand, { kind: 'volume.accept' }>;
+type Acceptance = Extract<CommandBody, { kind: 'volume.accept' }>;
 
 export const placeSpec: readonly Route[] = [
   {

@@ -1,9 +1,8 @@
-// The commands that record the places of nodes (src/model/volumes/places.ts), and those by which a user accepts the files as they are.
+// The commands that record the places of nodes (src/model/volumes/places.ts), and the requests that accept files as they are.
 
 import { z } from 'zod';
 import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import type { VolumeEpoch } from '../../model/services/volume-schema.ts';
 import { type Place, placeSchema } from '../../model/volumes/place-schema.ts';
 
 export const acceptDiskBodySchema = z.strictObject({
@@ -20,14 +19,9 @@ export const acceptVolumeBodySchema = z.strictObject({
 
 export type PlaceCommand =
   | (Fenced & { readonly kind: 'node.places'; readonly node: string; readonly places: readonly Place[] })
-  | { readonly kind: 'node.acceptDisk'; readonly name: string; readonly disk: string }
-  /** The volumes of one group that their owner holds back, each with the epoch in the marker of its directory. */
-  | {
-      readonly kind: 'volume.accept';
-      readonly volumes: readonly (VolumeEpoch & { readonly directoryEpoch: number })[];
-    };
+  | { readonly kind: 'node.acceptDisk'; readonly name: string; readonly disk: string };
 
 export const placeModel = {
-  commands: commandSet<PlaceCommand>({ 'node.places': 4, 'node.acceptDisk': 4, 'volume.accept': 4 }),
+  commands: commandSet<PlaceCommand>({ 'node.places': 4, 'node.acceptDisk': 4 }),
   bodies: { AcceptDiskBody: acceptDiskBodySchema, AcceptVolumeBody: acceptVolumeBodySchema },
 } satisfies FeatureModel;

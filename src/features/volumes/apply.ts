@@ -6,6 +6,7 @@ import type { CommandOf } from '../../server/state/apply/validate.ts';
 import { deleteVolume, putDeletions } from '../../server/state/apply/volume-deletion.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { acceptVolumes } from './apply-accept.ts';
 import { failoverAppliers } from './apply-failover.ts';
 import { acknowledgeFence, fenceGroups } from './apply-fence.ts';
 import { integrityAppliers } from './apply-integrity.ts';
@@ -20,6 +21,7 @@ export const volumeState = {
     ...operationAppliers,
     ...failoverAppliers,
     ...integrityAppliers,
+    'volume.accept': acceptVolumes,
     'volume.acknowledge': acknowledgeFence,
     'volume.delete': deleteVolume,
     'volume.report': reportVolumes,

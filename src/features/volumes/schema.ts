@@ -69,6 +69,11 @@ const volumesSchema = namedList(listedVolumeSchema, volumeLimits.volumesMax).des
 export type VolumeCommand =
   | OperationCommand
   | CopyCommand
+  /** The volumes of one group that their owner holds back, each with the epoch in the marker of its directory. */
+  | {
+      readonly kind: 'volume.accept';
+      readonly volumes: readonly (VolumeEpoch & { readonly directoryEpoch: number })[];
+    }
   | ({ readonly kind: 'volume.delete'; readonly name: string } & Preconditions)
   /** The directories that the agent of `node` has created and removed. Outdated items are ignored. */
   | (Fenced & {
@@ -82,6 +87,7 @@ export const volumeModel = {
   commands: commandSet<VolumeCommand>({
     ...operationCommandLevels,
     ...copyCommandLevels,
+    'volume.accept': 4,
     'volume.delete': 3,
     'volume.report': 3,
   }),

@@ -27,8 +27,12 @@ export const placeHint = (node: string, { kind }: NonNullable<Place['problem']>)
 export const isBinding = (place: RecordedPlace, clusterId: string): place is RecordedPlace & { id: string } =>
   place.id !== undefined && place.recordedIn === clusterId;
 
-/** P1. The record of a place after a report. Undefined: none is needed. */
-export function recordAfter(
+/** P1. The records of a node after its report. */
+export const recordsAfter = (node: Node, places: readonly Place[], clusterId: string): RecordedPlace[] =>
+  places.flatMap((place) => recordAfter(placeOf(node, place.name), place, clusterId) ?? []);
+
+/** Undefined: none is needed. */
+function recordAfter(
   record: RecordedPlace | undefined,
   report: Place,
   clusterId: string,

@@ -187,7 +187,7 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
     const hasOverrides = Object.keys(command.env ?? {}).length + (command.args?.length ?? 0) > 0;
     return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
   }
-  if (command.kind === 'volume.failover')
+  if (command.kind === 'volume.failover' || command.kind === 'volume.accept')
     return protectionOfVolumes(
       view,
       command.volumes.map(({ name }) => name),
