@@ -148,7 +148,10 @@ test.each(['', 'data', 'data/library'])(
 test('a volume stays held back without its witness, until its newer files are back', async () => {
   const agent = await new Agent().create();
   const witnesses = [{ uid: db.uid, node: 'n2', epoch: 1, number: 3 }];
-  expect([agent.faultOf({ witnesses }), new Agent(agent.directory).faultOf()]).toEqual(['heldBack', 'heldBack']);
+  expect([agent.faultOf({ witnesses }), new Agent(agent.directory).faultOf()]).toEqual([
+    'heldBack',
+    'heldBack',
+  ]);
   const lineage = { epoch: 1, offered: { n2: 3 }, inherited: 0 };
   fs.writeFileSync(join(agent.directories.pathOf(db.name), 'lineage.json'), JSON.stringify(lineage));
   expect(agent.faultOf({ witnesses })).toBeUndefined();

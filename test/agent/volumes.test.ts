@@ -169,7 +169,10 @@ test('data is removed only for its own uid, after its last replica, and links ar
   // The name is in use again before the old replica has stopped.
   await rig.create('successor', appending(), { ...claim, uid: 'uid-3' });
   expect(rowsOf(rig)).toBe('x');
-  await until('the old files are gone', () => fs.readdirSync(join(rig.dataDir, 'volumes')).toSorted().join() === '.place.json,db');
+  await until(
+    'the old files are gone',
+    () => fs.readdirSync(join(rig.dataDir, 'volumes')).toSorted().join() === '.place.json,db',
+  );
   expect([fs.readdirSync(rig.data), fs.readdirSync(outside)]).toEqual([['rows'], ['file']]);
 });
 

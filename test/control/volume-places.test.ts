@@ -20,19 +20,31 @@ async function atLevel4(): Promise<CopyWorld> {
 }
 
 function record(world: CopyWorld, node: string, place: Omit<Place, 'name'>): unknown {
-  world.run({ kind: 'node.places', fence: { term: world.lab.term }, node, places: [{ name: 'default', ...place }] });
+  world.run({
+    kind: 'node.places',
+    fence: { term: world.lab.term },
+    node,
+    places: [{ name: 'default', ...place }],
+  });
   return placeOf(world.lab.state.nodes.get(node));
 }
 
 /** Changes the report of a node, which then stays as it is. */
 function report(world: CopyWorld, node: string, change: Partial<VolumeState>): void {
   world.stalled.add(node);
-  world.states.onReport(node, { ...present(world.states.current.get(node), 'it has reported'), places: [], ...change });
+  world.states.onReport(node, {
+    ...present(world.states.current.get(node), 'it has reported'),
+    places: [],
+    ...change,
+  });
 }
 
 function reportFault(world: CopyWorld, kind: VolumeFault['kind']): void {
   const volume = epochOf(world.row());
-  report(world, 'n1', { missing: [volume], faults: [{ ...volume, kind, message: 'a cause', isSettled: true }] });
+  report(world, 'n1', {
+    missing: [volume],
+    faults: [{ ...volume, kind, message: 'a cause', isSettled: true }],
+  });
 }
 
 test('the cluster keeps the identity of a place until a user gives it up', async () => {
@@ -41,13 +53,22 @@ test('the cluster keeps the identity of a place until a user gives it up', async
   record(world, 'n2', { id: 'old' });
   expect(accept()).toMatchObject({ code: 'CONFLICT' });
   world.connect('n2');
-  expect([record(world, 'n2', {}), record(world, 'n2', { id: 'new' })]).toMatchObject([{ id: 'old' }, { id: 'old' }]);
+  expect([record(world, 'n2', {}), record(world, 'n2', { id: 'new' })]).toMatchObject([
+    { id: 'old' },
+    { id: 'old' },
+  ]);
 
   record(world, 'n2', { id: 'old', problem: missing });
   accept();
   expect(record(world, 'n2', { id: 'old', problem: missing })).toMatchObject({ isGivenUp: true });
-  expect(checksFor('n2', { groups: [] }, world.facts).places).toEqual([{ name: 'default', id: 'old', isGivenUp: true }]);
-  expect(record(world, 'n2', { id: 'new' })).toEqual({ name: 'default', id: 'new', recordedIn: world.lab.state.clusterId });
+  expect(checksFor('n2', { groups: [] }, world.facts).places).toEqual([
+    { name: 'default', id: 'old', isGivenUp: true },
+  ]);
+  expect(record(world, 'n2', { id: 'new' })).toEqual({
+    name: 'default',
+    id: 'new',
+    recordedIn: world.lab.state.clusterId,
+  });
 });
 
 test('a restored cluster adopts the places that its nodes have', async () => {
@@ -89,7 +110,11 @@ test('only a volume that is held back, in the epoch that the user has seen, can 
   expect(() => planAcceptance(world.row(), epoch + 1, world.facts)).toThrow('has changed');
   const command = planAcceptance(world.row(), epoch, world.facts);
   expect([world.run(command), world.run(command)]).toMatchObject([{ kind: 'done' }, { code: 'CONFLICT' }]);
-  expect(world.status()).toMatchObject({ node: 'n1', epoch: epoch + 1, origin: { kind: 'directory', epoch } });
+  expect(world.status()).toMatchObject({
+    node: 'n1',
+    epoch: epoch + 1,
+    origin: { kind: 'directory', epoch },
+  });
   expect(world.status().outage).toBeUndefined();
 });
 
@@ -103,8 +128,15 @@ test('a former holder keeps a copy that was never offered to it, and the owner h
     const lineage = { offered: { n2: 99, n3: 99, [former]: offered }, inherited: 0 };
     report(world, 'n1', { directories: [{ ...volume, lineage }] });
     const orders = ordersByNode(world.facts);
-    const { witnesses = [] } = checksFor('n1', present(orders.get('n1'), 'the owner has orders'), world.facts);
-    return { witnesses: witnesses.map(({ node }) => node), discards: orders.get(former)?.discard.length ?? 0 };
+    const { witnesses = [] } = checksFor(
+      'n1',
+      present(orders.get('n1'), 'the owner has orders'),
+      world.facts,
+    );
+    return {
+      witnesses: witnesses.map(({ node }) => node),
+      discards: orders.get(former)?.discard.length ?? 0,
+    };
   };
   expect(after(1)).toEqual({ witnesses: [former], discards: 0 });
   expect(after(2)).toEqual({ witnesses: [], discards: 1 });

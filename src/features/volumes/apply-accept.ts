@@ -17,8 +17,13 @@ export function acceptVolumes(overlay: Overlay, { volumes }: CommandOf<'volume.a
       return refused('CONFLICT', `The ${operation.kind} of the volume "${name}" has not ended: wait for it.`);
     commitEpoch(overlay, volume, { node, origin: { kind: 'directory', epoch: directoryEpoch } });
     const message = `it continues with the files on ${node}, which replace its copies`;
-    recordEvent(overlay, { regarding: { kind: 'Volume', name, uid }, type: 'Warning', reason: 'VolumeAccepted', message, source: 'scheduler' });
+    recordEvent(overlay, {
+      regarding: { kind: 'Volume', name, uid },
+      type: 'Warning',
+      reason: 'VolumeAccepted',
+      message,
+      source: 'scheduler',
+    });
   }
   return { kind: 'done' };
 }
-
