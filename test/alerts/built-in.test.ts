@@ -2,7 +2,9 @@
 
 import { expect, test } from 'vitest';
 import { repositoryBodySchema } from '../../src/features/git/schema.ts';
+import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { epochOf } from '../../src/server/control/volumes/copies.ts';
 import { BackupWorld, manifest } from '../control/backup-world.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
 import { AlertWorld, channels } from './alert-world.ts';
@@ -273,6 +275,35 @@ test('the hottest and the fullest GPU of a node count', async () => {
   ];
   it.nodeUsage = [{ node: 'n2', cpu: 0, memory: 0, gpus: used, capacity: { cpu: 1, memory: 1, gpus } }];
   expect(await it.after(70)).toEqual(['firing gpu-full n2', 'firing gpu-hot n2']);
+});
+
+test('the disks of volumes count as filling, and one that is missing fires', async () => {
+  const it = await AlertWorld.with({});
+  const { lab } = it.world;
+  lab.raiseLevel(4);
+  const volumeDisks = [{ used: 95, size: 100 }];
+  it.nodeUsage = [
+    { node: 'n2', cpu: 0, memory: 0, disk: 1, volumeDisks, capacity: { cpu: 1, memory: 1, disk: 100 } },
+  ];
+  const places = [{ name: 'default', id: 'a', problem: { kind: 'missing', message: '' } } as const];
+  it.world.run({ kind: 'node.places', fence: lab.fence, node: 'n3', places });
+  expect(await it.after(70)).toEqual(['firing disk-filling n2', 'firing disk-unavailable n3']);
+});
+
+test('a volume that is held back fires, with the ways out', async () => {
+  const it = await AlertWorld.with({ services: { db: mounting('data') } });
+  const { world } = it;
+  world.lab.raiseLevel(4);
+  world.stalled.add('n1');
+  const volume = epochOf(world.row());
+  const faults = [{ ...volume, kind: 'heldBack', message: '' } as const];
+  world.states.onReport('n1', {
+    ...present(world.states.current.get('n1'), 'a report'),
+    missing: [volume],
+    faults,
+  });
+  expect(await it.after(20)).toEqual(['firing volume-held-back data']);
+  expect(it.transcript.lastSummary).toMatch(/volume failover data.*volume accept data/);
 });
 
 test('a failing channel fires', async () => {

@@ -67,7 +67,8 @@ beforeAll(async () => {
   ]);
   contract = new Contract(
     body,
-    (tag, path) => !elsewhere.has(tag) && !path.startsWith('/api/volumes/{name}/'),
+    (tag, path) =>
+      !elsewhere.has(tag) && !path.startsWith('/api/volumes/{name}/') && !path.endsWith('/accept-disk'),
   );
   const { id, api, raft } = joiner;
   sound = soundAsks({ manifest: manifestOf(cluster, 'contract'), joiner: { id, api, raft } });

@@ -6,6 +6,7 @@ import { backupWarnings } from '../../../model/volumes/backups.ts';
 import { chooseTarget } from '../../../model/volumes/failover-choice.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
+import { placeProblem } from '../../../model/volumes/places.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan } from '../../../model/volumes/status-schema.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
@@ -182,6 +183,8 @@ function copyWarnings(
   const overdueSeconds = overdueSecondsOf(volume, facts);
   const late = holders.flatMap((node) => {
     if (isDown(node, view)) return `its holder ${node} is down`;
+    if (placeProblem(view.nodes.get(node)) !== undefined)
+      return `its holder ${node} has no working disk: see \`orion describe node ${node}\``;
     const time = copies.find((one) => one.node === node)?.time;
     if (time === undefined)
       return states.current.has(node) && copies.length === 0 ? `${node} has no whole copy yet` : [];
