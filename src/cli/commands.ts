@@ -646,7 +646,7 @@ export const commands: readonly CommandEntry[] = [
 /** The command that `args` begin with, the longest path first; undefined when there is none. */
 export function findCommand(args: readonly string[]): CommandEntry | undefined {
   const typed = (count: number): string => args.slice(0, count).join(' ');
-  return commands.find(({ path }) => path === typed(2)) ?? commands.find(({ path }) => path === typed(1));
+  return [3, 2, 1].flatMap((count) => commands.find(({ path }) => path === typed(count)) ?? [])[0];
 }
 
 /**

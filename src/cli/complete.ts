@@ -187,14 +187,12 @@ function readLine(words: readonly string[], options: readonly CommandOption[]): 
   };
 }
 
-/** The first word of a command, or the second one of those that have two. */
+/** The next word of the commands that begin with `before`. */
 function commandWords(before: readonly string[]): readonly Candidate[] {
-  if (before.length > 1) return [];
-  const [group] = before;
-  const fitting = group === undefined ? commands : commandsOf(group);
+  const fitting = before.length === 0 ? commands : commandsOf(before.join(' '));
   const words = fitting
     .filter((entry) => entry.isHidden !== true)
-    .map(({ path }) => path.split(' ')[group === undefined ? 0 : 1] ?? path);
+    .map(({ path }) => path.split(' ')[before.length] ?? path);
   return asCandidates([...new Set(words)]);
 }
 

@@ -5,6 +5,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect } from 'vitest';
+import { memoryDirectoryOf } from '../../agent/volumes/places/memory.ts';
 import type { Node } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import { isRoot } from '../copier/rig.ts';
@@ -66,8 +67,9 @@ describe.skipIf(!isRoot)('with real mounts', () => {
 
   afterAll(async () => {
     for (const path of mounted.toReversed()) spawnSync('umount', ['--lazy', path]);
+    const inMemory = rig.cluster.agents.map(({ dataDir }) => memoryDirectoryOf(dataDir));
     await rig.stop();
-    fs.rmSync(disks, { recursive: true });
+    for (const path of [disks, ...inMemory]) fs.rmSync(path, { recursive: true, force: true });
   });
 
   journey('a volume outlasts the faults of its disks', (step) => {

@@ -8,7 +8,7 @@ import { readSent } from '../copier/lineage.ts';
 import { Sender } from '../copier/sender.ts';
 import { removeAll, unlessUnreadable } from '../directories.ts';
 import { findFailure } from './disk-errors.ts';
-import { memoryDirectoryOf } from './memory.ts';
+import { isOwnDirectory, memoryDirectoryOf } from './memory.ts';
 
 export class Senders {
   readonly #own: Sender;
@@ -66,7 +66,8 @@ export class Senders {
   /** Also that of an earlier copier. */
   async #dropSpare(uid: string): Promise<void> {
     this.#displaced.delete(uid);
-    for (const spare of this.#spares) await removeAll(join(spare, uid)).catch(() => {});
+    for (const spare of this.#spares.filter((one) => isOwnDirectory(join(one, '..'))))
+      await removeAll(join(spare, uid)).catch(() => {});
   }
 }
 

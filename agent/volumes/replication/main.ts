@@ -2,6 +2,8 @@
 // Arguments: the agent's directory, the node's name, and the stamp of the place. orders/copier-process.ts runs it.
 
 import type { Log } from '../../../src/lib/log.ts';
+import { isWithin } from '../../../src/model/security/privileges.ts';
+import { ownMountPoints } from '../../mounts/mount-points.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
 import { Copies } from '../copier/copies.ts';
 import { Sender } from '../copier/sender.ts';
@@ -89,8 +91,12 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       }),
     hold: (loan, { signal }) => holding.hold(loan.volumes, signal, lend(loan)),
     take: (loan) => holding.take(loan.volumes, lend(loan)),
-    adopt: async (copy) =>
-      void (await copies.adopt(copy, directories.dataOf(copy.name), sender).finally(onChange)),
+    adopt: async (copy) => {
+      const data = directories.dataOf(copy.name);
+      // A mount would move along, and leave a hole in the copy at the next boot.
+      if ([...ownMountPoints()].some((point) => isWithin(point, [data]))) return;
+      await copies.adopt(copy, data, sender).finally(onChange);
+    },
     remove: ({ uid }) => holding.remove(uid),
   },
 );
