@@ -147,13 +147,13 @@ test.each([
   const stuck = draining('False', 'db 0: no', reason);
   const drain = { since: pi.metadata.createdAt, ...(deadline !== undefined && { deadline }) };
   const states = source({ ...stuck, spec: { ...stuck.spec, drain } }, draining('True'));
-  const slow = {
+  const slow: ObjectSource = {
     ...states,
-    async *watch(options: { signal: AbortSignal }) {
+    async *watch(options) {
       await setTimeout(10); // Timers fire in order, so the patience has ended by then.
-      if (!options.signal.aborted) yield* states.watch({});
+      if (!options?.signal?.aborted) yield* states.watch(options);
     },
-  } as unknown as ObjectSource;
+  };
   const options = { signal: new AbortController().signal, say: () => {}, patienceMs: 1 };
   expect(await followDrain(slow, 'pi-1', options)).toBe(end);
 });

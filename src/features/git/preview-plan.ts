@@ -35,6 +35,10 @@ export function previewOf(
     ? scope.owner
     : undefined;
   const volumes = [...new Set(programs.flatMap(({ spec }) => volumeNamesOf(spec)))];
+  const previewVolume = (name: string): NonNullable<Sections['volumes']>[number] => {
+    const { manyWriters } = manifest.sections?.volumes?.find((one) => one.name === name) ?? {};
+    return { name: scope.name(name), copies: 0, keepBeforeRollout: 0, ...(manyWriters && { manyWriters }) };
+  };
   const preview = allowed<Manifest>({
     owner: scope.owner,
     commit: manifest.commit,
@@ -43,16 +47,7 @@ export function previewOf(
     routes: manifest.routes?.flatMap((one) => previewRoute(scope, one) ?? []),
     sections: allowed<Sections>({
       channels: undefined,
-      volumes: unlessEmpty(
-        volumes.map((name) => ({
-          name: scope.name(name),
-          copies: 0,
-          keepBeforeRollout: 0,
-          ...(manifest.sections?.volumes?.some((one) => one.name === name && one.manyWriters) && {
-            manyWriters: true,
-          }),
-        })),
-      ),
+      volumes: unlessEmpty(volumes.map(previewVolume)),
       secrets: unlessEmpty(
         manifest.sections?.secrets?.map(({ name, random, encoding }) => ({
           name: scope.name(name),

@@ -9,7 +9,6 @@ import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { importBodySchema, restoreBodySchema } from '../../model/volumes/history-schema.ts';
 import { chooseEntry, newestFirst } from '../../model/volumes/history.ts';
-import { placeProblem } from '../../model/volumes/places.ts';
 import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';

@@ -177,12 +177,13 @@ function optionsOf(
     usable.includes(to),
   );
   const [newest] = candidates;
+  const optionWith = (candidate: Candidate): Option & { readonly candidate: Candidate } => ({
+    ...optionOn(candidate.to),
+    candidate,
+    ...(newest !== undefined && newerFirst(newest, candidate) < 0 && { newerOn: newest.to }),
+  });
   return candidates
-    .map((candidate) => ({
-      ...optionOn(candidate.to),
-      candidate,
-      ...(newest !== undefined && newerFirst(newest, candidate) < 0 && { newerOn: newest.to }),
-    }))
+    .map(optionWith)
     .sort(
       (a, b) =>
         a.rank - b.rank || newerFirst(a.candidate, b.candidate) || Number(b.isHome) - Number(a.isHome),
