@@ -35,6 +35,14 @@ export function findUnmounted(
 
 export const ownMountPoints = (): ReadonlySet<string> => mountPointsIn(ownMountInfo());
 
+/** Those of an ext4 that has turned read-only after an error. Recent kernels still mark these mounts as writable. */
+export const failedMountPoints = (): ReadonlySet<string> =>
+  mountPointsIn(
+    ownMountInfo()
+      .match(/^.*,emergency_ro\b.*$/gm)
+      ?.join('\n') ?? '',
+  );
+
 /** The innermost mount point above `path`. It does not follow symbolic links, so a file system that hangs cannot block it. */
 export const mountPointOf = (path: string): string =>
   [...ownMountPoints()].reduce(

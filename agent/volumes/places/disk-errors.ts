@@ -20,9 +20,14 @@ export interface DiskFailure {
   readonly isReadable: boolean;
 }
 
+export const readOnly = (path: string): DiskFailure => ({
+  message: `${path} is read-only`,
+  isReadable: true,
+});
+
 export const failureOf = (path: string, error: unknown): DiskFailure =>
   isErrno(error, 'EROFS')
-    ? { message: `${path} is read-only`, isReadable: true }
+    ? readOnly(path)
     : { message: `${path} has I/O errors: ${messageOf(error)}`, isReadable: false };
 
 /**

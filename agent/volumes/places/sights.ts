@@ -8,9 +8,10 @@ import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { z } from 'zod';
 import { isWithin } from '../../../src/model/security/privileges.ts';
+import { failedMountPoints } from '../../mounts/mount-points.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { dataName } from '../paths.ts';
-import { type DiskFailure, failureOf, findFailure, isDiskError } from './disk-errors.ts';
+import { type DiskFailure, failureOf, findFailure, isDiskError, readOnly } from './disk-errors.ts';
 
 /** Of one volume. */
 const mountsMax = 256;
@@ -37,12 +38,13 @@ export interface Survey {
 export function survey(directory: string, mountPoints: ReadonlySet<string>): Survey {
   const data = join(directory, dataName);
   const mounts = [...mountPoints].filter((point) => point === directory || isWithin(point, [data]));
+  const failed = mounts.length === 0 ? undefined : failedMountPoints();
   const failures = new Map<string, DiskFailure>();
   const sights = [...new Set([data, ...mounts.toSorted().slice(0, mountsMax)])].flatMap((full): Sight[] => {
     const path = relative(directory, full);
     try {
       const { birthtimeNs } = fs.lstatSync(full, { bigint: true });
-      const failure = findFailure(full);
+      const failure = failed?.has(full) === true ? readOnly(full) : findFailure(full);
       if (failure !== undefined) failures.set(path, failure);
       const birth = String(hasBirthTimes() ? birthtimeNs : 0);
       return [

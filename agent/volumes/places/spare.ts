@@ -1,13 +1,14 @@
 // Where an owner keeps the files of a copy in progress while its own disk is full or read-only, so that its data can still leave.
 
 import * as fs from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { makePrivate } from '../../private-directory.ts';
 import { copierLimits } from '../copier/limits.ts';
 import { readSent } from '../copier/lineage.ts';
 import { Sender } from '../copier/sender.ts';
 import { removeAll, unlessUnreadable } from '../directories.ts';
 import { findFailure } from './disk-errors.ts';
+import { identityFileOf } from './identity.ts';
 import { isOwnDirectory, memoryDirectoryOf } from './memory.ts';
 
 export class Senders {
@@ -27,7 +28,8 @@ export class Senders {
 
   /** For the next push of a group. */
   async choose(uids: readonly string[]): Promise<Sender> {
-    const directory = isUsable(this.#directory) ? undefined : this.#prepareSpare();
+    const isOwnUsable = isUsable(this.#directory, identityFileOf(dirname(this.#directory)));
+    const directory = isOwnUsable ? undefined : this.#prepareSpare();
     const [first = ''] = uids;
     const last = this.#displaced.get(first);
     if (
@@ -54,11 +56,10 @@ export class Senders {
   #prepareSpare(): string | undefined {
     return this.#spares.find((spare) =>
       unlessUnreadable(() => {
-        const parent = join(spare, '..');
-        if (spare === this.#spares.at(-1)) makePrivate(parent);
-        if (!isUsable(parent)) return false;
+        if (spare === this.#spares.at(-1)) makePrivate(dirname(spare));
         makePrivate(spare);
-        return true;
+        fs.writeFileSync(join(spare, 'probe'), '');
+        return isUsable(spare);
       }),
     );
   }
@@ -66,18 +67,18 @@ export class Senders {
   /** Also that of an earlier copier. */
   async #dropSpare(uid: string): Promise<void> {
     this.#displaced.delete(uid);
-    for (const spare of this.#spares.filter((one) => isOwnDirectory(join(one, '..'))))
+    for (const spare of this.#spares.filter((one) => isOwnDirectory(dirname(one))))
       await removeAll(join(spare, uid)).catch(() => {});
   }
 }
 
 /** With more than the reserve of an owner, so that a copy does not begin where it cannot end. */
-function isUsable(directory: string): boolean {
+function isUsable(directory: string, file?: string): boolean {
   const { ownerReserveBytes, reserveShare } = copierLimits;
   const { bavail, blocks, bsize, files, ffree } = fs.statfsSync(directory);
   const hasSpace = bavail * bsize >= 1.5 * Math.min(ownerReserveBytes, blocks * bsize * reserveShare);
   const hasInodes = files === 0 || ffree >= 1.5 * Math.min(copierLimits.reserveFiles, files * reserveShare);
-  return hasSpace && hasInodes && findFailure(directory) === undefined;
+  return hasSpace && hasInodes && findFailure(directory, file) === undefined;
 }
 
 /** With it, only the changed files are read. */
