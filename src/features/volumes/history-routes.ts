@@ -15,7 +15,7 @@ import { passOn } from '../../server/api/pass-on.ts';
 import { bodyTextOf, optionalBodyOf, queryOf, renewDeadline } from '../../server/api/request.ts';
 import { assertUnprotected, volumeNamed } from '../../server/api/resources/volume-access.ts';
 import { originOf } from '../../server/api/submit.ts';
-import { restoreOf } from '../../server/control/volumes/failover.ts';
+import { restoreOf } from '../../server/control/volumes/failover-plan.ts';
 import { backupsOf, entriesOnNodes, type Restorable, withoutSource } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';

@@ -10,14 +10,10 @@ import { placeProblem } from '../../../model/volumes/places.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan } from '../../../model/volumes/status-schema.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
+import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
-import {
-  type Candidate,
-  chooseAutomatically,
-  isOwnerOutdated,
-  lastWriteOf,
-  planFailover,
-} from './failover.ts';
+import { planFailover } from './failover-plan.ts';
+import { chooseAutomatically, lastWriteOf } from './failover.ts';
 import { diskFailedMs, faultHint, faultText, isHeldBack } from './faults.ts';
 import { groupIn } from './groups.ts';
 import { copyLimits } from './limits.ts';

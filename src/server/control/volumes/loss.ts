@@ -5,8 +5,10 @@ import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import type { PlannedVolume } from '../../../protocol/api/dry-run.ts';
+import { isOwnerOutdated } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
-import { chooseAutomatically, isOwnerOutdated, lastWriteOf, planFailover } from './failover.ts';
+import { planFailover } from './failover-plan.ts';
+import { chooseAutomatically, lastWriteOf } from './failover.ts';
 import { groupsIn } from './groups.ts';
 import { copiesOf, copyText, manualWay } from './live-status.ts';
 

@@ -6,8 +6,8 @@
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
+import { candidatesOf, needsConsent } from './candidates.ts';
 import { epochOf, isDown, isMissing, type VolumeFacts, type VolumeStep } from './copies.ts';
-import { candidatesOf, needsConsent } from './failover.ts';
 import type { Survivor } from './states.ts';
 import { laterData, survivorsOf, unreportedNodes } from './survivors.ts';
 

@@ -1,0 +1,66 @@
+// The nodes that have a whole copy of a group, and whether its owner has the latest data (A1 and A4 of failover.ts).
+
+import type { Volume } from '../../../model/objects.ts';
+import type { Failover } from '../../../model/volumes/copy-commands.ts';
+import { compareGenerations } from '../../../model/volumes/generations.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import { canRun, epochOf, isMissing, type VolumeFacts } from './copies.ts';
+import { copyIn } from './states.ts';
+import { laterData, survivorsOf } from './survivors.ts';
+
+/** A node with a copy of the whole group. */
+export interface Candidate extends Pick<Failover, 'to' | 'volumes'> {
+  /** The time of its oldest volume. */
+  readonly time: string;
+}
+
+/** A1. The newest first; among equals, those that can run the users, and then those that are not cordoned. */
+export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly Candidate[] {
+  const { view, states } = facts;
+  const uids = group.volumes.map((volume) => survivorsOf(volume, facts)[0]?.uid ?? volume.metadata.uid);
+  const candidates = [...states.current].flatMap(([to, state]): Candidate[] => {
+    const volumes = group.volumes.flatMap((volume, at) => {
+      const uid = uids[at] ?? '';
+      const generation = copyIn(state, { uid });
+      return generation === undefined ? [] : { ...epochOf(volume), copy: { ...generation, uid } };
+    });
+    const [time] = volumes.map(({ copy }) => copy.time).toSorted();
+    const isWhole = time !== undefined && volumes.length === group.volumes.length;
+    return isWhole && view.nodes.get(to)?.status.state === 'ready' ? [{ to, volumes, time }] : [];
+  });
+  const fitness = ({ to }: Candidate): number =>
+    2 * Number(canRun(group, to, view)) + Number(view.nodes.get(to)?.spec.schedulable !== false);
+  return candidates.sort(
+    (a, b) =>
+      newerFirst(a, b) ||
+      fitness(b) - fitness(a) ||
+      Date.parse(b.time) - Date.parse(a.time) ||
+      (a.to < b.to ? -1 : 1),
+  );
+}
+
+export const newerFirst = (a: Candidate, b: Candidate): number =>
+  a.volumes.reduce(
+    (sum, { copy }, at) => sum + Math.sign(compareGenerations(b.volumes[at]?.copy ?? copy, copy)),
+    0,
+  );
+
+/** A4. */
+export function needsConsent({ volumes }: VolumeGroup, candidate: Candidate): boolean {
+  return candidate.volumes.some(({ uid, copy }, at) => {
+    const isReplaced = uid === copy.uid && copy.epoch < oldestEpochOf(volumes[at]);
+    return isReplaced || copy.time !== candidate.time;
+  });
+}
+
+/** The earliest epoch that the data of `volume` is known to continue. */
+function oldestEpochOf(volume: Volume | undefined): number {
+  if (volume?.status.phase !== 'ready') return 0;
+  const { origin, epoch } = volume.status;
+  if (origin?.kind === 'copy') return origin.generation.epoch;
+  return origin?.kind === 'directory' ? origin.epoch : epoch;
+}
+
+/** Whether the owner, although it may be up, does not have the latest data. */
+export const isOwnerOutdated = ({ volumes }: VolumeGroup, facts: VolumeFacts): boolean =>
+  volumes.some((volume) => isMissing(volume, facts.states) || laterData(volume, facts) !== undefined);

@@ -1,0 +1,194 @@
+// What a failover of a group would do: its targets, the volumes that start empty, or why there is none (A1 and A5 of failover.ts).
+// The route, the automatic failover, the status and all hints use this one plan. Pure.
+
+import type { Volume } from '../../../model/objects.ts';
+import type { Failover } from '../../../model/volumes/copy-commands.ts';
+import type { VolumeGroup } from '../../../model/volumes/groups.ts';
+import type { Intent } from '../../../model/volumes/operations.ts';
+import { placeProblem } from '../../../model/volumes/places.ts';
+import { isCache } from '../../../model/volumes/policy.ts';
+import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
+import { type Candidate, candidatesOf, isOwnerOutdated, newerFirst } from './candidates.ts';
+import { epochOf, isCopied, isDown, type VolumeFacts } from './copies.ts';
+import { groupIn } from './groups.ts';
+import { copyIn } from './states.ts';
+import { laterData } from './survivors.ts';
+import {
+  type Fitness,
+  fitnessOf,
+  restoreHint,
+  type RestoreSite,
+  restoreSiteOf,
+  usableNodes,
+} from './ways-out.ts';
+
+/** What a failover does to the volumes of a group. Those in neither list stay on the owner. */
+interface Scope {
+  readonly copied: readonly Volume[];
+  readonly emptied: readonly Volume[];
+  /** Those that the owner cannot serve. */
+  readonly broken: readonly Volume[];
+  /** The owner is up, and lacks only volumes that have no copies. It creates them again. */
+  readonly isInPlace: boolean;
+}
+
+const hasDisk = ({ node }: VolumeGroup, { view }: VolumeFacts): boolean =>
+  placeProblem(view.nodes.get(node)) === undefined;
+
+/** The volumes that an owner which is up cannot serve. */
+const brokenOf = (group: VolumeGroup, facts: VolumeFacts): readonly Volume[] =>
+  group.volumes.filter(
+    (one) => !hasDisk(group, facts) || isOwnerOutdated({ ...group, volumes: [one] }, facts),
+  );
+
+/** A1. `isOwnerGone`: also if that is only assumed. */
+function scopeOf(group: VolumeGroup, isOwnerGone: boolean, facts: VolumeFacts): Scope {
+  const { volumes } = group;
+  const isUncopied = (one: Volume): boolean =>
+    facts.view.level >= 4 &&
+    one.status.phase === 'ready' &&
+    !isCopied(one) &&
+    laterData(one, facts) === undefined;
+  const broken = isOwnerGone ? volumes : brokenOf(group, facts);
+  if (broken.length > 0 && broken.length < volumes.length && broken.every(isUncopied))
+    return { copied: [], emptied: broken, broken, isInPlace: true };
+  return {
+    copied: volumes.filter((one) => !isUncopied(one)),
+    emptied: volumes.filter((one) => isUncopied(one) && (isCache(one) || broken.includes(one))),
+    broken,
+    isInPlace: false,
+  };
+}
+
+/** A candidate, or without copied volumes any node. */
+interface Option extends Fitness {
+  readonly to: string;
+  readonly candidate?: Candidate;
+  readonly newerOn?: string;
+}
+
+/** A5. The best first. */
+function optionsOf(
+  group: VolumeGroup,
+  { copied, isInPlace }: Scope,
+  command: string,
+  facts: VolumeFacts,
+): readonly Option[] {
+  if (isInPlace) return [{ to: group.node, rank: 0, isHome: true }];
+  const optionOn = (to: string): Option => ({ to, ...fitnessOf(group, to, command, facts) });
+  if (copied.length === 0) {
+    const isOwner = ({ to }: Option): number => Number(to === group.node);
+    return usableNodes(facts)
+      .map(optionOn)
+      .sort((a, b) => a.rank - b.rank || isOwner(a) - isOwner(b));
+  }
+  const usable = usableNodes(facts);
+  const candidates = candidatesOf({ ...group, volumes: copied }, facts).filter(({ to }) =>
+    usable.includes(to),
+  );
+  const [newest] = candidates;
+  const optionWith = (candidate: Candidate): Option & { readonly candidate: Candidate } => ({
+    ...optionOn(candidate.to),
+    candidate,
+    ...(newest !== undefined && newerFirst(newest, candidate) < 0 && { newerOn: newest.to }),
+  });
+  return candidates
+    .map(optionWith)
+    .sort(
+      (a, b) =>
+        a.rank - b.rank || newerFirst(a.candidate, b.candidate) || Number(b.isHome) - Number(a.isHome),
+    );
+}
+
+interface Plan extends FailoverPlan {
+  readonly scope: Scope;
+  readonly options: readonly Option[];
+}
+
+/** What `orion volume failover NAME` would do. `isOwnerGone`: by default, whether it is down. */
+export function planFailover(
+  group: VolumeGroup,
+  name: string,
+  facts: VolumeFacts,
+  isOwnerGone = isDown(group.node, facts.view),
+): Plan {
+  const scope = scopeOf(group, isOwnerGone, facts);
+  const command = `orion volume failover ${name}`;
+  const backedUp = scope.emptied.find((one) => !isCache(one));
+  const options = optionsOf(
+    group,
+    scope,
+    backedUp === undefined ? command : `${command} --empty`,
+    facts,
+  ).filter(({ to }) => !isOwnerGone || to !== group.node);
+  const targets = options.map(({ to: node, candidate, newerOn, obstacle }): FailoverTarget => {
+    const own = candidate?.volumes.find((one) => one.name === name) ?? candidate?.volumes[0];
+    const copy = candidate && own && { epoch: own.copy.epoch, number: own.copy.number, time: candidate.time };
+    return { node, ...(copy && { copy }), ...(newerOn && { newerOn }), ...(obstacle && { obstacle }) };
+  });
+  const hintFor = (volume: Volume): string =>
+    restoreHint(volume, siteOf(volume, group, { options, isOwnerGone }, facts), facts);
+  const plan = { scope, options, targets, emptied: scope.emptied.map(({ metadata }) => metadata.name) };
+  if (targets.length === 0) return { ...plan, refusal: whyNoTarget(scope, hintFor, facts) };
+  if (backedUp === undefined) return plan;
+  const consent = targets[0]?.obstacle === undefined ? `\`${command} --empty\`` : '--empty';
+  const refusal = `the volume ${backedUp.metadata.name} has \`copies: 0\`, but is no cache: ${hintFor(backedUp)}; ${consent} starts it without its data`;
+  return { ...plan, refusal };
+}
+
+function whyNoTarget(
+  { copied, emptied, broken }: Scope,
+  hintFor: (volume: Volume) => string,
+  facts: VolumeFacts,
+): string {
+  if (copied.length === 0)
+    return ['no other node can take it', ...emptied.slice(0, 1).map(hintFor)].join('; ');
+  const hasCopy = ({ metadata }: Volume): boolean =>
+    usableNodes(facts).some((node) => copyIn(facts.states.current.get(node), metadata) !== undefined);
+  const needed = copied.filter((one) => broken.includes(one));
+  const lacking = needed.find((one) => !hasCopy(one));
+  if (lacking !== undefined)
+    return `no working node has a whole copy of ${lacking.metadata.name}; ${hintFor(lacking)}`;
+  const names = copied.map(({ metadata }) => metadata.name).join(', ');
+  return `no node has copies of all of ${names}; \`orion volume history ${(needed[0] ?? copied[0])?.metadata.name}\` lists what can be restored`;
+}
+
+function siteOf(
+  volume: Volume,
+  group: VolumeGroup,
+  { options, isOwnerGone }: { readonly options: readonly Option[]; readonly isOwnerGone: boolean },
+  facts: VolumeFacts,
+): RestoreSite | undefined {
+  const isUp = !isOwnerGone && facts.view.nodes.get(group.node)?.status.state === 'ready';
+  return restoreSiteOf(
+    volume,
+    {
+      group,
+      preferred: options.flatMap(({ candidate }) => candidate?.to ?? []),
+      isOwnerUsable: isUp && hasDisk(group, facts),
+      isOwnerOutdated: !isOwnerGone && isOwnerOutdated(group, facts),
+    },
+    facts,
+  );
+}
+
+/** The restore of a backup of `volume`, on a node that its group can follow to. Undefined if no node is up. */
+export function restoreOf(volume: Volume, facts: VolumeFacts): Intent | undefined {
+  const group = groupIn(facts.view, volume);
+  const { options } = planFailover(group, volume.metadata.name, facts);
+  return siteOf(volume, group, { options, isOwnerGone: isDown(group.node, facts.view) }, facts)?.intent;
+}
+
+export function commandOf(
+  { scope }: Plan,
+  { to, candidate, newerOn }: Option,
+  isOwnerOutdated: boolean,
+): Failover {
+  return {
+    to,
+    volumes: candidate?.volumes ?? [],
+    isOwnerOutdated,
+    ...(scope.emptied.length > 0 && { emptied: scope.emptied.map(epochOf) }),
+    ...(newerOn !== undefined && { newerOn }),
+  };
+}
