@@ -8,6 +8,7 @@ import { nameSchema } from '../src/model/name-schema.ts';
 import { type Resources } from '../src/model/objects.ts';
 import { createComponents, type Components } from './components.ts';
 import { openDirectory } from './directory.ts';
+import { agentLimits } from './limits.ts';
 import type { ProxyPorts } from './network/ports.ts';
 import type { AgentTiming } from './timing.ts';
 import { endOldGuards } from './users/memory-directory.ts';
@@ -48,7 +49,7 @@ export interface Agent {
   stop(): Promise<void>;
   /** Stops the agent and its services. The next start runs them again. */
   stopAll(): Promise<void>;
-  /** Like `stopAll`, but notifies the cluster first, so that other nodes start the replicas at once. */
+  /** Like `stopAll`, but notifies the cluster first, so that other nodes start the replicas at once. Its volumes get a last copy. */
   shutDown(): Promise<void>;
 }
 
@@ -110,11 +111,16 @@ async function stopAll(agent: Components): Promise<void> {
 
 async function shutDown(agent: Components): Promise<void> {
   await agent.network.address.leave({ keepsServing: false });
+  const beganMs = performance.now();
   const announced = agent.departure.begin();
   await agent.supervisor.stopAll({ isReplaced: true });
+  const { maxMs, minMs, untilMs } = agentLimits.lastCopy;
+  const leftMs = Math.floor(beganMs + untilMs - performance.now());
+  const copied = agent.volumeHost.copyLast(AbortSignal.timeout(Math.max(minMs, Math.min(maxMs, leftMs))));
   await agent.network.leave();
   await agent.masking.flush();
   await announced;
+  await copied;
   await agent.session.stop();
   await agent.git.abortAll();
   close(agent);

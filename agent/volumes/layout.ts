@@ -4,7 +4,7 @@
 //   .copies/UID/           the copy of another node's volume
 //   .sending/UID/          the copier's index and spool for a volume of this node
 //   .staged/UID.ID/data/   complete data that becomes the volume with the next epoch
-//   .kept/ID/              kept.json and data/: from before a rollout, or set aside
+//   .kept/ID/              kept.json, data/ and its checksums (copier/seals.ts): from before a rollout or a collapse, or set aside
 //   .scratch/*/            unfinished work and discarded data; emptied when the agent starts
 //
 // Y1. Staged and kept data appears and disappears with one rename, so what is there is whole.
@@ -14,7 +14,7 @@ import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
-import { type Kept, keptSchema } from '../../src/model/volumes/status-schema.ts';
+import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/status-schema.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { entriesIn, removeAll, syncDirectory } from './directories.ts';
 import { dataName, volumesDirectoryOf } from './paths.ts';
@@ -24,16 +24,51 @@ export type Area = 'copies' | 'sending' | 'staged' | 'kept' | 'scratch';
 
 const keptName = 'kept.json';
 
+const extentSchema = z.object({ bytes: z.number(), files: z.number() });
+
 const keptRecordSchema = z.object({
   ...volumeIdSchema.shape,
-  ...keptSchema.pick({ reason: true, time: true }).shape,
+  ...keptSchema.pick({ reason: true, cause: true, time: true }).shape,
   /** With the reason `rollout`: when that began. */
   rollout: z.iso.datetime().optional(),
+  /** With the reason `replaced`, of a volume's own directory: its epoch. */
+  epoch: z.int().optional(),
+  /** The volume collapsed after this generation. */
+  collapse: z.object({ before: extentSchema, after: extentSchema }).optional(),
 });
 
 export type KeptRecord = z.infer<typeof keptRecordSchema>;
 
 export type KeptEntry = Kept & KeptRecord;
+
+/** A cause goes with the reason `failover`, which release 0.3.0 can show, and never removes. */
+export const keptRecordOf = (
+  { name, uid }: VolumeId,
+  why: KeptCause | 'replaced',
+  time: string,
+): KeptRecord => ({
+  name,
+  uid,
+  time,
+  ...(why === 'replaced' ? { reason: why } : { reason: 'failover', cause: why }),
+});
+
+export const keptIdOf = ({ name, reason, cause }: KeptRecord): string =>
+  `${name.slice(0, 63)}-${cause ?? reason}-${randomUUID().slice(0, 8)}`;
+
+export function writeKeptRecord(directory: string, record: KeptRecord): void {
+  writeWhole(join(directory, keptName), record);
+  fs.chmodSync(directory, 0o700);
+}
+
+/** Y1, for the copier, which knows only directories. `from` has a durable `data` and record, and `to` is in the area `kept`. */
+export function moveToKept(from: string, to: string): void {
+  if (fs.mkdirSync(dirname(to), { recursive: true, mode: 0o700 }) !== undefined)
+    syncDirectory(dirname(dirname(to)));
+  fs.renameSync(from, to);
+  syncDirectory(dirname(to));
+  syncDirectory(dirname(from));
+}
 
 export class VolumeLayout {
   readonly #root: string;
@@ -97,9 +132,8 @@ export class VolumeLayout {
   /** Y1. Turns `directory`, which has a durable `data`, into kept data. */
   keep(directory: string, record: KeptRecord): void {
     this.#place?.use();
-    writeWhole(join(directory, keptName), record);
-    fs.chmodSync(directory, 0o700);
-    this.move(directory, 'kept', `${record.name.slice(0, 63)}-${record.reason}-${randomUUID().slice(0, 8)}`);
+    writeKeptRecord(directory, record);
+    this.move(directory, 'kept', keptIdOf(record));
   }
 
   /** Newest first. `path` has the files; its parent is the entry to discard. An entry without a valid record is left out. */

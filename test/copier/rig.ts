@@ -7,11 +7,16 @@ import { join } from 'node:path';
 import { Duplex } from 'node:stream';
 import { onTestFinished, vi } from 'vitest';
 import { Copies } from '../../agent/volumes/copier/copies.ts';
+import { decodeEntry, encodeEntry, pathFrom } from '../../agent/volumes/copier/entry.ts';
+import { FrameBuffer, readFrames } from '../../agent/volumes/copier/frames.ts';
 import type { Holder } from '../../agent/volumes/copier/holder-link.ts';
+import { recordedIndexIn } from '../../agent/volumes/copier/ledger.ts';
+import type { Host } from '../../agent/volumes/copier/receiver.ts';
 import { type Push, type Pushed, Sender, type SentVolume } from '../../agent/volumes/copier/sender.ts';
 import { Tree } from '../../agent/volumes/copier/tree.ts';
 import type { Pause, Writers } from '../../agent/volumes/copier/writers.ts';
-import { removeAll } from '../../agent/volumes/directories.ts';
+import { entriesIn, removeAll } from '../../agent/volumes/directories.ts';
+import type { KeptRecord } from '../../agent/volumes/layout.ts';
 
 export const isRoot = process.getuid?.() === 0;
 
@@ -111,12 +116,16 @@ function pipePair(tap: (chunk: Buffer) => Buffer | undefined): [Duplex, Duplex] 
   return ends;
 }
 
+export const openCopies = (directory: string, reserveBytes: number): Promise<Copies> =>
+  Copies.open({ directory, keptDirectory: `${directory}.kept`, reserveBytes });
+
 export class TestHolder implements Holder {
   readonly node: string;
   readonly directory: string;
   copies: Copies;
   tap: (chunk: Buffer) => Buffer | undefined = (chunk) => chunk;
   admit: () => void = () => {};
+  host: Host = {};
   /** Settles when its side of the last transfer has ended. */
   received: Promise<unknown> = Promise.resolve();
 
@@ -128,13 +137,24 @@ export class TestHolder implements Holder {
 
   connect(): Promise<Duplex> {
     const [ours, theirs] = pipePair((chunk) => this.tap(chunk));
-    this.received = this.copies.receive(theirs, () => this.admit()).catch(() => {});
+    this.received = this.copies.receive(theirs, () => this.admit(), this.host).catch(() => {});
     return Promise.resolve(ours);
   }
 
   /** As after kill -9. */
   async restart(reserveBytes = 0): Promise<void> {
-    this.copies = await Copies.open({ directory: this.directory, reserveBytes });
+    this.copies = await openCopies(this.directory, reserveBytes);
+  }
+
+  /** Its kept data, oldest first. */
+  kept(): (KeptRecord & { readonly home: string; readonly data: string })[] {
+    return entriesIn(`${this.directory}.kept`)
+      .map((id) => {
+        const home = join(`${this.directory}.kept`, id);
+        const record = JSON.parse(fs.readFileSync(join(home, 'kept.json'), 'utf8')) as KeptRecord;
+        return Object.assign(record, { home, data: join(home, 'data') });
+      })
+      .toSorted((a, b) => a.time.localeCompare(b.time));
   }
 
   dataOf({ uid }: SentVolume): string {
@@ -177,7 +197,7 @@ export class Rig {
   }
 
   async holder(node = 'holder', directory = this.place()): Promise<TestHolder> {
-    return new TestHolder(node, directory, await Copies.open({ directory, reserveBytes: 0 }));
+    return new TestHolder(node, directory, await openCopies(directory, 0));
   }
 
   async push(
@@ -202,6 +222,24 @@ export function overwrite(path: fs.PathLike, position: number, content: string |
   const file = fs.openSync(path, 'r+');
   fs.writeSync(file, Buffer.from(content), 0, content.length, position);
   fs.closeSync(file);
+}
+
+/** Changes the first bytes of a file as a failing disk does. No call sets a ctime, so with `ledger`, the owner's index gets the new one. */
+export function rot(data: string, name: string, ledger?: string): void {
+  const path = join(data, name);
+  const { mtimeNs } = fs.statSync(path, { bigint: true });
+  overwrite(path, 0, 'ROT');
+  const seconds = String((Number(mtimeNs / 1_000n) + 0.5) / 1e6);
+  fs.utimesSync(path, seconds, seconds);
+  const index = ledger === undefined ? undefined : recordedIndexIn(ledger)?.file;
+  if (index === undefined) return;
+  const frames = new FrameBuffer();
+  for (const body of readFrames(index)) {
+    const entry = decodeEntry(body);
+    if (entry.path === pathFrom(name)) entry.ctimeNs = fs.statSync(path, { bigint: true }).ctimeNs;
+    frames.add(encodeEntry(entry));
+  }
+  fs.writeFileSync(index, frames.take());
 }
 
 /** Each name with its inode, size and ctime, to show that nothing was written. */

@@ -16,7 +16,7 @@ import { type Change, spaceOf } from './changes.ts';
 import { pathFrom } from './entry.ts';
 import type { Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { inputOf, runPass, type Target } from './pass.ts';
+import { inputOf, type RotPolicy, runPass, type Target } from './pass.ts';
 import { compareStamps, type Index, type Outset, type Scan } from './scan.ts';
 import {
   chooseStill,
@@ -37,6 +37,7 @@ export interface Destination {
   readonly base: { readonly file: string; readonly digest: string } | undefined;
   /** Runs `pass`, and takes its changes. */
   take(pass: (send: (change: Change) => Promise<void>) => Promise<Summary>): Promise<Summary>;
+  readonly refuse?: Target['refuse'];
 }
 
 export interface Source {
@@ -45,6 +46,7 @@ export interface Source {
   readonly key: string;
   readonly index: Index | undefined;
   readonly destinations: readonly Destination[];
+  readonly rot?: RotPolicy;
 }
 
 export interface CaptureOptions {
@@ -184,7 +186,7 @@ class Capture {
     const file = this.#place();
     await this.#deliver(volume, { file, outset }, (targets) =>
       this.#scanning(volume, outset, (scan) =>
-        runPass(inputOf(scan), { key: volume.key, targets, file, work: this.#work }),
+        runPass(inputOf(scan), { key: volume.key, targets, file, work: this.#work, rot: volume.rot }),
       ),
     );
   }
@@ -242,7 +244,7 @@ class Capture {
           this.#sentBytes += spaceOf(change);
           return send(change);
         };
-        return gather([...targets, { base, send: counting }]);
+        return gather([...targets, { base, send: counting, refuse: destination.refuse }]);
       });
     };
     volume.index = { ...(await gather([])), ...next };

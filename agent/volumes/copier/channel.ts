@@ -25,20 +25,43 @@ const offerSchema = volumeEpochSchema.extend({
   follows: z.int().optional(),
 });
 
+/** See `Doubt` in succession.ts. */
+export const doubtSchema = z.object({ epoch: z.int(), number: z.int(), cause: z.enum(['damage', 'spare']) });
+
+/** `verify`: the holder first reads its copies. `last`: the owner shuts down. Release 0.3.0 ignores this, as all optional fields. */
+const purposeSchema = z.enum(['verify', 'last']);
+
 const messageSchema = z.discriminatedUnion('kind', [
-  z.object({ kind: z.literal('hello'), volumes: z.array(offerSchema).min(1).max(copierLimits.volumesMax) }),
-  z.object({ kind: z.literal('base'), digest: z.string(), generation: generationSchema.optional() }),
+  z.object({
+    kind: z.literal('hello'),
+    volumes: z.array(offerSchema).min(1).max(copierLimits.volumesMax),
+    purpose: purposeSchema.optional(),
+  }),
+  z.object({
+    kind: z.literal('base'),
+    digest: z.string(),
+    generation: generationSchema.optional(),
+    verified: z.object({ damage: z.string().optional() }).optional(),
+  }),
   z.object({ kind: z.literal('pass'), uid: z.string() }),
   z.object({ kind: z.literal('end'), digest: z.string() }),
   z.object({
     kind: z.literal('commit'),
-    volumes: z.array(z.object({ digest: z.string(), generation: generationSchema })),
+    volumes: z.array(
+      z.object({
+        digest: z.string(),
+        generation: generationSchema,
+        doubt: doubtSchema.optional(),
+        replacedEpoch: z.int().optional(),
+      }),
+    ),
   }),
   z.object({ kind: z.literal('done'), warnings: z.array(z.string()) }),
   z.object({ kind: z.literal('refused'), reason: z.string() }),
 ]);
 
 export type Offer = z.infer<typeof offerSchema>;
+export type Purpose = z.infer<typeof purposeSchema>;
 type Message = z.infer<typeof messageSchema>;
 export type MessageOf<Kind extends Message['kind']> = Extract<Message, { kind: Kind }>;
 

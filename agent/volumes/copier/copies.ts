@@ -5,30 +5,34 @@
 // H2. The files of a pinned copy do not change.
 
 import * as fs from 'node:fs';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
-import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import type { Generation, KeptCause } from '../../../src/model/volumes/status-schema.ts';
 import { syncDirectory } from '../directories.ts';
+import { keptRecordOf } from '../layout.ts';
 import { Access } from './access.ts';
-import { Channel } from './channel.ts';
-import { receiveGroup } from './receiver.ts';
+import { Channel, type Purpose } from './channel.ts';
+import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
-import { filesOf } from './records.ts';
+import { filesOf, type Sealed } from './records.ts';
 import type { Sender } from './sender.ts';
 import { Shelf } from './shelf.ts';
+import type { Predecessor } from './succession.ts';
 import { syncFileSystem } from './tools.ts';
 import { verifyCopy } from './verify.ts';
-import { Work } from './work.ts';
+import { type CopyOptions, Work } from './work.ts';
 
 export type StoredCopy = VolumeId & { readonly epoch: number };
 export type WholeCopy = VolumeId & { readonly generation: Generation };
-export type OpenCopy = WholeCopy & { readonly data: string };
+export type OpenCopy = WholeCopy & { readonly data: string; readonly index: Sealed };
 
 export interface CopiesOptions {
   /** Private, and on the file system of the volumes. */
   readonly directory: string;
+  /** Where kept data goes. Default: `.kept` next to `directory`. */
+  readonly keptDirectory?: string;
   readonly reserveBytes?: number | undefined;
 }
 
@@ -42,7 +46,10 @@ export class Copies {
 
   private constructor(options: CopiesOptions) {
     this.#options = options;
-    this.#shelf = new Shelf(options.directory);
+    this.#shelf = new Shelf(
+      options.directory,
+      options.keptDirectory ?? join(dirname(options.directory), '.kept'),
+    );
   }
 
   /** Finishes or drops interrupted updates. */
@@ -73,29 +80,46 @@ export class Copies {
    * Takes one push, and closes `stream`. It aborts an earlier transfer of the same volumes. `admit` throws to refuse it, and is
    * called again before the commit.
    */
-  async receive(stream: Duplex, admit: (volumes: StoredCopy[]) => void): Promise<{ warnings: string[] }> {
+  async receive(
+    stream: Duplex,
+    admit: (volumes: StoredCopy[], purpose: Purpose | undefined) => void,
+    host: Host & Pick<CopyOptions, 'onProgress'> = {},
+  ): Promise<{ warnings: string[] }> {
     const { directory, reserveBytes } = this.#options;
     const channel = new Channel(stream);
     const aborted = new AbortController();
-    const work = new Work(directory, { reserveBytes, signal: aborted.signal });
+    const work = new Work(directory, { reserveBytes, signal: aborted.signal, onProgress: host.onProgress });
     const abort = (): void => {
       const reason = new OrionError('CONFLICT', 'the transfer was superseded');
       aborted.abort(reason);
       channel.close(reason);
     };
     try {
-      const { volumes } = await channel.receive('hello');
+      const { volumes, purpose } = await channel.receive('hello');
       const uids = volumes.map(({ uid }) => uid);
       if (new Set(uids).size < uids.length) throw new OrionError('MALFORMED', 'a volume is offered twice');
       const check = (): void => {
         aborted.signal.throwIfAborted();
-        admit(volumes.map(({ name, uid, epoch }) => ({ name, uid, epoch })));
+        admit(
+          volumes.map(({ name, uid, epoch }) => ({ name, uid, epoch })),
+          purpose,
+        );
       };
       check();
       await this.#access.write(uids, { isUrgent: true, abort }, () => {
         check();
         const [shelf, access, journal] = [this.#shelf, this.#access, this.#shelf.newJournal()];
-        return receiveGroup(volumes, { directory, channel, journal, work, shelf, access, admit: check });
+        return receiveGroup(volumes, {
+          ...host,
+          directory,
+          channel,
+          journal,
+          work,
+          shelf,
+          access,
+          purpose,
+          admit: check,
+        });
       });
     } catch (error) {
       await channel.finish({ kind: 'refused', reason: messageOf(error) });
@@ -117,7 +141,9 @@ export class Copies {
   take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
     return this.#leave(uid, async () => {
       await this.#shelf.settle([uid]);
-      await use(this.#whole(uid));
+      const copy = this.#whole(uid);
+      await this.#shelf.keeper.forget(uid);
+      await use(copy);
       await this.#shelf.remove(uid);
     });
   }
@@ -155,13 +181,25 @@ export class Copies {
     return isAdopted;
   }
 
-  discard(uid: string): Promise<void> {
-    return this.#leave(uid, async () => {
-      // On a full disk, its journal can be finished only once the copy is gone.
-      await this.#shelf.settle([uid]).catch(() => {});
-      await this.#shelf.remove(uid);
-      await this.#shelf.settle([uid]).catch(() => {});
+  /** Like {@link discard}, but a copy that was ever whole becomes kept data if `causeOf` has a cause. Returns that. */
+  async giveUp(
+    uid: string,
+    causeOf: (copy: Predecessor) => KeptCause | undefined,
+  ): Promise<KeptCause | undefined> {
+    let cause: KeptCause | undefined;
+    await this.#leave(uid, async () => {
+      const stored = this.stored().find((one) => one.uid === uid);
+      const generation = this.#shelf.generationOf(uid);
+      cause = stored?.wasWhole === true ? causeOf({ epoch: stored.epoch, generation }) : undefined;
+      if (stored === undefined || cause === undefined) return this.#remove(uid);
+      await this.#shelf.settle([uid]);
+      return this.#shelf.setAside(keptRecordOf(stored, cause, generation?.time ?? new Date().toISOString()));
     });
+    return cause;
+  }
+
+  discard(uid: string): Promise<void> {
+    return this.#leave(uid, () => this.#remove(uid));
   }
 
   /**
@@ -186,10 +224,21 @@ export class Copies {
     }
   }
 
+  async #remove(uid: string): Promise<void> {
+    // On a full disk, its journal can be finished only once the copy is gone.
+    await this.#shelf.settle([uid]).catch(() => {});
+    await this.#shelf.remove(uid);
+    await this.#shelf.keeper.forget(uid);
+    await this.#shelf.settle([uid]).catch(() => {});
+  }
+
   #whole(uid: string): OpenCopy {
-    const copy = this.list().find((listed) => listed.uid === uid);
-    if (copy === undefined) throw new OrionError('NOT_FOUND', 'this node has no whole copy of the volume');
-    return { ...copy, data: filesOf(this.#options.directory, uid).data };
+    recheck(this.#shelf);
+    const { name = '', whole } = this.#shelf.records.get(uid) ?? {};
+    if (whole === undefined) throw new OrionError('NOT_FOUND', 'this node has no whole copy of the volume');
+    const { data, index: file } = filesOf(this.#options.directory, uid);
+    const { generation, key, digest } = whole;
+    return { name, uid, generation, data, index: { file, key, digest } };
   }
 
   #leave(uid: string, task: () => Promise<void>): Promise<void> {

@@ -4,6 +4,7 @@
 // empty string. Paths thus sort in the order of a depth-first walk, and two trees are compared by merging two sorted streams.
 
 import { present } from '../../../src/lib/assert.ts';
+import { copierLimits } from './limits.ts';
 
 export const separator = '\0';
 
@@ -52,6 +53,14 @@ export const pathFrom = (text: string): string =>
 /** For messages. */
 export const shown = (path: string): string =>
   JSON.stringify(Buffer.from(path.slice(1).replaceAll(separator, '/') || '.', 'latin1').toString());
+
+/** For messages: `"a", "b" and 3 more`. Long paths lose their beginning. */
+export function namesOf(paths: readonly string[]): string {
+  const names = paths
+    .slice(0, copierLimits.namedFilesMax)
+    .map((path) => shown(path.length > 120 ? `${separator}...${path.slice(-120)}` : path));
+  return names.join(', ') + (paths.length > names.length ? ` and ${paths.length - names.length} more` : '');
+}
 
 const hasSameStatus = (a: Entry, b: Entry): boolean =>
   a.kind === b.kind &&

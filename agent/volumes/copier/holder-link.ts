@@ -7,7 +7,8 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import type { Destination } from './capture.ts';
 import { encodeChange } from './changes.ts';
-import { Channel, type MessageOf, type Offer } from './channel.ts';
+import { Channel, type MessageOf, type Offer, type Purpose } from './channel.ts';
+import { shown } from './entry.ts';
 import { writeFrames } from './frames.ts';
 import { rateLimit, type Work } from './work.ts';
 
@@ -20,12 +21,15 @@ export interface Holder {
 interface Holding {
   readonly base: NonNullable<Destination['base']>;
   readonly generation: Generation | undefined;
+  /** Present if it has read its copy. */
+  readonly verified: MessageOf<'base'>['verified'];
   sentBytes: number;
 }
 
 export interface LinkOptions {
   readonly bytesPerSecond: number;
   readonly work: Work;
+  readonly purpose?: Purpose | undefined;
   readonly onFailure: () => void;
 }
 
@@ -57,15 +61,19 @@ export class HolderLink {
       this.#fail(error);
     }
     await this.#try(async (channel) => {
-      await channel.send({ kind: 'hello', volumes: volumes.map(({ offer }) => offer) });
+      await channel.send({
+        kind: 'hello',
+        volumes: volumes.map(({ offer }) => offer),
+        purpose: this.#options.purpose,
+      });
       for (const { offer, own, theirs } of volumes) {
-        const { digest, generation } = await channel.receive('base');
+        const { digest, generation, verified } = await channel.receive('base');
         const file = digest === offer.digest ? own : theirs;
         if (file === theirs) {
           fs.mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
           await writeFrames(file, this.#options.work, (add) => channel.receiveData(add));
         }
-        this.holdings.set(offer.uid, { base: { file, digest }, generation, sentBytes: 0 });
+        this.holdings.set(offer.uid, { base: { file, digest }, generation, verified, sentBytes: 0 });
       }
     });
     // Waiting from now on, it notices a refusal or a silent holder at once.
@@ -80,6 +88,10 @@ export class HolderLink {
     if (holding === undefined || this.error !== undefined) return undefined;
     return {
       base: holding.base,
+      refuse: ({ path }) =>
+        this.#fail(
+          `it needs ${shown(path)}, which is damaged on the volume's node; replace or delete that file`,
+        ),
       take: async (pass) => {
         let isBegun = false;
         const summary = await pass((change) =>

@@ -1,7 +1,7 @@
 // One volume during a transfer to this holder.
 //
-// I1. Changes to a whole copy go to the journal. Any other copy has nothing to lose, and takes them directly: the first copy needs no
-//     second space, and an interrupted or damaged one is the base of the next.
+// I1. Changes to a copy that is whole or damaged go to the journal. A first copy has nothing to lose, and takes them directly: it needs
+//     no second space, and an interrupted one is the base of the next.
 // I2. The holder derives its new index from its old one and the data that has arrived. Its digest must equal the owner's.
 
 import * as fs from 'node:fs';
@@ -10,14 +10,14 @@ import { isEmpty } from '../directories.ts';
 import { applyPass, claiming } from './applier.ts';
 import { blockCountOf, hashBytes, Hasher } from './blocks.ts';
 import { type Change, decodeChange, spaceOf } from './changes.ts';
-import type { Channel, Offer } from './channel.ts';
+import type { Channel, MessageOf, Offer } from './channel.ts';
 import { type Entry, isBelow } from './entry.ts';
 import { readFrames, writeFrames } from './frames.ts';
 import { IndexReader, writeIndex } from './index-file.ts';
 import type { Journal } from './journal.ts';
 import { copierLimits } from './limits.ts';
 import { inputOf, runPass } from './pass.ts';
-import { type CopyRecord, filesOf } from './records.ts';
+import { type CopyRecord, filesOf, type Sealed } from './records.ts';
 import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
@@ -32,6 +32,8 @@ export interface Transfer {
 export class Incoming {
   readonly offer: Offer;
   readonly whole: CopyRecord['whole'];
+  /** The index of its data before this transfer. Undefined for a first copy. */
+  before: Sealed | undefined;
   /** Of what it has with all passes so far. */
   digest: string;
   /** The passes in the journal, and the most space and inodes that applying them takes. */
@@ -40,12 +42,15 @@ export class Incoming {
   newFiles = 0;
   readonly #transfer: Transfer;
   readonly #data: string;
+  readonly #isDamaged: boolean;
   #index: string;
 
-  constructor(offer: Offer, whole: CopyRecord['whole'], transfer: Transfer) {
+  constructor(offer: Offer, { whole, isDamaged = false }: Partial<CopyRecord>, transfer: Transfer) {
     const { data, index } = filesOf(transfer.directory, offer.uid);
     this.offer = offer;
     this.whole = whole;
+    this.before = whole && { file: index, key: whole.key, digest: whole.digest };
+    this.#isDamaged = isDamaged;
     this.digest = whole?.digest ?? '';
     this.#transfer = transfer;
     this.#data = data;
@@ -56,10 +61,19 @@ export class Incoming {
     return this.#index === this.#transfer.journal.indexFile(this.offer.uid);
   }
 
-  async sendBase(): Promise<void> {
+  /** With all passes so far. */
+  get after(): Sealed {
+    return { file: this.#index, key: this.offer.key, digest: this.digest };
+  }
+
+  async sendBase(facts: Pick<MessageOf<'base'>, 'generation' | 'verified'>): Promise<void> {
     const { channel } = this.#transfer;
     if (this.whole?.key !== this.offer.key) await this.#indexFiles();
-    await channel.send({ kind: 'base', digest: this.digest, generation: this.whole?.generation });
+    if (this.#isDamaged) {
+      this.before = { ...this.after, file: `${this.#index}.before` };
+      fs.linkSync(this.#index, this.before.file);
+    }
+    await channel.send({ kind: 'base', digest: this.digest, ...facts });
     if (this.digest === this.offer.digest) return;
     for (const body of readFrames(this.#index)) await channel.sendData(body);
     await channel.send({ kind: 'end', digest: this.digest });
@@ -69,7 +83,7 @@ export class Incoming {
   async receivePass(): Promise<void> {
     const { journal, work } = this.#transfer;
     journal.create();
-    if (this.whole === undefined)
+    if (this.before === undefined)
       return applyPass(this.#data, work, (apply) => this.#receive(claiming(apply, work)));
     return writeFrames(journal.passFile(this.offer.uid, this.passes++), work, (add) =>
       this.#receive((change, body) => {
@@ -89,7 +103,13 @@ export class Incoming {
     const outset = { timeMs: 0, mapped: new Set<bigint>() };
     const { digest } = await Tree.with(this.#data, (tree) => {
       const input = inputOf({ tree, excluded: new Set(), previous: undefined, outset, work });
-      return runPass(input, { key: this.offer.key, targets: [], file: this.#index, work });
+      return runPass(input, {
+        key: this.offer.key,
+        targets: [],
+        file: this.#index,
+        work,
+        allowsUnreadable: true,
+      });
     });
     this.digest = digest;
   }

@@ -2,6 +2,7 @@
 //
 //   .journal.ID/UID.N        the changes of pass N
 //   .journal.ID/UID.index    the index after all passes
+//   .journal.ID/UID.kept/    generations that become kept data (keeper.ts)
 //   .journal.ID/commit.json  the new records
 //
 // J1. No whole copy changes before commit.json is durable, which is after all other files of the journal. From then on the journal is
@@ -13,10 +14,12 @@ import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { removeAll, syncDirectory } from '../directories.ts';
+import { entriesIn, removeAll, syncDirectory } from '../directories.ts';
+import { moveToKept } from '../layout.ts';
 import { applyPass } from './applier.ts';
 import { decodeChange } from './changes.ts';
 import { readFrames, syncFile } from './frames.ts';
+import { peaksName } from './peaks.ts';
 import { asDamaged, type CopyRecord, filesOf, recordSchema, writeRecord } from './records.ts';
 import { isDamage, Work } from './work.ts';
 
@@ -28,9 +31,12 @@ export const journalPrefix = '.journal.';
 
 export class Journal {
   readonly path: string;
+  readonly #keptDirectory: string;
 
-  constructor(path: string) {
+  /** `keptDirectory` is where kept data goes. */
+  constructor(path: string, keptDirectory: string) {
     this.path = path;
+    this.#keptDirectory = keptDirectory;
   }
 
   create(): void {
@@ -43,6 +49,23 @@ export class Journal {
 
   indexFile(uid: string): string {
     return join(this.path, `${uid}.index`);
+  }
+
+  /** Each of its entries is complete before the commit. */
+  keptDirectory(uid: string): string {
+    return join(this.path, `${uid}.kept`);
+  }
+
+  /** After the commit. The peaks go first, because they share files with these entries. */
+  releaseKept(uid: string): void {
+    const { home } = filesOf(dirname(this.path), uid);
+    for (const id of entriesIn(this.keptDirectory(uid))) {
+      if (fs.existsSync(join(home, peaksName))) {
+        fs.renameSync(join(home, peaksName), join(this.path, `${uid}.${peaksName}`));
+        syncDirectory(home);
+      }
+      moveToKept(join(this.keptDirectory(uid), id), join(this.#keptDirectory, id));
+    }
   }
 
   /** The volumes of which it has files. */
@@ -87,6 +110,7 @@ export class Journal {
       writeRecord(directory, applied);
       records.push(applied);
     }
+    for (const { record } of commit) this.releaseKept(record.uid);
     // First, since rm might remove a pass that has failed before it.
     fs.rmSync(join(this.path, 'commit.json'), { force: true });
     syncDirectory(this.path);

@@ -3,7 +3,7 @@
 // L1. A generation is recorded before any holder may commit it, so one number never stands for two states.
 // L2. The index is only a cache. Without it, the next copy reads all files.
 // L3. After a restart, files that had changed shortly before the last copy are read again. A power cut may have undone their data,
-//     but not their time stamps.
+//     but not their time stamps. That is needless once the volume was synced, and would take rot in those files for writes.
 
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
@@ -11,13 +11,14 @@ import { z } from 'zod';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { syncDirectory } from '../directories.ts';
+import { syncDirectory, unlessUnreadable } from '../directories.ts';
 import { newKey } from './blocks.ts';
 import { syncFile } from './frames.ts';
 import { summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { keySchema } from './records.ts';
-import type { Index } from './scan.ts';
+import { keySchema, type Sealed } from './records.ts';
+import type { Index, Outset } from './scan.ts';
+import { syncFileSystem } from './tools.ts';
 import { Damage, type Work } from './work.ts';
 
 const recordName = 'sent.json';
@@ -32,12 +33,15 @@ const recordSchema = z.object({
   mapped: z.array(z.string().regex(/^\d+$/)),
   /** See lineage.ts. */
   hasLineage: z.boolean().optional(),
+  isSynced: z.literal(true).optional(),
 });
 
 export interface Ledger {
   readonly key: string;
   readonly last: { readonly epoch: number; readonly number: number; readonly digest: string } | undefined;
   readonly index: Index | undefined;
+  /** L3. The time of the outset that was recorded with a synced volume. Infinity: a later one would gain nothing. */
+  readonly syncedMs?: number | undefined;
 }
 
 export async function readLedger(directory: string, work: Work): Promise<Ledger> {
@@ -49,13 +53,59 @@ export async function readLedger(directory: string, work: Work): Promise<Ledger>
     ledger = { key, last: { epoch, number, digest }, index: undefined };
     const file = join(directory, record.index);
     const summary = await summarize(file, work);
-    // L3.
-    const outset = { timeMs: timeMs - copierLimits.writebackMs, mapped: new Set(record.mapped.map(BigInt)) };
-    return summary.digest === digest ? { ...ledger, index: { ...summary, file, outset } } : ledger;
+    const syncedMs = record.isSynced && timeMs;
+    return summary.digest === digest
+      ? { ...ledger, index: { ...summary, file, outset: outsetIn(record) }, syncedMs }
+      : ledger;
   } catch (error) {
     if (error instanceof Damage || isOrionError(error, 'CONFIG_INVALID')) return ledger;
     throw error;
   }
+}
+
+/** L3. */
+const outsetIn = ({ timeMs, mapped, isSynced }: z.infer<typeof recordSchema>): Outset => ({
+  timeMs: timeMs - (isSynced ? 0 : copierLimits.writebackMs),
+  mapped: new Set(mapped.map(BigInt)),
+});
+
+/** The last index without reading it, for the agent. Undefined if there is none. */
+export function recordedIndexIn(directory: string): (Sealed & { readonly outset: Outset }) | undefined {
+  const record = unlessUnreadable(() => readWhole(join(directory, recordName), recordSchema));
+  if (record === undefined) return undefined;
+  return {
+    file: join(directory, record.index),
+    key: record.key,
+    digest: record.digest,
+    outset: outsetIn(record),
+  };
+}
+
+/** L3. Writes at most twice for each index: at first, and when its youngest files have settled (S1 of scan.ts). */
+export async function syncLedger(directory: string, ledger: Ledger, data: string): Promise<Ledger> {
+  const { key, last, index, syncedMs } = ledger;
+  if (last === undefined || index === undefined) return ledger;
+  if (syncedMs !== undefined && index.outset.timeMs < syncedMs + copierLimits.settleMs) return ledger;
+  await syncFileSystem(data);
+  writeRecord(directory, { key, ...last, isSynced: true }, index);
+  return { ...ledger, syncedMs: syncedMs === undefined ? index.outset.timeMs : Infinity };
+}
+
+function writeRecord(
+  directory: string,
+  fields: Pick<z.infer<typeof recordSchema>, 'key' | 'epoch' | 'number' | 'isSynced'>,
+  { file, digest, outset }: Index,
+): void {
+  const mapped = [...outset.mapped].map(String);
+  const record = {
+    ...fields,
+    hasLineage: true,
+    digest,
+    index: basename(file),
+    timeMs: outset.timeMs,
+    mapped,
+  };
+  writeWhole(join(directory, recordName), record satisfies z.infer<typeof recordSchema>);
 }
 
 /** Takes over the file of `index`. Writes nothing if only its `outset` is new, since an older one is merely more cautious. */
@@ -64,22 +114,19 @@ export async function updateLedger(
   previous: Ledger,
   { epoch, number }: { readonly epoch: number; readonly number: number },
   index: Index,
+  { isSynced = false }: { readonly isSynced?: boolean } = {},
 ): Promise<Ledger> {
   const { key, last } = previous;
   const isKept = index.file === previous.index?.file;
-  if (isKept && last?.epoch === epoch && last.number === number) return { key, last, index };
+  if (isKept && last?.epoch === epoch && last.number === number) return { ...previous, index };
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
   if (last === undefined) syncDirectory(join(directory, '..'));
   const file = isKept ? index.file : join(directory, `index.${randomHex(8)}`);
   await syncFile(index.file);
   fs.renameSync(index.file, file);
-  const { digest, outset } = index;
-  const mapped = [...outset.mapped].map(String);
-  const record = { key, epoch, number, digest, index: basename(file), timeMs: outset.timeMs, mapped };
-  writeWhole(join(directory, recordName), { ...record, hasLineage: true } satisfies z.infer<
-    typeof recordSchema
-  >);
+  writeRecord(directory, { key, epoch, number, ...(isSynced && { isSynced }) }, { ...index, file });
   for (const name of fs.readdirSync(directory))
-    if (name.startsWith('index.') && name !== record.index) fs.unlinkSync(join(directory, name));
-  return { key, last: { epoch, number, digest }, index: { ...index, file } };
+    if (name.startsWith('index.') && name !== basename(file)) fs.unlinkSync(join(directory, name));
+  const syncedMs = isSynced ? index.outset.timeMs : undefined;
+  return { key, last: { epoch, number, digest: index.digest }, index: { ...index, file }, syncedMs };
 }

@@ -51,4 +51,11 @@ export const copierLimits = {
   saveTimeMs: 3_600_000,
   /** With more differences, a verification reads the whole copy again. */
   suspectsMax: 10_000,
+  /** The damaged files that an owner remembers, and those that a message names. */
+  damagedFilesMax: 1_000,
+  namedFilesMax: 8,
+  /** How long a promotion takes stamps from the files of a copy. */
+  inheritMs: 10_000,
+  /** The directories in which a holder saves parts of the earlier generations of one copy. */
+  erasMax: 64,
 } as const;

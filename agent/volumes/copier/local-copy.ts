@@ -11,9 +11,11 @@ import { newKey } from './blocks.ts';
 import { capture, type Captured, type CaptureOptions, outsetOf, type Source } from './capture.ts';
 import type { Change } from './changes.ts';
 import { type Entry, pathFrom } from './entry.ts';
+import { syncFile } from './frames.ts';
 import type { Summary } from './index-file.ts';
 import { type PassOptions, runPass } from './pass.ts';
 import { type Outset, scanEntries } from './scan.ts';
+import { writeSeal } from './seals.ts';
 import { cloneFile, CloneRefused, hasReflinks } from './stills.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { handlePath, Tree } from './tree.ts';
@@ -24,6 +26,8 @@ export interface LocalCopy {
   readonly data: string;
   readonly to: string;
   readonly exclude?: readonly string[] | undefined;
+  /** Writes the checksums of the copy into the parent of `to` (seals.ts). */
+  readonly isSealed?: boolean;
 }
 
 /** Copies a group of volumes as it was at one moment. */
@@ -50,7 +54,17 @@ async function copyLocally(
   const scratch = fs.mkdtempSync(`${first}.scratch.`);
   try {
     const sources = await prepare(volumes, { pausing, scratch, work });
-    const { captured } = await capture(sources, { pausing, scratch, work });
+    const { captured, indexes } = await capture(sources, { pausing, scratch, work });
+    for (const [position, { to, isSealed }] of volumes.entries()) {
+      if (isSealed !== true) continue;
+      const { file, digest } = present(indexes[position], 'each volume has an index');
+      await syncFile(file);
+      writeSeal(dirname(to), {
+        file,
+        digest,
+        key: present(sources[position], 'each volume is a source').key,
+      });
+    }
     for (const { to } of volumes) syncDirectory(dirname(to));
     return captured;
   } catch (error) {

@@ -2,14 +2,17 @@
 //
 // P1. Each block is read once, for its hash and for all targets. So afterwards every target has exactly the new index, even if the
 //     files changed meanwhile. Whether that is a state of the tree at one moment is for capture.ts to decide.
+// P2. An unchanged file is read only for a target that lacks it. A block that then differs from the index is rotten, and overwrites no
+//     intact one: the index keeps its hash, and the targets that lack it fail. It is sent only if no holder can have the intact one.
 
 import * as fs from 'node:fs';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { blockCountOf, hashAt, hashBytes, Hasher, zeroHash } from './blocks.ts';
+import { blockCountOf, hashAt, hashBytes, Hasher, unreadableHash, zeroHash } from './blocks.ts';
 import { type Change, isCopyable } from './changes.ts';
 import { type Entry, hasSameMetadata, isBelow, isUnread, noBytes, parentOf, shown } from './entry.ts';
 import { IndexReader, type Summary, writeIndex } from './index-file.ts';
 import { type Scan, scanEntries } from './scan.ts';
+import { isUntouched } from './scrub.ts';
 import type { Work } from './work.ts';
 
 export interface Target {
@@ -17,6 +20,16 @@ export interface Target {
   readonly base: string | undefined;
   /** The data of a block is valid until this resolves. */
   send(change: Change): Promise<void> | void;
+  /** P2. It will not get the new index. */
+  readonly refuse?: ((entry: Entry) => void) | undefined;
+}
+
+/** P2. */
+export interface RotPolicy {
+  /** Whether the targets are all the holders that the volume has. */
+  hasAllHolders(): boolean;
+  /** `entry` has the hashes of the intact file. `isAccepted`: the rotten block was sent. */
+  onRot(entry: Entry, isAccepted: boolean): void;
 }
 
 export interface PassInput {
@@ -31,6 +44,9 @@ export interface PassOptions {
   /** Where the index goes. */
   readonly file: string | undefined;
   readonly work: Work;
+  readonly rot?: RotPolicy | undefined;
+  /** For the index of a copy, whose unreadable blocks the owner then sends. Otherwise they fail the pass. */
+  readonly allowsUnreadable?: boolean;
 }
 
 export const inputOf = (scan: Scan): PassInput => ({
@@ -38,7 +54,8 @@ export const inputOf = (scan: Scan): PassInput => ({
   open: (entry) => scan.tree.openFile(entry),
 });
 
-export async function runPass(input: PassInput, { key, targets, file, work }: PassOptions): Promise<Summary> {
+export async function runPass(input: PassInput, options: PassOptions): Promise<Summary> {
+  const { key, targets, file, work } = options;
   const hasher = new Hasher(key);
   const differs = targets.map((target) => new Differ(target));
   try {
@@ -47,7 +64,7 @@ export async function runPass(input: PassInput, { key, targets, file, work }: Pa
         for (const entry of batch) {
           for (const differ of differs) if (!differ.skip(entry)) await differ.begin(entry, work);
           if (isUnread(entry) || differs.some((differ) => differ.lacksDataOf(entry)))
-            entry.hashes = await readFile(entry, input, hasher, differs, work);
+            entry.hashes = await readFile(entry, input, hasher, differs, options);
           add(entry);
           if (work.isDue) await work.breathe();
         }
@@ -64,18 +81,27 @@ async function readFile(
   input: PassInput,
   hasher: Hasher,
   differs: readonly Differ[],
-  work: Work,
+  { work, rot, allowsUnreadable = false }: PassOptions,
 ): Promise<Buffer> {
   if (!isCopyable(entry.size))
     throw new OrionError('TOO_LARGE', `${shown(entry.path)} is larger than 1 TiB; exclude it`);
   const hashes = Buffer.allocUnsafe(blockCountOf(entry.size) * hashBytes);
   const file = input.open(entry);
   try {
-    for (const { block, data, hash } of hasher.read(file, entry.size)) {
+    for (const { block, data, hash: found } of hasher.read(file, entry.size)) {
+      const known = isUnread(entry) ? found : hashAt(entry.hashes, block);
+      const isRotten = rot !== undefined && !found.equals(known) && isUntouched(file, entry);
+      if (found === unreadableHash && !isRotten && !allowsUnreadable)
+        throw Object.assign(new Error(`the disk cannot read ${shown(entry.path)}`), { code: 'EIO' });
+      const isWithheld =
+        isRotten && !(rot.hasAllHolders() && differs.every((one) => one.lacks(block, known)));
+      if (isRotten) rot.onRot({ ...entry }, !isWithheld);
+      const hash = isWithheld ? known : isRotten ? hasher.hash(data) : found;
       hash.copy(hashes, block * hashBytes);
       for (const differ of differs) {
-        if (differ.lacks(block, hash))
-          await differ.sendBlock(entry, block, hash === zeroHash ? noBytes : data);
+        if (!differ.lacks(block, hash)) continue;
+        if (isWithheld) differ.refuse(entry);
+        else await differ.sendBlock(entry, block, hash === zeroHash ? noBytes : data);
       }
       work.countRead(data.length);
       if (work.isDue) await work.breathe();
@@ -143,6 +169,10 @@ class Differ {
     if (!this.#isPut) await this.#send({ kind: 'put', entry, isNew: false });
     this.#isPut = true;
     await this.#target.send({ kind: 'block', block, data });
+  }
+
+  refuse(entry: Entry): void {
+    this.#target.refuse?.(entry);
   }
 
   close(): void {

@@ -2,12 +2,16 @@
 //
 // R1. A whole copy never goes back to an older generation.
 // R2. A transfer that changes nothing only updates the time in memory. That is saved every `saveTimeMs`, and an older time is safe.
+// R3. No commit destroys a generation that has to be kept (keeper.ts).
 
-import { OrionError } from '../../../src/lib/errors.ts';
+import * as fs from 'node:fs';
+import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
+import type { Origin } from '../../../src/model/volumes/status-schema.ts';
 import { isDirectory, removeAll, syncDirectory } from '../directories.ts';
+import { keptRecordOf } from '../layout.ts';
 import type { Access } from './access.ts';
-import type { MessageOf, Offer } from './channel.ts';
+import type { MessageOf, Offer, Purpose } from './channel.ts';
 import { Incoming, type Transfer } from './incoming.ts';
 import type { Commit } from './journal.ts';
 import { copierLimits } from './limits.ts';
@@ -16,9 +20,21 @@ import { recheck } from './recheck.ts';
 import { filesOf } from './records.ts';
 import type { Shelf } from './shelf.ts';
 import { createDataDirectory } from './subvolumes.ts';
+import { causeToKeep } from './succession.ts';
+import { findDamage } from './verify.ts';
 import { Damage } from './work.ts';
 
-export interface Reception extends Transfer {
+/** What the holder knows from its orders, and wants to know. */
+export interface Host {
+  readonly termsOf?: (
+    uid: string,
+  ) => { readonly origin?: Origin | undefined; readonly exclude: readonly string[] } | undefined;
+  /** A copy was read, as the owner has asked. */
+  readonly onVerified?: (uid: string, damage: string | undefined) => void;
+}
+
+export interface Reception extends Transfer, Host {
+  readonly purpose: Purpose | undefined;
   readonly shelf: Shelf;
   readonly access: Access;
   /** Throws if the transfer must be refused. */
@@ -31,12 +47,20 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   await shelf.settle(uids);
   recheck(shelf);
   const volumes: Incoming[] = [];
-  for (const offer of offers) volumes.push(await prepare(offer, reception));
+  const verdicts = new Map<string, MessageOf<'base'>['verified']>();
+  for (const offer of offers) {
+    if (reception.purpose === 'verify')
+      verdicts.set(offer.uid, { damage: await verify(offer.uid, reception) });
+    volumes.push(await prepare(offer, reception));
+  }
   let current: Incoming | undefined;
   try {
-    for (current of volumes) await current.sendBase();
+    for (current of volumes) {
+      const { uid } = current.offer;
+      await current.sendBase({ generation: shelf.generationOf(uid), verified: verdicts.get(uid) });
+    }
     // After the base, from which the owner learns that it must hold the volume back.
-    for (const { offer, whole } of volumes) assertDescends(offer, whole?.generation);
+    for (const { offer } of volumes) assertDescends(offer, shelf.generationOf(offer.uid));
     for (;;) {
       const message = await channel.receive('pass', 'commit');
       current = message.kind === 'pass' ? volumes[uids.indexOf(message.uid)] : undefined;
@@ -54,19 +78,33 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   }
 }
 
+/** A damaged copy is marked, so that this transfer or a later one repairs it. */
+async function verify(uid: string, { shelf, work, onVerified }: Reception): Promise<string | undefined> {
+  const { whole, isDamaged = false } = shelf.records.get(uid) ?? {};
+  const { data, index } = filesOf(shelf.directory, uid);
+  const earlier = isDamaged ? 'it was damaged, and had not been repaired yet' : undefined;
+  const damage = whole === undefined ? earlier : await findDamage(data, { ...whole, file: index }, work);
+  if (damage !== undefined) shelf.markDamaged(uid);
+  onVerified?.(uid, damage);
+  return damage;
+}
+
 async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   const { shelf } = reception;
   const { name, uid, epoch } = offer;
-  const { home, data } = filesOf(shelf.directory, uid);
+  const { home, data, index } = filesOf(shelf.directory, uid);
   const record = isDirectory(data) ? shelf.records.get(uid) : undefined;
   if (record?.whole !== undefined && record.epoch > epoch)
     throw new OrionError('CONFLICT', `its copy of ${name} is of the later epoch ${record.epoch}`);
-  if (record === undefined) shelf.add({ name, uid, epoch });
+  // With an index, it was whole until its record was lost.
+  const hasData = isDirectory(data) && fs.existsSync(index);
+  if (record === undefined) shelf.add({ name, uid, epoch, ...(hasData && { isDamaged: true }) });
+  await shelf.keeper.expire(uid);
   if (!isDirectory(data)) {
     await createDataDirectory(data);
     syncDirectory(home);
   }
-  return new Incoming(offer, record?.whole, reception);
+  return new Incoming(offer, shelf.records.get(uid) ?? {}, reception);
 }
 
 function refuseIfPinned({ offer }: Incoming, { access }: Reception): void {
@@ -96,9 +134,15 @@ async function commit(
     for (const { record } of planned) shelf.records.set(record.uid, record);
     return;
   }
-  await journal.sync();
   const total = (field: 'spaceBytes' | 'newFiles'): number =>
     volumes.reduce((sum, volume) => sum + volume[field], 0);
+  journal.create();
+  const followUps: (() => Promise<void>)[] = [];
+  for (const [position, volume] of volumes.entries()) {
+    const hints = { ...message.volumes[position], spaceBytes: total('spaceBytes') };
+    followUps.push(await keepWhatItReplaces(volume, hints, reception));
+  }
+  await journal.sync();
   if (total('spaceBytes') > 0) work.requireSpace(total('spaceBytes'), total('newFiles'));
   admit();
   for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, reception);
@@ -109,6 +153,42 @@ async function commit(
       'CONFLICT',
       `its copy was damaged, and the next copy repairs it: ${work.warnings.join('; ')}`,
     );
+  for (const followUp of followUps) await followUp();
+}
+
+/** R3. Returns what to do after the commit. */
+async function keepWhatItReplaces(
+  volume: Incoming,
+  {
+    doubt,
+    replacedEpoch,
+    spaceBytes,
+  }: Partial<MessageOf<'commit'>['volumes'][number]> & { spaceBytes: number },
+  { shelf, access, journal, work, termsOf }: Reception,
+): Promise<() => Promise<void>> {
+  const { before, after: next, passes, offer } = volume;
+  const { name, uid, epoch } = offer;
+  const { origin, exclude = [] } = termsOf?.(uid) ?? {};
+  const generation = shelf.generationOf(uid);
+  const copy = { epoch: shelf.records.get(uid)?.epoch ?? epoch, generation };
+  const cause = causeToKeep(copy, { epoch, origin, doubt, replacedEpoch });
+  if (before === undefined || (passes === 0 && cause === undefined)) return () => Promise.resolve();
+  const time = generation?.time ?? new Date().toISOString();
+  const passFiles = Array.from({ length: passes }, (_, pass) => journal.passFile(uid, pass));
+  const step = { name, uid, current: { ...before, time }, next, passFiles, spaceBytes, cause, exclude };
+  try {
+    return await shelf.keeper.prepare(step, journal, work);
+  } catch (error) {
+    if (error instanceof Damage) {
+      await shelf.keeper.forget(uid);
+      shelf.markDamaged(uid);
+    }
+    // It is no copy of the present data. As an entry of the history, a user can delete it to make room.
+    const isOther = cause === 'superseded' || cause === 'replaced';
+    if (isOther && isOrionError(error, 'DISK_FULL') && !access.isPinned(uid))
+      await shelf.setAside(keptRecordOf(offer, cause, time));
+    throw error;
+  }
 }
 
 function commitOf(
@@ -120,5 +200,8 @@ function commitOf(
     throw new OrionError('CONFLICT', `the commit of ${name} does not match what has arrived`);
   if (volume.whole !== undefined && compareGenerations(next.generation, volume.whole.generation) < 0)
     throw new OrionError('CONFLICT', `its copy of ${name} is newer`);
-  return { record: { name, uid, epoch, whole: { ...next, key } }, passes: volume.passes };
+  return {
+    record: { name, uid, epoch, whole: { generation: next.generation, digest: next.digest, key } },
+    passes: volume.passes,
+  };
 }

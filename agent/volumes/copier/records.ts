@@ -2,6 +2,7 @@
 //
 //   UID/copy.json            the record; with `whole` if the copy is a whole generation
 //   UID/index, UID/data/     the index and the files
+//   UID/peaks/               parts of earlier generations (peaks.ts)
 
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -19,6 +20,13 @@ export const recordSchema = volumeEpochSchema.extend({
 });
 
 export type CopyRecord = z.infer<typeof recordSchema>;
+
+/** The index of a tree, with the key of its hashes. */
+export interface Sealed {
+  readonly file: string;
+  readonly key: string;
+  readonly digest: string;
+}
 
 export const asDamaged = (record: CopyRecord): CopyRecord => ({
   ...record,

@@ -34,10 +34,10 @@ export interface Scan {
 const isMapped = ({ previous, outset }: Scan, { kind, inode }: Entry): boolean =>
   kind === 'file' && (outset.mapped.has(inode) || previous?.outset.mapped.has(inode) === true);
 
-const settledNsOf = ({ previous }: Scan): bigint =>
+export const settledNsOf = ({ previous }: Scan): bigint =>
   BigInt((previous?.outset.timeMs ?? 0) - copierLimits.settleMs) * 1_000_000n;
 
-const isUnchanged = (scan: Scan, known: Entry, entry: Entry, settledNs: bigint): boolean =>
+export const isUnchanged = (scan: Scan, known: Entry, entry: Entry, settledNs: bigint): boolean =>
   hasSameStamp(known, entry) && entry.ctimeNs < settledNs && !isMapped(scan, entry);
 
 /** All entries with their attributes, in batches. Only unchanged files have hashes. */

@@ -9,16 +9,25 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { removeAll } from '../directories.ts';
-import { capture, type Captured } from './capture.ts';
+import { capture, type Captured, outsetOf } from './capture.ts';
+import type { MessageOf, Purpose } from './channel.ts';
+import type { OpenCopy } from './copies.ts';
+import { pathFrom } from './entry.ts';
+import { Findings } from './findings.ts';
 import { type Holder, HolderLink } from './holder-link.ts';
-import { type Ledger, readLedger, updateLedger } from './ledger.ts';
+import { inheritIndex } from './inheritance.ts';
+import { type Ledger, readLedger, syncLedger, updateLedger } from './ledger.ts';
 import { copierLimits } from './limits.ts';
 import type { Descent } from './lineage.ts';
 import { measure } from './local-copy.ts';
+import type { RotPolicy } from './pass.ts';
+import type { Sealed } from './records.ts';
 import { compareStamps } from './scan.ts';
+import { scrub } from './scrub.ts';
 import type { PauseLengths } from './stills.ts';
+import type { Doubt } from './succession.ts';
 import { Tree } from './tree.ts';
-import { type CopyOptions, Work } from './work.ts';
+import { type CopyOptions, rateLimit, Work } from './work.ts';
 import type { Writers } from './writers.ts';
 
 export interface SentVolume {
@@ -28,6 +37,8 @@ export interface SentVolume {
   readonly data: string;
   readonly exclude: readonly string[];
   readonly descent?: Descent;
+  /** See `Successor` in succession.ts. */
+  readonly replacedEpoch?: number | undefined;
 }
 
 export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
@@ -37,6 +48,20 @@ export interface Push extends Omit<CopyOptions, 'reserveBytes'> {
   readonly pauseMs: number;
   /** For each holder. */
   readonly bytesPerSecond: number;
+  readonly purpose?: Purpose | undefined;
+  /** The volumes have further holders, which may have the intact version of a rotten file (P2 of pass.ts). */
+  readonly hasOtherHolders?: boolean;
+  /** A holder has read its copy, for the purpose `verify`. */
+  readonly onVerified?:
+    | ((copy: { node: string; uid: string; damage: string | undefined }) => void)
+    | undefined;
+}
+
+export interface Check extends Pick<CopyOptions, 'signal' | 'onProgress'> {
+  readonly writers: Writers;
+  readonly bytesPerSecond: number;
+  /** See `ScrubOptions`. */
+  readonly readsAll: boolean;
 }
 
 export interface Pushed extends Captured {
@@ -48,22 +73,23 @@ export interface Pushed extends Captured {
   readonly holders: readonly { readonly node: string; readonly error?: string }[];
 }
 
-export interface SentIndex {
-  readonly file: string;
-  readonly key: string;
-  readonly digest: string;
-}
-
 export class Sender {
   readonly #directory: string;
   readonly #reserveBytes: number | undefined;
   readonly #ledgers = new Map<string, Ledger>();
+  readonly #findings = new Map<string, Findings>();
+  readonly #main: Sender | undefined;
   /** By the uid of a group's first volume. */
   readonly #pauseLengths = new Map<string, PauseLengths>();
   readonly #busy = new Set<string>();
 
-  /** `directory` is private, and on the file system of the volumes. */
-  constructor(options: { readonly directory: string; readonly reserveBytes?: number | undefined }) {
+  /** `directory` is private, and on the file system of the volumes. A sender elsewhere shares the findings of the `main` one. */
+  constructor(options: {
+    readonly directory: string;
+    readonly reserveBytes?: number | undefined;
+    readonly main?: Sender;
+  }) {
+    this.#main = options.main;
     this.#directory = options.directory;
     this.#reserveBytes = options.reserveBytes;
   }
@@ -106,7 +132,7 @@ export class Sender {
   }
 
   /** The index of `data`, if all of it is still as it was when `generation` was sent. */
-  async indexOf(uid: string, generation: Generation, data: string): Promise<SentIndex | undefined> {
+  async indexOf(uid: string, generation: Generation, data: string): Promise<Sealed | undefined> {
     const work = new Work(this.#directory, {});
     const { key, last, index } = await this.#ledgerOf(uid, work);
     if (index === undefined || last === undefined || compareGenerations(last, generation) !== 0)
@@ -117,9 +143,64 @@ export class Sender {
     return stamps === 'changed' ? undefined : { file: index.file, key, digest: index.digest };
   }
 
+  /** L3 of ledger.ts. After a push, and not during one. */
+  async sync({ uid, data }: SentVolume): Promise<void> {
+    const ledger = this.#ledgers.get(uid);
+    if (ledger !== undefined)
+      this.#ledgers.set(uid, await syncLedger(join(this.#directory, uid), ledger, data));
+  }
+
+  findingsOf(uid: string): Findings {
+    if (this.#main !== undefined) return this.#main.findingsOf(uid);
+    const findings = this.#findings.get(uid) ?? new Findings(join(this.#directory, uid));
+    this.#findings.set(uid, findings);
+    return findings;
+  }
+
+  /** Takes over the checksums of a copy that is about to become the volume. `isVerified`: it was read for this purpose. */
+  async inherit(copy: OpenCopy, { isVerified }: { readonly isVerified: boolean }): Promise<void> {
+    const { uid, generation, data } = copy;
+    const [directory, findings] = [join(this.#directory, uid), this.findingsOf(uid)];
+    findings.inherit(generation, { isVerified });
+    fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+    const work = new Work(directory, { reserveBytes: 0 });
+    const files = { data, from: copy.index.file, to: join(directory, 'index.inherited') };
+    const { index, damaged } = await inheritIndex(files, work);
+    const empty = { key: copy.index.key, last: undefined, index: undefined };
+    this.#ledgers.set(uid, await updateLedger(directory, empty, generation, index, { isSynced: true }));
+    findings.add(
+      generation.epoch,
+      damaged.map((entry) => ({ entry, isGuarded: false })),
+    );
+    if (damaged.length > 0) findings.raiseDoubt(generation);
+  }
+
+  /** Reads a volume, and adds its damage to the findings. Pushes may run meanwhile. */
+  async check({ uid, epoch, data, exclude }: SentVolume, check: Check): Promise<void> {
+    const work = new Work(this.#directory, check);
+    const outset = await outsetOf(check.writers);
+    const { key, last, index } = await this.#ledgerOf(uid, work);
+    const limit = rateLimit(check.bytesPerSecond, check.signal);
+    const excluded = new Set(exclude.map(pathFrom));
+    const found = await scrub({ data, key, index, outset, work, limit, excluded, readsAll: check.readsAll });
+    check.signal?.throwIfAborted();
+    const findings = this.findingsOf(uid);
+    // A listed file differs from the index when a user has put its intact version back.
+    const disguised = found.disguised.filter(({ path }) => !findings.paths.includes(path));
+    findings.add(epoch, [
+      ...found.rotten.map((entry) => ({ entry, isGuarded: true })),
+      ...disguised.map((entry) => ({ entry, isGuarded: false })),
+    ]);
+    if (disguised.length > 0 && last !== undefined) findings.raiseDoubt(last);
+    // A later index says nothing about the files that were written in between.
+    const isInherited = index !== undefined && last !== undefined && last.epoch < epoch;
+    findings.endVerification({ isComplete: isInherited && found.isComplete });
+  }
+
   /** Removes what it keeps for a volume that was deleted or has moved away. */
   forget(uid: string): Promise<void> {
     this.#ledgers.delete(uid);
+    this.#findings.delete(uid);
     this.#pauseLengths.delete(uid);
     return removeAll(join(this.#directory, uid));
   }
@@ -143,11 +224,18 @@ export class Sender {
       descent?.compare(
         links.map(({ node, holdings }) => ({ node, generation: holdings.get(uid)?.generation })),
       );
+    for (const { node, holdings } of links)
+      for (const [uid, { verified }] of holdings)
+        if (verified) push.onVerified?.({ node, uid, damage: verified.damage });
     signal.throwIfAborted();
 
-    const sources = volumes.map(({ uid, data, exclude, ledger: { key, index } }) => {
+    const sources = volumes.map(({ uid, epoch, data, exclude, ledger: { key, index } }) => {
       const destinations = links.flatMap((link) => link.destinationOf(uid) ?? []);
-      return { data, exclude, key, index, destinations };
+      const rot: RotPolicy = {
+        hasAllHolders: () => push.hasOtherHolders !== true && links.every(({ error }) => error === undefined),
+        onRot: (entry, isAccepted) => this.findingsOf(uid).add(epoch, [{ entry, isGuarded: !isAccepted }]),
+      };
+      return { data, exclude, key, index, destinations, rot };
     });
     // Only the first copy from this node is known to read everything.
     if (sources.some(({ index }) => index === undefined)) {
@@ -160,11 +248,15 @@ export class Sender {
     this.#pauseLengths.set(first, pauseLengths);
     const { captured, indexes } = await capture(sources, { pausing: push, scratch, work, pauseLengths });
 
-    const commit: { digest: string; generation: Generation }[] = [];
-    for (const [position, { uid, epoch, ledger, descent }] of volumes.entries()) {
+    const commit: MessageOf<'commit'>['volumes'] = [];
+    for (const [position, { uid, epoch, replacedEpoch, ledger, descent }] of volumes.entries()) {
       const index = present(indexes[position], 'each volume has an index');
+      const findings = this.findingsOf(uid);
+      if (ledger.last !== undefined && ledger.last.digest !== index.digest)
+        await findings.review(index.file, ledger.last, work);
+      const { doubt } = findings;
       const number = numberOf(
-        { uid, epoch, digest: index.digest, floor: descent?.highest ?? 0 },
+        { uid, epoch, digest: index.digest, floor: descent?.highest ?? 0, doubt },
         ledger,
         links,
       );
@@ -176,7 +268,12 @@ export class Sender {
         uid,
         await updateLedger(join(this.#directory, uid), ledger, { epoch, number }, index),
       );
-      commit.push({ digest: index.digest, generation: { epoch, number, time: captured.time } });
+      commit.push({
+        digest: index.digest,
+        generation: { epoch, number, time: captured.time },
+        doubt,
+        replacedEpoch,
+      });
     }
     await Promise.all(links.map((link) => link.commit(commit)));
     if (links.every(({ error }) => error !== undefined)) signal.throwIfAborted();
@@ -192,7 +289,8 @@ export class Sender {
   }
 
   async #ledgerOf(uid: string, work: Work): Promise<Ledger> {
-    const ledger = this.#ledgers.get(uid) ?? (await readLedger(join(this.#directory, uid), work));
+    const read = this.#ledgers.get(uid) ?? (await readLedger(join(this.#directory, uid), work));
+    const ledger = this.#ledgers.get(uid) ?? read; // A push may have been quicker than a check.
     this.#ledgers.set(uid, ledger);
     return ledger;
   }
@@ -202,9 +300,15 @@ export class Sender {
   }
 }
 
-/** Holders and the lineage count too, in case the ledger was lost. */
+/** Holders and the lineage count too, in case the ledger was lost. A generation in doubt is not repeated: holders would keep it again. */
 function numberOf(
-  { uid, epoch, digest, floor }: { uid: string; epoch: number; digest: string; floor: number },
+  {
+    uid,
+    epoch,
+    digest,
+    floor,
+    doubt,
+  }: { uid: string; epoch: number; digest: string; floor: number; doubt: Doubt | undefined },
   { last }: Ledger,
   links: readonly HolderLink[],
 ): number {
@@ -212,5 +316,6 @@ function numberOf(
     generation?.epoch === epoch ? generation.number : 0,
   );
   const highest = Math.max(floor, ...numbers);
-  return last?.epoch === epoch && last.digest === digest && last.number === highest ? highest : highest + 1;
+  const isSame = last?.epoch === epoch && last.digest === digest && last.number === highest;
+  return isSame && (doubt === undefined || compareGenerations(last, doubt) > 0) ? highest : highest + 1;
 }

@@ -4,9 +4,13 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
+import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { isDirectory, removeAll, syncDirectory } from '../directories.ts';
+import { keptIdOf, type KeptRecord, moveToKept, writeKeptRecord } from '../layout.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
+import { Keeper } from './keeper.ts';
 import { asDamaged, type CopyRecord, filesOf, readRecord, writeRecord } from './records.ts';
+import { sealName, writeSeal } from './seals.ts';
 
 interface Unapplied {
   readonly journal: Journal;
@@ -18,12 +22,18 @@ export class Shelf {
   readonly directory: string;
   /** By uid. A committed record is here before its journal is applied. */
   readonly records = new Map<string, CopyRecord>();
+  readonly keeper: Keeper;
+  readonly #keptDirectory: string;
+  /** By uid: what a copy was when this process found it damaged. */
+  readonly #beforeDamage = new Map<string, Generation>();
   readonly #unapplied = new Set<Unapplied>();
   readonly #loadedMs = performance.now();
   readonly #committedMs = new Map<string, number>();
 
-  constructor(directory: string) {
+  constructor(directory: string, keptDirectory: string) {
     this.directory = directory;
+    this.#keptDirectory = keptDirectory;
+    this.keeper = new Keeper({ directory, keptDirectory });
   }
 
   /** Finishes or removes all that a crash has left unfinished. */
@@ -36,13 +46,14 @@ export class Shelf {
         await removeAll(join(this.directory, name));
       else this.#loadRecord(name);
     }
-    for (const name of journals) await this.#loadJournal(new Journal(join(this.directory, name)));
+    for (const name of journals)
+      await this.#loadJournal(new Journal(join(this.directory, name), this.#keptDirectory));
     // On a full disk, the next use tries again and reports it.
     for (const unapplied of this.#unapplied) await this.#apply(unapplied, () => {}).catch(() => {});
   }
 
   newJournal(): Journal {
-    return new Journal(join(this.directory, journalPrefix + randomHex(8)));
+    return new Journal(join(this.directory, journalPrefix + randomHex(8)), this.#keptDirectory);
   }
 
   /** Creates the directory of a copy. `fill` adds what must be durable before the copy counts. */
@@ -58,9 +69,29 @@ export class Shelf {
   markDamaged(uid: string): void {
     const record = this.records.get(uid);
     if (record?.whole === undefined) return;
+    this.#beforeDamage.set(uid, record.whole.generation);
     const damaged = asDamaged(record);
     this.records.set(uid, damaged);
     writeRecord(this.directory, damaged);
+  }
+
+  /** Also of a damaged copy, if that is known. */
+  generationOf(uid: string): Generation | undefined {
+    const { whole, isDamaged = false } = this.records.get(uid) ?? {};
+    return isDamaged ? this.#beforeDamage.get(uid) : whole?.generation;
+  }
+
+  /** Turns a copy into kept data, with one rename. Its journal must be applied. */
+  async setAside(record: KeptRecord): Promise<void> {
+    const { uid } = record;
+    const { home } = filesOf(this.directory, uid);
+    const whole = this.records.get(uid)?.whole;
+    await this.keeper.forget(uid);
+    if (whole !== undefined) writeSeal(home, { ...whole, file: filesOf(this.directory, uid).index });
+    else fs.rmSync(join(home, sealName), { force: true });
+    writeKeptRecord(home, record);
+    moveToKept(home, join(this.#keptDirectory, keptIdOf(record)));
+    await this.remove(uid);
   }
 
   commit(journal: Journal, commit: Commit): void {
@@ -69,6 +100,7 @@ export class Shelf {
     for (const { record } of commit) {
       this.records.set(record.uid, record);
       this.#committedMs.set(record.uid, performance.now());
+      this.#beforeDamage.delete(record.uid);
     }
   }
 
@@ -98,6 +130,7 @@ export class Shelf {
     const removed = join(this.directory, `.removed.${randomHex(8)}`);
     this.records.delete(uid);
     this.#committedMs.delete(uid);
+    this.#beforeDamage.delete(uid);
     if (!fs.existsSync(home)) return;
     fs.renameSync(home, removed);
     syncDirectory(this.directory);
@@ -138,7 +171,10 @@ export class Shelf {
     } catch (error) {
       if (!isOrionError(error, 'CONFIG_INVALID')) throw error;
       // It may be partly applied.
-      for (const uid of journal.uids()) this.markDamaged(uid);
+      for (const uid of journal.uids()) {
+        this.markDamaged(uid);
+        journal.releaseKept(uid);
+      }
     }
     await removeAll(journal.path);
   }

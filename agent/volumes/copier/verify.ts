@@ -7,19 +7,48 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Access } from './access.ts';
 import { isRoot } from './applier.ts';
 import { hashAt, Hasher } from './blocks.ts';
-import { type Entry, shown } from './entry.ts';
+import { type Entry, namesOf, shown } from './entry.ts';
 import { IndexReader, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { filesOf } from './records.ts';
+import { filesOf, type Sealed } from './records.ts';
 import type { Shelf } from './shelf.ts';
 import { Tree } from './tree.ts';
-import { Damage, isDamage, rateLimit, Work } from './work.ts';
+import { isDamage, rateLimit, Work } from './work.ts';
 
 export interface VerifyOptions {
   readonly shelf: Shelf;
   readonly access: Access;
   readonly signal: AbortSignal;
   readonly bytesPerSecond: number;
+}
+
+/** Reads a tree that does not change meanwhile, and describes its damage. */
+export async function findDamage(
+  data: string,
+  { file, key, digest }: Sealed,
+  work: Work,
+): Promise<string | undefined> {
+  return describeDamage(
+    { data, index: file, key, only: undefined, limit: rateLimit(Infinity), work },
+    digest,
+  );
+}
+
+async function describeDamage(
+  verification: Verification,
+  digest: string,
+  isSuspect = true,
+): Promise<string | undefined> {
+  try {
+    if ((await summarize(verification.index, verification.work)).digest !== digest)
+      return 'its index is damaged';
+    const [first, ...others] = isSuspect ? await findDifferences(verification) : [];
+    if (first === undefined) return undefined;
+    return `${shown(first)} differs from its checksum${others.length === 0 ? '' : `, as well as ${namesOf(others)}`}`;
+  } catch (error) {
+    if (!isDamage(error)) throw error;
+    return messageOf(error);
+  }
 }
 
 /** Marks a damaged copy, and describes the damage. */
@@ -38,16 +67,9 @@ export async function verifyCopy(uid: string, options: VerifyOptions): Promise<s
     await shelf.settle([uid]);
     const whole = shelf.records.get(uid)?.whole;
     if (whole === undefined) return undefined;
-    try {
-      if ((await summarize(index, work)).digest !== whole.digest) throw new Damage('its index is damaged');
-      const [path] = suspects?.length === 0 ? [] : await findDifferences({ ...again, key: whole.key });
-      if (path !== undefined) throw new Damage(`${shown(path)} differs from what was received`);
-      return undefined;
-    } catch (error) {
-      if (!isDamage(error)) throw error;
-      shelf.markDamaged(uid);
-      return messageOf(error);
-    }
+    const damage = await describeDamage({ ...again, key: whole.key }, whole.digest, suspects?.length !== 0);
+    if (damage !== undefined) shelf.markDamaged(uid);
+    return damage;
   });
 }
 
@@ -110,6 +132,7 @@ async function hasContent(
   try {
     for (const { block, data, hash } of hasher.read(file, known.size)) {
       if (!hash.equals(hashAt(known.hashes, block))) return false;
+      work.countRead(data.length);
       await limit(data.length);
       await work.breathe();
     }

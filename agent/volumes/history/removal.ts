@@ -1,20 +1,42 @@
-// Removes kept data: on request, and replaced data that has expired (retention.ts).
+// Removes kept data: on request, and when it has expired (retention.ts).
+//
+// The age of an entry is counted in its `age.json`, once an hour while the agent runs. So no clock can make it expire early.
 
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
+import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { unlessUnreadable } from '../directories.ts';
 import type { KeptEntry } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
-import { surplusOfReplaced } from './retention.ts';
+import { expiredOf, isAging } from './retention.ts';
 
-const expiryMs = 3_600_000;
+const hourMs = 3_600_000;
+
+const ageSchema = z.object({ hours: z.int() });
+
+const ageFileOf = ({ path }: KeptEntry): string => join(dirname(path), 'age.json');
+
+function withAnotherHour(kept: readonly KeptEntry[]): (KeptEntry & { readonly hours: number })[] {
+  const aged = kept.map((entry) => ({
+    ...entry,
+    hours: unlessUnreadable(() => readWhole(ageFileOf(entry), ageSchema))?.hours ?? 0,
+  }));
+  return aged.map((entry) => {
+    if (!isAging(entry, aged)) return entry;
+    const hours = entry.hours + 1;
+    unlessUnreadable(() => writeWhole(ageFileOf(entry), { hours }));
+    return Object.assign({}, entry, { hours });
+  });
+}
 
 export class KeptRemoval implements VolumeExtension {
   readonly #host: Pick<VolumeHost, 'layout' | 'onChange'>;
   readonly #log: Log;
   readonly #timer = setInterval(
-    () => void this.remove((kept) => surplusOfReplaced(kept, Date.now())),
-    expiryMs,
+    () => void this.remove((kept) => expiredOf(withAnotherHour(kept))),
+    hourMs,
   ).unref();
 
   constructor(host: Pick<VolumeHost, 'layout' | 'onChange'>, log: Log) {

@@ -1,31 +1,50 @@
-// Decides which kept data a node removes on its own. Data that was set aside after a failover has writes that exist nowhere else, so
-// only a user removes it.
+// Decides which kept data a node removes on its own. Data that was set aside after a failover, was superseded, or was kept because
+// of damage may exist nowhere else, so only a user removes it.
+//
+// No decision compares the times of entries, which a jump of the clock would change.
 
 import type { Kept } from '../../../src/model/volumes/status-schema.ts';
 
-type Entry = Pick<Kept, 'reason' | 'time'> & { readonly uid: string; readonly rollout?: string | undefined };
+type Entry = Pick<Kept, 'reason' | 'cause'> & { readonly uid: string; readonly rollout?: string | undefined };
+
+/** `hours`: the full hours of an agent's monotonic clock that have ended since it was kept. The first may have just begun. */
+type Aged = Entry & { readonly hours: number };
 
 const replacedMin = 3;
 /** A user may need many restores to find the right entry, and the data that the first one replaced must outlast them. */
-const replacedMs = 7 * 24 * 3_600_000;
+const keptHours = 7 * 24;
 
-/** All but the newest `count` and the first after `since` (K3 of src/server/state/apply/rollout-keep.ts). `kept`: newest first. */
+export const canExpire = ({ reason, cause }: Entry): boolean =>
+  reason === 'replaced' || cause === 'collapse' || cause === 'spare';
+
+/** All but the newest `count` and the first after `since` (K3 of src/server/state/apply/rollout-keep.ts). */
 export function surplusOfRollouts<One extends Entry>(
   kept: readonly One[],
   { uid, count, since }: { readonly uid: string; readonly count: number; readonly since: string },
 ): readonly One[] {
-  const own = kept.filter((one) => one.uid === uid && one.reason === 'rollout');
+  const own = kept
+    .filter((one) => one.uid === uid && one.reason === 'rollout')
+    .toSorted((a, b) => (b.rollout ?? '').localeCompare(a.rollout ?? ''));
   const spared = count === 0 ? undefined : own.findLast(({ rollout = '' }) => rollout > since);
   return own.slice(count).filter((one) => one !== spared);
 }
 
-/** `kept`: newest first. */
-export function surplusOfReplaced<One extends Entry>(kept: readonly One[], nowMs: number): readonly One[] {
+/** `kept`: newest first, which orders those of the same age. */
+export function expiredOf<One extends Aged>(kept: readonly One[]): readonly One[] {
   const counts = new Map<string, number>();
-  return kept.filter(({ uid, reason, time }) => {
-    if (reason !== 'replaced') return false;
-    const count = (counts.get(uid) ?? 0) + 1;
-    counts.set(uid, count);
-    return count > replacedMin && nowMs - Date.parse(time) > replacedMs;
-  });
+  return kept
+    .toSorted((a, b) => a.hours - b.hours)
+    .filter((one) => {
+      const isOld = canExpire(one) && one.hours > keptHours;
+      if (one.reason !== 'replaced') return isOld;
+      const count = (counts.get(one.uid) ?? 0) + 1;
+      counts.set(one.uid, count);
+      return isOld && count > replacedMin;
+    });
 }
+
+/** Whether its age still has to be counted. The entries that retention spares must stay in order. */
+export const isAging = (one: Aged, kept: readonly Aged[]): boolean =>
+  canExpire(one) &&
+  (one.hours <= keptHours ||
+    kept.some((other) => other.uid === one.uid && canExpire(other) && other.hours <= keptHours));

@@ -135,11 +135,10 @@ export class RolloutKeeper implements VolumeExtension {
         const work = { signal: unwanted.signal, onProgress };
         const { time } = await host.run('copyLocally', { volumes, directory }, work);
         for (const { name, uid } of volumes) {
+          const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
           host.layout.keep(join(directory, uid), { name, uid, reason: 'rollout', time, rollout });
           this.#warnings.delete(uid);
-          void this.#options.removal.remove((kept) =>
-            kept.filter((one) => one.uid === uid && one.rollout === rollout).slice(1),
-          );
+          void this.#options.removal.remove(() => earlier);
         }
       });
     } finally {

@@ -1,8 +1,14 @@
 // Stages the data of imports, and of restores from this node's kept data and copies. A source is only read.
+//
+// Kept data and copies are verified. Damaged data replaces no volume. It may be all that is left, so it can fill a new one, which then
+// has a warning and an event.
 
 import { existsSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { randomHex } from '../../../src/lib/hash.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { DataSource } from '../../../src/model/volumes/status-schema.ts';
+import type { VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Staging, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import { assertUnused, directoryOf, type ImportEngine, type ImportSource } from './import-source.ts';
 
@@ -12,14 +18,38 @@ interface Options {
   readonly agentDirectory: string;
 }
 
-export const localSources = (options: Options): VolumeExtension => ({
-  stage(staging) {
-    const { source } = staging;
-    if (source.kind === 'kept') return stageKept(options.host, source, staging);
-    if (source.kind === 'copy') return stageCopy(options.host, source, staging);
-    return source.kind === 'backup' ? undefined : stageImport(options, source, staging);
-  },
-});
+export function localSources(options: Options): VolumeExtension {
+  const { host } = options;
+  /** By uid: the new volumes that got damaged data. */
+  const notices = new Map<string, VolumeNotice>();
+  const restore = async (
+    source: Extract<DataSource, { kind: 'kept' | 'copy' }>,
+    staging: Staging,
+  ): Promise<void> => {
+    const { name, uid } = staging.volume;
+    const damage = await (source.kind === 'kept'
+      ? stageKept(host, source, staging)
+      : stageCopy(host, source, staging));
+    if (damage === undefined) return void notices.delete(uid);
+    if (name === source.volume)
+      throw new Error(
+        `that entry is damaged: ${damage}; choose another one, or add \`--as NAME\` to get its files in a new volume`,
+      );
+    const message = `it was restored from damaged data: ${damage}`;
+    notices.set(uid, { uid, id: `restore-${randomHex(8)}`, kind: 'repair', message });
+  };
+  return {
+    stage(staging) {
+      const { source } = staging;
+      if (source.kind === 'kept' || source.kind === 'copy') return restore(source, staging);
+      return source.kind === 'backup' ? undefined : stageImport(options, source, staging);
+    },
+    state: () => ({
+      notices: [...notices.values()],
+      warnings: [...notices.values()].map(({ uid, message }) => ({ uid, message })),
+    }),
+  };
+}
 
 async function stageImport(options: Options, source: ImportSource, staging: Staging): Promise<void> {
   const { host, engine } = options;
@@ -29,30 +59,38 @@ async function stageImport(options: Options, source: ImportSource, staging: Stag
   await assertUnused(source, from, engine);
 }
 
+/** Returns the damage of the source, as does {@link stageCopy}. */
 async function stageKept(
   host: VolumeHost,
   { volume, id }: Extract<DataSource, { kind: 'kept' }>,
   staging: Staging,
-): Promise<void> {
+): Promise<string | undefined> {
   const from = host.layout.kept().find((one) => one.id === id && one.name === volume)?.path;
-  if (from !== undefined) await host.run('copyTree', { from, to: staging.data }, staging);
+  const damage = from === undefined ? undefined : await copyAndVerify(host, from, staging);
   // Kept data is renamed before its first file is removed, so the copy is whole if the path still exists.
   if (from === undefined || !existsSync(from)) throw new Error(`the kept data ${id} was removed`);
+  return damage;
 }
 
 async function stageCopy(
   host: VolumeHost,
   { volume, generation }: Extract<DataSource, { kind: 'copy' }>,
   staging: Staging,
-): Promise<void> {
+): Promise<string | undefined> {
   const replaced = new Error('a newer copy has replaced that one');
   const ordered = host
     .orders()
     .groups.flatMap(({ volumes }) => volumes)
     .find(({ name }) => name === volume);
   if (ordered === undefined) throw new Error(`this node no longer holds a copy of ${volume}`);
-  await host.withGenerations([{ name: volume, uid: ordered.uid }], staging, async ([held], signal) => {
+  return host.withGenerations([{ name: volume, uid: ordered.uid }], staging, async ([held], signal) => {
     if (held === undefined || compareGenerations(held.generation, generation) !== 0) throw replaced;
-    await host.run('copyTree', { from: held.data, to: staging.data }, { ...staging, signal });
+    return copyAndVerify(host, held.data, { ...staging, signal });
   });
+}
+
+/** In this order, so that it also finds damage that appears while it copies. */
+async function copyAndVerify(host: VolumeHost, from: string, staging: Staging): Promise<string | undefined> {
+  await host.run('copyTree', { from, to: staging.data }, staging);
+  return host.run('findDamage', { directory: dirname(from) }, staging);
 }

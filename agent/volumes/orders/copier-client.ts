@@ -109,8 +109,12 @@ export class CopierClient {
   #onExit(problem: string | undefined): void {
     this.#pauses.clear();
     this.#options.pausing.resumeAll();
-    const { copies = recordedCopies(this.#options.directory), directories = [] } = this.state ?? {};
-    this.state = copies && { copies, directories, progress: [], warnings: [] };
+    const {
+      copies = recordedCopies(this.#options.directory),
+      directories = [],
+      notices = [],
+    } = this.state ?? {};
+    this.state = copies && { copies, directories, progress: [], warnings: [], notices };
     this.problem = problem;
     this.#options.onChange();
   }

@@ -7,6 +7,7 @@
 // C5. The first report waits for the copier, so that the leader never takes a holder for one without copies.
 // C6. The files decide over the orders: a volume with a fault neither runs nor is copied (places/faults.ts).
 
+import { once } from 'node:events';
 import { dirname, join } from 'node:path';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
@@ -24,6 +25,7 @@ import type {
 import { hasProc } from '../../runtimes/process/process-table.ts';
 import type { DesiredSet } from '../../session/desired.ts';
 import { removeAll, VolumeDirectories } from '../directories.ts';
+import { collapseNotices } from '../history/collapses.ts';
 import { VolumeLayout } from '../layout.ts';
 import { dataName, volumesDirectoryOf } from '../paths.ts';
 import { Faults } from '../places/faults.ts';
@@ -289,6 +291,15 @@ export class OrderFollower implements VolumeHost {
     return isOutdated ? `the volume ${name} has newer data than this replica was assigned` : undefined;
   }
 
+  /** At a shutdown, after the services have ended. It needs no leader, and never rejects. */
+  async copyLast(signal: AbortSignal): Promise<void> {
+    if (this.#ownership.owned.every(({ holders }) => holders.length === 0)) return;
+    const copied = this.#copier.process.call('copyLast', null, { signal, onProgress: () => {} });
+    await Promise.race([copied, once(signal, 'abort')]).catch((error: unknown) =>
+      this.#options.log({ error: messageOf(error) }, 'the last copy before the shutdown failed'),
+    );
+  }
+
   /** Removes all that this node has of a deleted volume, other than its directory. */
   async remove(volume: VolumeId): Promise<void> {
     const { layout, place } = this;
@@ -399,6 +410,10 @@ export class OrderFollower implements VolumeHost {
         this.#configureCopier();
         return this.#copier.process.call('copy', request, work);
       },
+      verify: async (volumes, work) => {
+        this.#assertReadable(volumes);
+        return this.#copier.process.call('verify', volumes, work);
+      },
     };
     this.#tasks.want(this.orders().groups.flatMap((group) => tasksOf(group, context)));
     for (const path of abandonedStagings(this.layout, this.orders()))
@@ -428,13 +443,28 @@ export class OrderFollower implements VolumeHost {
     const directories = this.directories
       .list()
       .filter(({ uid }) => this.#options.recordsPlaces() || faults.every((one) => one.uid !== uid));
+    const kept = this.layout.kept();
+    const notices = [...parts.flatMap((part) => part.notices ?? []), ...collapseNotices(kept)];
+    parts.push({
+      warnings: notices.filter(({ kind }) => kind !== 'repair').map(({ uid, message }) => ({ uid, message })),
+    });
+    const isKnown = this.#options.recordsPlaces(); // Notices and causes came with the same release.
     return {
       ...(copier?.port !== undefined && { port: copier.port }),
       directories: directories.map((directory) => this.#reportOf(directory)),
       missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
       ...(this.#options.recordsPlaces() && { places: [this.place.report()], faults }),
       copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
-      kept: this.layout.kept().map(({ rollout: _rollout, ...kept }) => kept),
+      kept: kept.map(({ name, uid, id, reason, cause, time, path }) => ({
+        name,
+        uid,
+        id,
+        reason,
+        time,
+        path,
+        ...(isKnown && cause !== undefined && { cause }),
+      })),
+      ...(isKnown && notices.length > 0 && { notices }),
       fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
       progress: parts.flatMap((part) => part.progress ?? []),
       warnings: parts.flatMap((part) => part.warnings ?? []),

@@ -2,6 +2,7 @@
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isOrionError } from '../../../src/lib/errors.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { VolumeLayout } from '../layout.ts';
 import type { CopyRequest, Generations } from '../replication/calls.ts';
@@ -20,11 +21,12 @@ export interface TaskContext {
   readonly extensions: readonly VolumeExtension[];
   readonly isUsed: (name: string) => boolean;
   readonly copy: (request: CopyRequest, work: Work) => Promise<Generations>;
+  readonly verify: (volumes: readonly VolumeId[], work: Work) => Promise<void>;
 }
 
 export function tasksOf(group: GroupOrder, context: TaskContext): Task[] {
   const stagings = stagingsOf(group, context);
-  const { volumes, owner, copyTasks } = group;
+  const { volumes, owner, copyTasks, verifyTasks = [] } = group;
   if (owner !== context.nodeId || volumes.some((volume) => context.ownership.isComing(volume)))
     return stagings;
   const copies = copyTasks.map((id): Task => ({
@@ -32,7 +34,12 @@ export function tasksOf(group: GroupOrder, context: TaskContext): Task[] {
     volumes,
     run: (work) => copy({ volumes }, work, context),
   }));
-  return [...stagings, ...copies, ...moveStepsOf(group, context)];
+  const verifications = verifyTasks.map((id): Task => ({
+    id,
+    volumes,
+    run: (work) => context.verify(volumes, work),
+  }));
+  return [...stagings, ...copies, ...verifications, ...moveStepsOf(group, context)];
 }
 
 function stagingsOf({ volumes }: GroupOrder, { nodeId, layout, extensions }: TaskContext): Task[] {
@@ -50,9 +57,9 @@ function moveStepsOf({ volumes }: GroupOrder, context: TaskContext): Task[] {
   const operation = volumes.find((volume) => volume.operation?.kind === 'move')?.operation;
   if (operation === undefined) return [];
   const { id, to, step } = operation;
-  // A pause that was too long does not matter: the last copy needs none.
+  // The target reads its copy now, while the services run. A pause that was too long does not matter: the last copy needs none.
   const prepare = (work: Work): Promise<Generations> =>
-    copy({ volumes, to }, work, context).catch((error: unknown) => {
+    copy({ volumes, to, verifies: true }, work, context).catch((error: unknown) => {
       if (isOrionError(error, 'TIMEOUT')) return {};
       throw error;
     });

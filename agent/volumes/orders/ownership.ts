@@ -4,7 +4,7 @@
 // W2. A promotion marks the complete data with its epoch, and then renames it into place. After a crash it is done again, unless the
 //     volume has that epoch. The copies of a group are promoted together or not at all, since they show one moment.
 // W3. An outdated directory is kept, unless its data is exactly what a move has committed. On a holder, that one becomes the
-//     copy, or stays until there is one. Elsewhere it is removed.
+//     copy, or stays until there is one. Elsewhere it is removed. Kept data expires only if a user has replaced it while it was served.
 // W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
 //     ended without a commit.
 
@@ -17,8 +17,10 @@ import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Generation, Origin } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { recordedIndexIn } from '../copier/ledger.ts';
+import { writeSeal } from '../copier/seals.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
-import type { VolumeLayout } from '../layout.ts';
+import { type KeptRecord, keptRecordOf, type VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Generations } from '../replication/calls.ts';
 
@@ -52,6 +54,8 @@ export class Ownership {
   readonly #adoptions = new Map<string, 'running' | 'ended'>();
   /** By uid. */
   readonly #errors = new Map<string, string>();
+  /** W3, by uid: the last restore or import that began while this node served the volume. */
+  readonly #replacements = new Map<string, string>();
   #retry: NodeJS.Timeout | undefined;
   #isClosed = false;
 
@@ -116,6 +120,10 @@ export class Ownership {
     const mayRetry = this.#retry === undefined;
     if (mayRetry) this.#errors.clear();
     for (const { volumes } of this.owned) {
+      for (const volume of volumes) {
+        if (volume.operation?.source !== undefined && this.has(volume))
+          this.#replacements.set(volume.uid, volume.operation.id);
+      }
       const coming = volumes.filter((volume) => this.isComing(volume));
       const copied = coming.filter(isFromCopy);
       if (mayRetry && copied.length > 0 && copied.every((one) => this.#isFree(one)))
@@ -237,7 +245,7 @@ export class Ownership {
   /** W3. Frees the name for `successor`. */
   #retire(successor: Ordered, marker: VolumeMarker | undefined): void {
     const { layout, directories, log } = this.#options;
-    const { name, origin } = successor;
+    const { name } = successor;
     const path = directories.pathOf(name);
     if (marker !== undefined && hasMoved(marker, successor)) {
       layout
@@ -245,9 +253,20 @@ export class Ownership {
         .catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));
       return log({ volume: name }, 'moved volume removed');
     }
-    const reason = marker?.uid === successor.uid && origin?.kind !== 'staged' ? 'failover' : 'replaced';
-    layout.keep(path, { name, uid: marker?.uid ?? successor.uid, reason, time: new Date().toISOString() });
-    log({ volume: name, reason }, 'volume directory set aside');
+    const record = this.#recordOf(successor, marker);
+    const index = marker && recordedIndexIn(layout.pathOf('sending', marker.uid));
+    if (index !== undefined) unlessUnreadable(() => writeSeal(path, index, index.outset));
+    layout.keep(path, record);
+    log({ volume: name, reason: record.cause ?? record.reason }, 'volume directory set aside');
+  }
+
+  /** W3. */
+  #recordOf({ name, uid, origin }: Ordered, marker: VolumeMarker | undefined): KeptRecord {
+    const time = new Date().toISOString();
+    if (marker?.uid === uid && origin?.kind !== 'staged') return { name, uid, reason: 'failover', time };
+    if (marker?.uid === uid && origin?.kind === 'staged' && this.#replacements.get(uid) === origin.operation)
+      return { name, uid, reason: 'replaced', time, epoch: marker.epoch };
+    return keptRecordOf({ name, uid: marker?.uid ?? uid }, 'superseded', time);
   }
 
   #markerOf(name: string): VolumeMarker | undefined {

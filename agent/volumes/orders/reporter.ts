@@ -50,6 +50,7 @@ const bounded = (state: VolumeState): VolumeState => ({
   kept: state.kept.slice(0, listMax),
   progress: cut(state.progress, 'activity', activityCharsMax),
   warnings: cut(state.warnings, 'message', messageCharsMax),
+  ...(state.notices !== undefined && { notices: cut(state.notices, 'message', messageCharsMax) }),
   results: cut(state.results, 'error', messageCharsMax),
 });
 

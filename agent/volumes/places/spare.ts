@@ -40,7 +40,7 @@ export class Senders {
       return last.sender;
     for (const uid of uids) await this.#dropSpare(uid);
     if (directory === undefined) return this.#own;
-    const displaced = { sender: new Sender({ directory }), directory };
+    const displaced = { sender: new Sender({ directory, main: this.#own }), directory };
     for (const uid of uids) {
       copyLedger(join(this.#directory, uid), join(directory, uid));
       this.#displaced.set(uid, displaced);

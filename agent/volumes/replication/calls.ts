@@ -31,7 +31,10 @@ export interface CopierConfig {
   readonly insecure: boolean;
 }
 
-export type CopierState = Pick<VolumeState, 'port' | 'directories' | 'copies' | 'progress' | 'warnings'> & {
+export type CopierState = Pick<
+  VolumeState,
+  'port' | 'directories' | 'copies' | 'progress' | 'warnings' | 'notices'
+> & {
   /** The uids of the volumes about which it has asked the holders, and the copies that are ahead. */
   readonly compared?: readonly string[];
   readonly witnesses?: readonly Witness[];
@@ -48,6 +51,8 @@ export interface CopyRequest {
   readonly to?: string;
   /** The services have stopped and wait for this copy, so it has no rate limit. */
   readonly isFinal?: boolean;
+  /** The receivers first read their copies, which this copy then repairs. */
+  readonly verifies?: boolean;
 }
 
 /** Copies that the copier passes to `read` of the agent, with this id. */
@@ -61,6 +66,10 @@ export interface CopierCalls {
   configure(config: CopierConfig): void;
   /** Resolves when the holders have a generation that began after the call. */
   copy(request: CopyRequest, work: Work): Promise<Generations>;
+  /** Reads the volumes and their copies. Rejects with the damage, or if a copy could not be read. */
+  verify(volumes: readonly VolumeId[], work: Work): Promise<void>;
+  /** Copies all groups at once, because their services have ended for a shutdown. Failures are only logged. */
+  copyLast(input: null, work: Work): Promise<void>;
   job(job: { readonly name: JobName; readonly input: unknown }, work: Work): Promise<unknown>;
   /** Keeps the copies unchanged until `read` returns. */
   hold(loan: Loan, work: Work): Promise<void>;

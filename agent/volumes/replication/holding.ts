@@ -1,23 +1,30 @@
 // The copier as a holder: which pushes it admits, and when its copies are lent, verified and removed.
 //
 // L1. A push is admitted only from the owner and in the epoch that the orders name.
-// L2. A failover, a move to this node and a deletion do not wait for a reader: they end its loan.
+// L2. A failover, a move to this node, a deletion and the last copy of a shutdown do not wait for a reader: they end its loan.
 // L3. The leader knows only of whole copies. One that never was whole, as after a failed move, is removed once nothing will complete it.
 //     A damaged one stays until its volume is deleted, because it may be all that is left.
+// L4. A copy that the orders discard becomes kept data if it may be the last of its generation (copier/succession.ts).
 
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
+import { randomHex } from '../../../src/lib/hash.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
-import type { Copies } from '../copier/copies.ts';
+import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volume-orders.ts';
+import type { Copies, OpenCopy } from '../copier/copies.ts';
+import { causeToKeepDiscarded } from '../copier/succession.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
 import type { PlaceGuard } from '../places/guard.ts';
 import type { CopierConfig, CopierState } from './calls.ts';
 
 const verification = { firstMs: 3_600_000, everyMs: 86_400_000, bytesPerSecond: 20_000_000 };
+const progressMs = 1_000;
 
+/** `isVerified`: it was read for the move that ends now. */
+type Taker = (copies: readonly (OpenCopy & { readonly isVerified: boolean })[]) => Promise<void>;
 type Reader = (held: readonly HeldGeneration[], signal?: AbortSignal) => Promise<void>;
 
 interface HoldingOptions {
@@ -34,8 +41,14 @@ export class Holding {
   #held: CopierConfig['held'] = [];
   readonly #loans = new Map<AbortController, readonly string[]>();
   readonly #discarding = new Set<string>();
-  /** By uid, until a push has repaired it. */
-  readonly #damage = new Map<string, string>();
+  /** By uid: the last damage. It stays after its repair, so that the leader gets to see it. */
+  readonly #damage = new Map<string, { readonly id: string; readonly text: string }>();
+  /** By uid: the move to this node for which the copy was read. */
+  readonly #verifiedFor = new Map<string, string>();
+  /** The uids of copies that exist only for a move. */
+  readonly #arriving = new Set<string>();
+  /** One for each transfer: the bytes that it has read. The leader ends a move that shows no progress. */
+  readonly #readings = new Set<{ uids: readonly string[]; doneBytes: number }>();
 
   constructor(options: HoldingOptions) {
     this.#options = options;
@@ -43,36 +56,93 @@ export class Holding {
   }
 
   configure({ held, discard, awaited }: CopierConfig): void {
-    const { nodeId, copies } = this.#options;
+    const { copies } = this.#options;
     this.#held = held;
-    for (const { uid, operation } of held.flatMap(({ volumes }) => volumes))
-      if (operation?.kind === 'move' && operation.to === nodeId)
-        this.#endLoans(uid, 'the volume moves to this node');
-    for (const copy of copies.stored()) {
-      const isOrdered = discard.some(({ uid, epoch }) => uid === copy.uid && epoch >= copy.epoch);
+    const stored = copies.stored();
+    for (const { uid } of held.flatMap(({ volumes }) => volumes)) {
+      const move = this.#moveOf(uid);
+      if (this.#verifiedFor.get(uid) !== move) this.#verifiedFor.delete(uid);
+      if (move === undefined) this.#arriving.delete(uid);
+      else if (!stored.some((copy) => copy.uid === uid)) this.#arriving.add(uid);
+      if (move !== undefined) this.#endLoans(uid, 'the volume moves to this node');
+    }
+    for (const copy of stored) {
+      const order = discard.find(({ uid, epoch }) => uid === copy.uid && epoch >= copy.epoch);
       const isAbandoned = !copy.wasWhole && !awaited.includes(copy.uid); // L3
-      if (isOrdered || isAbandoned) void this.#discard(copy);
+      if (order !== undefined || isAbandoned) void this.#discard(copy, order);
     }
   }
 
-  state(): Pick<CopierState, 'copies' | 'warnings'> {
+  state(): Pick<CopierState, 'copies' | 'progress' | 'notices'> {
     const { nodeId, copies } = this.#options;
     const whole = copies.list();
-    for (const { uid } of whole) this.#damage.delete(uid);
-    const warnings = [...this.#damage].map(([uid, damage]) => ({
-      uid,
-      message: `the copy on ${nodeId} is damaged until the next one repairs it: ${damage}`,
-    }));
-    return { copies: whole, warnings };
+    const notices = copies.stored().flatMap(({ uid, wasWhole }): VolumeNotice[] => {
+      const isWhole = whole.some((copy) => copy.uid === uid);
+      const damage = this.#damage.get(uid);
+      if (!wasWhole || (isWhole && damage === undefined)) return [];
+      const { id = `copy-${nodeId}`, text = 'a transfer or an earlier check has found that' } = damage ?? {};
+      return isWhole
+        ? [
+            {
+              uid,
+              id,
+              kind: 'repair',
+              message: `the copy on ${nodeId} was damaged, and is repaired: ${text}`,
+            },
+          ]
+        : [
+            {
+              uid,
+              id,
+              kind: 'damage',
+              message: `the copy on ${nodeId} is damaged until the next one repairs it: ${text}`,
+            },
+          ];
+    });
+    const progress = [...this.#readings].flatMap(({ uids, doneBytes }) =>
+      (doneBytes === 0 ? [] : uids).flatMap((uid) => {
+        const id = this.#moveOf(uid);
+        return id === undefined ? [] : { uid, id, activity: `verifying the copy on ${nodeId}`, doneBytes };
+      }),
+    );
+    return { copies: whole, progress, notices };
   }
 
   /** The owner gets the reason of a failure, and reports it. */
   receive(stream: Duplex, from: string | undefined): void {
     const { copies, onChange, onError } = this.#options;
+    const reading = { uids: [] as readonly string[], doneBytes: 0 };
+    let shownMs = performance.now();
+    const end = (): void => {
+      this.#readings.delete(reading);
+      onChange();
+    };
+    this.#readings.add(reading);
     copies
-      .receive(stream, (volumes) => volumes.forEach((one) => this.#admit(one, from)))
+      .receive(
+        stream,
+        (volumes, purpose) => {
+          for (const volume of volumes) this.#admit(volume, from);
+          reading.uids = volumes.map(({ uid }) => uid);
+          if (purpose === 'last')
+            for (const uid of reading.uids) this.#endLoans(uid, "the volume's node shuts down");
+        },
+        {
+          termsOf: (uid) => this.#ordered(uid),
+          onVerified: (uid, damage) => {
+            const move = this.#moveOf(uid);
+            if (move !== undefined) this.#verifiedFor.set(uid, move);
+            this.#noteDamage(uid, damage);
+          },
+          onProgress: (doneBytes) => {
+            if (doneBytes === reading.doneBytes || performance.now() - shownMs < progressMs) return;
+            [reading.doneBytes, shownMs] = [doneBytes, performance.now()];
+            onChange();
+          },
+        },
+      )
       .catch(onError)
-      .finally(onChange);
+      .finally(end);
   }
 
   async hold(volumes: readonly VolumeId[], signal: AbortSignal, read: Reader): Promise<void> {
@@ -90,9 +160,9 @@ export class Holding {
   }
 
   /** The copies that `use` does not move away stay. */
-  async take(volumes: readonly VolumeId[], use: Reader): Promise<void> {
+  async take(volumes: readonly VolumeId[], use: Taker): Promise<void> {
     const { copies, onChange } = this.#options;
-    const taken: HeldGeneration[] = [];
+    const taken: (OpenCopy & { readonly isVerified: boolean })[] = [];
     const unused = new OrionError('CONFLICT', 'the copies were not used');
     const takeAll = async ([next, ...rest]: readonly VolumeId[]): Promise<void> => {
       if (next === undefined) {
@@ -102,7 +172,7 @@ export class Holding {
       }
       if (!copies.list().some(({ uid }) => uid === next.uid)) return takeAll(rest);
       await copies.take(next.uid, (copy) => {
-        taken.push(copy);
+        taken.push({ ...copy, isVerified: this.#verifiedFor.has(copy.uid) });
         return takeAll(rest);
       });
     };
@@ -113,14 +183,47 @@ export class Holding {
       for (const { uid, data } of taken) if (!existsSync(data)) await copies.discard(uid);
       if (error !== unused) throw error;
     } finally {
+      for (const { uid, data } of taken) if (!existsSync(data)) this.#forget(uid);
       onChange();
     }
   }
 
   async remove(uid: string): Promise<void> {
     this.#endLoans(uid, 'the volume was deleted');
-    this.#damage.delete(uid);
+    this.#forget(uid);
     await this.#options.copies.discard(uid).finally(this.#options.onChange);
+  }
+
+  /** Reads a copy in the background, while transfers go on. Never rejects. */
+  async verify({ name, uid }: VolumeId): Promise<void> {
+    const { copies, log } = this.#options;
+    try {
+      this.#noteDamage(uid, await copies.verify(uid, verification));
+    } catch (error) {
+      log({ volume: name, error: messageOf(error) }, 'failed to verify a copy');
+    }
+  }
+
+  #noteDamage(uid: string, text: string | undefined): void {
+    const { onChange, log } = this.#options;
+    if (text === undefined) return;
+    log({ volume: this.#ordered(uid)?.name ?? uid, damage: text }, 'a copy is damaged');
+    this.#damage.set(uid, { id: `copy-${randomHex(8)}`, text });
+    onChange();
+  }
+
+  #forget(uid: string): void {
+    for (const memory of [this.#damage, this.#verifiedFor, this.#arriving]) memory.delete(uid);
+  }
+
+  #ordered(uid: string): GroupOrder['volumes'][number] | undefined {
+    return this.#held.flatMap(({ volumes }) => volumes).find((one) => one.uid === uid);
+  }
+
+  /** The id of its move to this node. */
+  #moveOf(uid: string): string | undefined {
+    const operation = this.#ordered(uid)?.operation;
+    return operation?.kind === 'move' && operation.to === this.#options.nodeId ? operation.id : undefined;
   }
 
   /** L1. */
@@ -138,14 +241,18 @@ export class Holding {
     for (const [loan, uids] of this.#loans) if (uids.includes(uid)) loan.abort(new Error(reason));
   }
 
-  async #discard({ name, uid }: VolumeId): Promise<void> {
+  /** L4. */
+  async #discard({ name, uid }: VolumeId, order: CopierConfig['discard'][number] | undefined): Promise<void> {
     const { copies, onChange, log } = this.#options;
     if (this.#discarding.has(uid)) return;
     this.#discarding.add(uid);
     try {
-      await copies.discard(uid);
-      this.#damage.delete(uid);
-      log({ volume: name }, 'copy removed');
+      const fate = order?.fate ?? (this.#arriving.has(uid) ? 'remove' : undefined);
+      const cause = await copies.giveUp(uid, (copy) =>
+        causeToKeepDiscarded(copy, { epoch: copy.epoch, ...order, fate }),
+      );
+      this.#forget(uid);
+      log({ volume: name, cause }, cause === undefined ? 'copy removed' : 'copy set aside');
     } catch (error) {
       log({ volume: name, error: messageOf(error) }, 'failed to remove a copy');
     }
@@ -154,19 +261,7 @@ export class Holding {
   }
 
   async #verifyRegularly(): Promise<void> {
-    const { copies, onChange, log } = this.#options;
-    for (await sleep(verification.firstMs); ; await sleep(verification.everyMs)) {
-      for (const { name, uid } of copies.list()) {
-        try {
-          const damage = await copies.verify(uid, verification);
-          if (damage === undefined) continue;
-          log({ volume: name, damage }, 'a copy is damaged');
-          this.#damage.set(uid, damage);
-          onChange();
-        } catch (error) {
-          log({ volume: name, error: messageOf(error) }, 'failed to verify a copy');
-        }
-      }
-    }
+    for (await sleep(verification.firstMs); ; await sleep(verification.everyMs))
+      for (const copy of this.#options.copies.list()) await this.verify(copy);
   }
 }

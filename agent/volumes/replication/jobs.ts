@@ -3,6 +3,7 @@
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { copyTree } from '../copier/local-copy.ts';
+import { findDamageIn } from '../copier/seals.ts';
 import type { Work } from '../orders/extension.ts';
 
 export interface JobContext extends Work {
@@ -25,6 +26,12 @@ export const jobs = {
     copyTree(from, to, {
       signal,
       onProgress: (doneBytes, totalBytes) => onProgress({ activity: 'copying', doneBytes, totalBytes }),
+    }),
+  /** `directory` has kept data or a pinned copy. */
+  findDamage: ({ directory }: { readonly directory: string }, { signal, onProgress }: JobContext) =>
+    findDamageIn(directory, {
+      signal,
+      onProgress: (doneBytes) => onProgress({ activity: 'verifying', doneBytes }),
     }),
 } satisfies Record<string, (input: never, context: JobContext) => Promise<unknown>>;
 

@@ -40,7 +40,10 @@ const early: unknown[] = [];
 const keepEarly = (message: unknown): void => void early.push(message);
 process.on('message', keepEarly);
 
-const copies = await Copies.open({ directory: layout.prepare('copies') });
+const copies = await Copies.open({
+  directory: layout.prepare('copies'),
+  keptDirectory: layout.pathOf('kept'),
+});
 const sender = new Sender({ directory: layout.prepare('sending') });
 const log: Log = (fields, message) => tell('log', { fields, message });
 let heldUids: readonly string[] = [];
@@ -55,6 +58,8 @@ const onError = (error: unknown): void => void (diskErrors += Number(isDiskError
 const descents = new Descents({ layout, directories, memory: memoryDirectoryOf(directory), onChange });
 const holding = new Holding({ nodeId, copies, place, onError, onChange, log });
 const owning = new Owning({
+  nodeId,
+  sender,
   senders: new Senders(sender, layout.pathOf('sending'), directory),
   descents,
   onError,
@@ -69,7 +74,11 @@ const owning = new Owning({
 const lend =
   ({ id }: Loan) =>
   (held: readonly HeldGeneration[], signal?: AbortSignal): Promise<void> =>
-    link.call('read', { id, held }, signal && { signal });
+    link.call(
+      'read',
+      { id, held: held.map(({ name, uid, generation, data }) => ({ name, uid, generation, data })) },
+      signal && { signal },
+    );
 
 const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
   (message) => process.send?.(message, undefined, undefined, () => {}),
@@ -84,18 +93,20 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
       onChange();
     },
     copy: (request, work) => owning.copy(request, work),
+    verify: (volumes, work) => owning.verify(volumes, work),
+    copyLast: (_, work) => owning.copyLast(work),
     job: ({ name, input }, work) =>
       jobs[name](input as never, {
         ...work,
         copyLocally: (volumes, to) => owning.copyLocally(volumes, to, work),
       }),
     hold: (loan, { signal }) => holding.hold(loan.volumes, signal, lend(loan)),
-    take: (loan) => holding.take(loan.volumes, lend(loan)),
+    take: (loan) => holding.take(loan.volumes, (taken) => owning.inherit(taken, () => lend(loan)(taken))),
     adopt: async (copy) => {
       const data = directories.dataOf(copy.name);
       // A mount would move along, and leave a hole in the copy at the next boot.
       if ([...ownMountPoints()].some((point) => isWithin(point, [data]))) return;
-      await copies.adopt(copy, data, sender).finally(onChange);
+      if (await copies.adopt(copy, data, sender).finally(onChange)) void holding.verify(copy);
     },
     remove: ({ uid }) => holding.remove(uid),
   },
@@ -111,13 +122,15 @@ function onChange(): void {
     isReportDue = false;
     place.use();
     const [own, held] = [owning.state(), holding.state()];
-    const warnings = [...own.warnings, ...held.warnings, ...listenWarnings()];
+    const warnings = [...own.warnings, ...listenWarnings()];
     tell('state', {
       ...own,
       ...held,
       ...descents.state(),
       diskErrors,
       warnings,
+      progress: [...own.progress, ...held.progress],
+      notices: [...(own.notices ?? []), ...(held.notices ?? [])],
       ...(transport.port !== undefined && { port: transport.port }),
     });
   });

@@ -2,10 +2,12 @@
 //
 // U1. A volume is in one push at a time. A requested copy ends a regular one, and so does a change of the group.
 // U2. Only a directory with the marker of the volume is read: an empty mount point must not replace a copy.
+// U3. The checksums of a volume stay for as long as its directory is here, unless it wants no copies.
 
 import { EventEmitter, once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
@@ -13,8 +15,9 @@ import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
+import type { OpenCopy } from '../copier/copies.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
-import type { Pushed } from '../copier/sender.ts';
+import type { Push, Pushed, Sender } from '../copier/sender.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import type { Work } from '../orders/extension.ts';
@@ -23,7 +26,17 @@ import type { Senders } from '../places/spare.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
 import type { Descents } from './descents.ts';
 import { Figures } from './figures.ts';
-import { type Attempt, costMsOf, dueMsOf, isCopiedRegularly, moveOf, type Plan, planOf } from './schedule.ts';
+import {
+  type Attempt,
+  costMsOf,
+  dueMsOf,
+  isCopiedRegularly,
+  lastPlanOf,
+  moveOf,
+  type Plan,
+  planOf,
+} from './schedule.ts';
+import { Scrubber } from './scrubber.ts';
 import type { TimedWriters } from './writers.ts';
 
 /** How long a requested copy waits for holders that have only just got their orders. */
@@ -31,8 +44,15 @@ const portMs = 10_000;
 const progressMs = 1_000;
 /** A holder refuses a copy until it has its orders, so so many failures in a row are not reported. */
 const silentFailures = 2;
+/** Before the last copy of a shutdown is tried again, as while a holder ends a backup. */
+const lastRetriesMs = [500, 2_000];
+
+/** `isFinal`: the services have stopped and wait. */
+type Terms = Pick<Push, 'purpose' | 'onVerified'> & { readonly isFinal?: boolean };
 
 interface OwningOptions {
+  readonly nodeId: string;
+  readonly sender: Sender;
   readonly senders: Senders;
   readonly descents: Descents;
   readonly onError: (error: unknown) => void;
@@ -70,12 +90,20 @@ export class Owning {
   /** U1, by uid: the last work. */
   readonly #turns = new Map<string, Promise<unknown>>();
   readonly #events = new EventEmitter().setMaxListeners(0);
+  readonly #scrubber: Scrubber;
+  /** U3: the uids of copies that are becoming volumes. */
+  readonly #inheriting = new Set<string>();
 
   constructor(options: OwningOptions) {
     this.#options = options;
+    this.#scrubber = new Scrubber({ ...options, dataOf: (volume) => this.#dataOf(volume) });
   }
 
   configure({ owned, handedOver }: CopierConfig): void {
+    const needed = owned.flatMap(({ volumes, holders }) =>
+      volumes.filter(({ isCopied }) => isCopied || holders.length > 0),
+    );
+    this.#scrubber.configure(needed);
     const orders = new Map(owned.map((order) => [order.volumes.map(keyOf).join(), order]));
     for (const [key, group] of this.#groups) {
       if (orders.has(key)) continue;
@@ -101,10 +129,12 @@ export class Owning {
       this.#schedule(group);
     }
     this.#events.emit('orders');
-    this.#forgetAllBut([...uidsOf(sent), ...handedOver]);
+    const ownedUids = uidsOf(owned.flatMap(({ volumes }) => volumes));
+    const others = uidsOf(this.#options.directories.list()).filter((uid) => !ownedUids.includes(uid));
+    this.#forgetAllBut([...uidsOf(needed), ...others, ...handedOver, ...this.#inheriting]); // U3
   }
 
-  state(): Pick<CopierState, 'directories' | 'progress' | 'warnings'> {
+  state(): Pick<CopierState, 'directories' | 'progress' | 'warnings' | 'notices'> {
     const volumes = [...this.#groups.values()].flatMap((group) =>
       group.order.volumes.map(({ uid }) => ({ uid, group })),
     );
@@ -112,26 +142,91 @@ export class Owning {
       directories: [...this.#figures.values()].map(({ report }) => report),
       progress: volumes.flatMap(({ uid, group: { progress } }) => (progress ? { ...progress, uid } : [])),
       warnings: volumes.flatMap(({ uid, group }) => group.warnings.map((message) => ({ uid, message }))),
+      notices: this.#scrubber.notices(),
     };
   }
 
-  async copy({ volumes, to, isFinal = false }: CopyRequest, work: Work): Promise<Generations> {
-    const group = this.#groupOf(volumes);
-    if (group === undefined) throw new OrionError('NOT_FOUND', 'its data is not on its node');
-    group.requests += 1;
-    this.#schedule(group);
+  copy({ volumes, to, isFinal = false, verifies = false }: CopyRequest, work: Work): Promise<Generations> {
+    return this.#requested(volumes, work, async (group, own) => {
+      const plan = await this.#planWithPorts(group, to, own.signal);
+      return this.#pushToAll(group, plan, own, { isFinal, purpose: verifies ? 'verify' : undefined });
+    });
+  }
+
+  /** Regular copies wait meanwhile, so that they overwrite nothing that it may find to be the intact version. */
+  verify(volumes: readonly VolumeId[], work: Work): Promise<void> {
+    return this.#requested(volumes, work, async (group, own) => {
+      const ordered = group.order.volumes;
+      await this.#inTurn(uidsOf(ordered), () => this.#scrubber.check(ordered, own));
+      const problems: string[] = [];
+      const unread = new Set(group.order.holders.map(({ node }) => node));
+      const onVerified: Terms['onVerified'] = ({ node, uid, damage }) => {
+        const name = ordered.find((one) => one.uid === uid)?.name;
+        unread.delete(node);
+        if (damage !== undefined) problems.push(`the copy of ${name} on ${node} was damaged: ${damage}`);
+      };
+      try {
+        if (unread.size > 0 && planOf(group.order).volumes.length > 0) {
+          const plan = await this.#planWithPorts(group, undefined, own.signal);
+          await this.#pushToAll(group, plan, own, { purpose: 'verify', onVerified });
+          if (problems.length > 0) problems.push('the copies are repaired');
+          for (const node of unread) problems.push(`the copy on ${node} was not read: upgrade its agent`);
+        }
+        await this.#scrubber.dropReplaced(ordered);
+      } catch (error) {
+        own.signal.throwIfAborted();
+        problems.push(`not all copies could be read and updated: ${messageOf(error)}`);
+      }
+      const all = [...this.#scrubber.notices(ordered).map(({ message }) => message), ...problems];
+      if (all.length > 0) throw new OrionError('CONFLICT', all.join('; '));
+    });
+  }
+
+  async copyLast(work: Work): Promise<void> {
+    const copyGroup = async (group: Group, own: Work): Promise<void> => {
+      for (const delayMs of [...lastRetriesMs, undefined]) {
+        const plan = lastPlanOf(group.order);
+        if (plan.volumes.length === 0 || plan.holders.every(isDeaf)) return;
+        const beganMs = performance.now();
+        try {
+          const listening = { ...plan, holders: plan.holders.filter((holder) => !isDeaf(holder)) };
+          await this.#pushToAll(group, listening, own, { isFinal: true, purpose: 'last' });
+          return;
+        } catch (error) {
+          // A holder that does not respond has probably shut down, too.
+          if (delayMs === undefined || performance.now() - beganMs > portMs / 2) throw error;
+          await sleep(delayMs, undefined, { signal: own.signal });
+        }
+      }
+    };
+    const copies = [...this.#groups.values()].map(({ order: { volumes } }) =>
+      this.#requested(volumes, work, copyGroup).catch((error: unknown) => {
+        const names = volumes.map(({ name }) => name);
+        this.#options.log(
+          { volumes: names, error: messageOf(error) },
+          'the last copy before the shutdown failed',
+        );
+      }),
+    );
+    await Promise.all(copies);
+  }
+
+  /** Runs `promote` after the sender has taken over the checksums of `copies`. A failure of that does not keep the services down. */
+  async inherit(
+    copies: readonly (OpenCopy & { readonly isVerified: boolean })[],
+    promote: () => Promise<void>,
+  ): Promise<void> {
+    const { sender, log } = this.#options;
+    for (const { uid } of copies) this.#inheriting.add(uid);
     try {
-      const signal = AbortSignal.any([work.signal, group.ended.signal]);
-      const plan = await this.#planWithPorts(group, to, signal);
-      const pushed = await this.#push(group, plan, { ...work, signal }, isFinal);
-      const [problem] = [...problemsOf(pushed), ...plan.holders.filter(isDeaf).map(deafnessOf)];
-      if (problem !== undefined) throw new OrionError('UNREACHABLE', problem);
-      return Object.fromEntries(
-        pushed.generations.map((generation, at) => [plan.volumes[at]?.uid ?? '', generation]),
-      );
+      for (const copy of copies) {
+        await this.#inTurn([copy.uid], () => sender.inherit(copy, copy)).catch((error: unknown) =>
+          log({ volume: copy.name, error: messageOf(error) }, 'failed to take over the checksums of a copy'),
+        );
+      }
+      await promote();
     } finally {
-      group.requests -= 1;
-      this.#schedule(group);
+      for (const { uid } of copies) this.#inheriting.delete(uid);
     }
   }
 
@@ -141,7 +236,12 @@ export class Owning {
     const sources = volumes.map((volume) => {
       mkdirSync(join(directory, volume.uid), { mode: 0o700 });
       const exclude = order?.volumes.find(({ uid }) => uid === volume.uid)?.exclude;
-      return { data: this.#dataOf(volume), to: join(directory, volume.uid, dataName), exclude };
+      return {
+        data: this.#dataOf(volume),
+        to: join(directory, volume.uid, dataName),
+        exclude,
+        isSealed: true,
+      };
     });
     const { time } = await copyGeneration(sources, {
       writers: this.#options.writersOf(volumes.map(({ name }) => name)),
@@ -152,6 +252,34 @@ export class Owning {
     });
     for (const volume of volumes) this.#options.descents.assertUnchanged(volume);
     return { time };
+  }
+
+  /** U1. `run` gets work that also ends with the group. */
+  async #requested<Result>(
+    volumes: readonly VolumeId[],
+    work: Work,
+    run: (group: Group, work: Work) => Promise<Result>,
+  ): Promise<Result> {
+    const group = this.#groupOf(volumes);
+    if (group === undefined) throw new OrionError('NOT_FOUND', 'its data is not on its node');
+    group.requests += 1;
+    this.#schedule(group);
+    try {
+      return await run(group, { ...work, signal: AbortSignal.any([work.signal, group.ended.signal]) });
+    } finally {
+      group.requests -= 1;
+      this.#schedule(group);
+    }
+  }
+
+  /** Rejects unless each holder of `plan` has taken it. */
+  async #pushToAll(group: Group, plan: Plan, work: Work, terms: Terms): Promise<Generations> {
+    const pushed = await this.#push(group, plan, work, terms);
+    const [problem] = [...problemsOf(pushed), ...plan.holders.filter(isDeaf).map(deafnessOf)];
+    if (problem !== undefined) throw new OrionError('UNREACHABLE', problem);
+    return Object.fromEntries(
+      pushed.generations.map((generation, at) => [plan.volumes[at]?.uid ?? '', generation]),
+    );
   }
 
   #groupOf(volumes: readonly VolumeId[]): Group | undefined {
@@ -202,8 +330,9 @@ export class Owning {
   }
 
   /** Records the outcome, unless it was aborted. */
-  #push(group: Group, plan: Plan, work: Work, isFinal = false): Promise<Pushed> {
+  #push(group: Group, plan: Plan, work: Work, { isFinal = false, ...terms }: Terms = {}): Promise<Pushed> {
     return this.#inTurn(uidsOf(plan.volumes), async () => {
+      if (!isFinal) await this.#scrubber.awaitFirstResult(plan.volumes);
       work.signal.throwIfAborted();
       const { order } = group;
       const { senders, descents, transport, writersOf } = this.#options;
@@ -223,13 +352,17 @@ export class Owning {
       };
       try {
         const sender = await senders.choose(uidsOf(plan.volumes));
+        const volumes = plan.volumes.map((volume) => ({
+          ...volume,
+          data: this.#dataOf(volume),
+          descent: descents.of(volume),
+          replacedEpoch: this.#replacedEpochOf(order, volume.uid),
+        }));
         const pushed = await sender.push({
-          volumes: plan.volumes.map((volume) => ({
-            ...volume,
-            data: this.#dataOf(volume),
-            descent: descents.of(volume),
-          })),
+          ...terms,
+          volumes,
           holders,
+          hasOtherHolders: holders.length < order.holders.length,
           writers,
           pauseMs: order.pauseSeconds * 1_000,
           bytesPerSecond: isFinal ? Infinity : order.megabytesPerSecond * 1_000_000,
@@ -237,6 +370,9 @@ export class Owning {
           onProgress: (doneBytes, totalBytes) => work.onProgress({ activity, doneBytes, totalBytes }),
         });
         record(problemsOf(pushed), pushed);
+        // Without it, a restart is only more cautious. The services of a move do not wait for it.
+        if (!isFinal || terms.purpose === 'last')
+          for (const volume of volumes) await sender.sync(volume).catch(() => {});
         return pushed;
       } catch (error) {
         this.#options.onError(error);
@@ -263,6 +399,11 @@ export class Owning {
       for (const [at, { uid, epoch }] of volumes.entries())
         this.#figures.get(`${uid}.${epoch}`)?.add(pushed, at, endedMs);
     this.#options.onChange();
+  }
+
+  #replacedEpochOf({ volumes }: GroupOrder, uid: string): number | undefined {
+    if (volumes.find((one) => one.uid === uid)?.origin?.kind !== 'staged') return undefined;
+    return this.#options.layout.kept().find((one) => one.uid === uid && one.epoch !== undefined)?.epoch;
   }
 
   /** U2. */

@@ -29,6 +29,12 @@ export function planOf(group: GroupOrder, to = moveOf(group)?.to): Plan {
   return { volumes, holders: group.holders.filter(({ node }) => node === (to ?? node)) };
 }
 
+/** For a shutdown, which ends a move. But once that has its last copy, it may be committed, and the target must keep all files. */
+export function lastPlanOf(group: GroupOrder): Plan {
+  if (moveOf(group)?.step === 'finishing') return planOf(group);
+  return planOf({ ...group, volumes: group.volumes.map(({ operation: _operation, ...volume }) => volume) });
+}
+
 /** False while there is nothing to send or nobody to take it, and while the last copy of a move has priority. */
 export function isCopiedRegularly(group: GroupOrder): boolean {
   const { volumes, holders } = planOf(group);

@@ -114,7 +114,7 @@ export const volumeStateShape = {
   fences: z.array(z.string().max(128)).max(listMax),
   progress: z.array(progressSchema.extend({ uid: z.string() })).max(listMax),
   warnings: z.array(z.strictObject({ uid: z.string(), message: z.string().max(4_096) })).max(listMax),
-  /** `level4`. The leader records one event for each id. `repair`: a copy had damage, and no longer has. */
+  /** `level4`. The leader records one event for each id. `repair`: past damage, which raises no alert. */
   notices: z
     .array(
       z.strictObject({

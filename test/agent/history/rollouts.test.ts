@@ -5,7 +5,6 @@ import { join } from 'node:path';
 import { afterEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Failure, Launch } from '../../../agent/replicas/step.ts';
 import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
-import { surplusOfReplaced } from '../../../agent/volumes/history/retention.ts';
 import { RolloutKeeper } from '../../../agent/volumes/history/rollouts.ts';
 import { VolumeLayout } from '../../../agent/volumes/layout.ts';
 import type { VolumeHost, Work } from '../../../agent/volumes/orders/extension.ts';
@@ -179,15 +178,4 @@ test('the copy of a replica that is no longer wanted is aborted, and the next re
   rig.onCopy = () => {};
   await rig.run('step');
   expect(rig.kept).toEqual(['first']);
-});
-
-test('replaced data expires after a week, except the newest three, and data of a failover never does', () => {
-  const dayMs = 86_400_000;
-  const aged = (reason: 'replaced' | 'failover', days: number) =>
-    ({ uid: volume.uid, reason, days, time: new Date(-days * dayMs).toISOString() }) as const;
-  const surplusOf = (...ages: number[]): number[] =>
-    surplusOfReplaced([...ages.map((days) => aged('replaced', days)), aged('failover', 900)], 0).map(
-      ({ days }) => days,
-    );
-  expect([surplusOf(1, 2, 3, 6, 8), surplusOf(10, 20, 30, 40)]).toEqual([[8], [40]]);
 });

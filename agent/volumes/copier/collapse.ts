@@ -1,0 +1,64 @@
+// Decides when a volume has collapsed, and which earlier generations a holder must be able to rebuild until it knows. Pure.
+//
+// A *peak* is a generation after which the volume shrank.
+//
+// Z1. A volume collapses when it has less than half of the bytes or files of a peak, or of the generation before.
+// Z2. Each generation that shrinks is covered for an hour by a peak that is at least as large. A peak covers the generations of
+//     `spacingMs`, so there are few, and a slightly slower loss may also count as a collapse.
+
+import { MiB } from '../../../src/lib/limits.ts';
+
+export interface Extent {
+  readonly bytes: number;
+  /** All entries other than directories. */
+  readonly files: number;
+}
+
+/** A measure in which it was no peak is 0. */
+export interface Peak extends Extent {
+  readonly ageMs: number;
+}
+
+const measures = ['bytes', 'files'] as const;
+/** A smaller volume does not collapse. */
+const minimum: Extent = { bytes: 10 * MiB, files: 100 };
+const windowMs = 3_600_000;
+const spacingMs = 900_000;
+
+export const hasExpired = ({ ageMs }: Pick<Peak, 'ageMs'>): boolean => ageMs > windowMs + spacingMs;
+
+export interface Verdict<One extends Peak> {
+  /** Z1. The peaks to keep, oldest first. */
+  readonly collapsed: readonly One[];
+  /** Z1. This step alone is a collapse. */
+  readonly isSudden: boolean;
+  /** Z2. The current generation becomes a peak of this extent. */
+  readonly rising: Extent | undefined;
+  /** The peaks that still matter after the step. */
+  readonly staying: readonly One[];
+}
+
+/** `peaks`: oldest first. */
+export function judgeStep<One extends Peak>(
+  peaks: readonly One[],
+  { current, next }: Readonly<Record<'current' | 'next', Extent>>,
+): Verdict<One> {
+  const isHalved = (before: Extent, measure: keyof Extent): boolean =>
+    before[measure] >= minimum[measure] && next[measure] * 2 < before[measure];
+  const oldest = new Set(measures.map((measure) => peaks.find((peak) => isHalved(peak, measure))));
+  const collapsed = peaks.filter((peak) => oldest.has(peak));
+  const isSudden = measures.some((measure) => isHalved(current, measure));
+  if (isSudden || collapsed.length > 0) return { collapsed, isSudden, rising: undefined, staying: [] };
+  const uncovered = (measure: keyof Extent): number => {
+    const isCovered = peaks.some((peak) => peak.ageMs < spacingMs && peak[measure] >= current[measure]);
+    const shrinks = current[measure] >= minimum[measure] && next[measure] < current[measure];
+    return shrinks && !isCovered ? current[measure] : 0;
+  };
+  const rising = { bytes: uncovered('bytes'), files: uncovered('files') };
+  return {
+    collapsed,
+    isSudden,
+    rising: rising.bytes + rising.files > 0 ? rising : undefined,
+    staying: peaks.filter((peak) => measures.some((measure) => next[measure] < peak[measure])),
+  };
+}

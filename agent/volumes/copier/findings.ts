@@ -1,0 +1,161 @@
+// What an owner knows about damage in one of its volumes: UID/findings.json, next to its ledger.
+//
+// F1. A damaged file is listed until a requested verification finds that it was replaced or removed.
+// F2. A file is *guarded* while holders may have its intact content. The generation that first has other content, as after a write
+//     to another part of the file, carries a doubt (succession.ts). That is recorded before any holder may commit it.
+
+import { createHash } from 'node:crypto';
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { z } from 'zod';
+import type { Numbered } from '../../../src/model/volumes/generations.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { doubtSchema } from './channel.ts';
+import type { Entry } from './entry.ts';
+import { IndexReader } from './index-file.ts';
+import { copierLimits } from './limits.ts';
+import type { Doubt } from './succession.ts';
+import { Tree } from './tree.ts';
+import type { Work } from './work.ts';
+
+const recordSchema = z.object({
+  /** Of the data in which the last damage was found. */
+  epoch: z.int(),
+  /** In the order of their paths. `stamp` is empty for a missing file, and `guarded` is a hash of the intact content. */
+  files: z.array(z.object({ path: z.string(), stamp: z.string(), guarded: z.string().optional() })),
+  doubt: doubtSchema.optional(),
+  /** The data came from a copy that was not read. */
+  isUnverified: z.literal(true).optional(),
+});
+
+type FindingsRecord = z.infer<typeof recordSchema>;
+
+export interface DamagedFile {
+  readonly entry: Pick<Entry, 'path' | 'inode' | 'ctimeNs' | 'hashes'>;
+  /** F2. `entry` has the hashes of the intact content. */
+  readonly isGuarded: boolean;
+}
+
+const none: FindingsRecord = { epoch: 0, files: [] };
+
+const stampOf = ({ inode, ctimeNs }: Pick<Entry, 'inode' | 'ctimeNs'>): string =>
+  ctimeNs < 0n ? '' : `${inode}.${ctimeNs}`;
+
+const contentOf = ({ hashes }: Pick<Entry, 'hashes'>): string =>
+  createHash('sha256').update(hashes).digest('hex');
+
+export class Findings {
+  readonly #directory: string;
+  #record: FindingsRecord;
+
+  constructor(directory: string) {
+    this.#directory = directory;
+    this.#record = unlessUnreadable(() => readWhole(join(directory, 'findings.json'), recordSchema)) ?? none;
+  }
+
+  get paths(): string[] {
+    return this.#record.files.map(({ path }) => path);
+  }
+
+  /** Differs for each occurrence of damage. */
+  get id(): string {
+    const stamps = this.#record.files.map(({ path, stamp }) => [path, stamp]);
+    return createHash('sha256')
+      .update(JSON.stringify([this.#record.epoch, stamps]))
+      .digest('hex')
+      .slice(0, 16);
+  }
+
+  get doubt(): Doubt | undefined {
+    return this.#record.doubt;
+  }
+
+  get isUnverified(): boolean {
+    return this.#record.isUnverified === true;
+  }
+
+  /** The volume continues from a copy of `generation`. */
+  inherit({ epoch, number }: Numbered, { isVerified }: { readonly isVerified: boolean }): void {
+    this.#save(
+      isVerified ? none : { ...none, epoch, doubt: { epoch, number, cause: 'spare' }, isUnverified: true },
+    );
+  }
+
+  /** The volume has got other data in `epoch`. */
+  dropBefore(epoch: number): void {
+    if (this.#record.epoch < epoch) this.#save(none);
+  }
+
+  add(epoch: number, damaged: readonly DamagedFile[]): void {
+    if (damaged.length === 0) return;
+    const files = new Map(this.#record.files.map((file) => [file.path, file]));
+    for (const { entry, isGuarded } of damaged) {
+      if (files.size >= copierLimits.damagedFilesMax && !files.has(entry.path)) continue;
+      const { path } = entry;
+      files.set(path, { path, stamp: stampOf(entry), ...(isGuarded && { guarded: contentOf(entry) }) });
+    }
+    this.#save({
+      ...this.#record,
+      epoch,
+      files: [...files.values()].sort((a, b) => (a.path < b.path ? -1 : 1)),
+    });
+  }
+
+  /** Holders keep `last` and earlier generations. */
+  raiseDoubt({ epoch, number }: Numbered): void {
+    this.#save({ ...this.#record, doubt: { epoch, number, cause: 'damage' } });
+  }
+
+  /** `isComplete`: all of the inherited data was compared, so the other copies of it are not needed. */
+  endVerification({ isComplete }: { readonly isComplete: boolean }): void {
+    const { isUnverified: _isUnverified, doubt, ...rest } = this.#record;
+    const stays = doubt !== undefined && (doubt.cause === 'damage' || !isComplete);
+    this.#save({ ...rest, ...(stays && { doubt }) });
+  }
+
+  /** F2. `index` is of the generation after `last`. */
+  async review(index: string, last: Numbered, work: Work): Promise<void> {
+    const changed = new Set<string>();
+    const reader = new IndexReader(index);
+    try {
+      for (const { path, guarded } of this.#record.files) {
+        if (guarded === undefined) continue;
+        while (reader.takeBefore(path) !== undefined) if (work.isDue) await work.breathe();
+        const entry = reader.take(path);
+        if (entry === undefined || contentOf(entry) !== guarded) changed.add(path);
+      }
+    } finally {
+      reader.close();
+    }
+    if (changed.size === 0) return;
+    this.raiseDoubt(last);
+    const files = this.#record.files.map((file) =>
+      changed.has(file.path) ? { path: file.path, stamp: file.stamp } : file,
+    );
+    this.#save({ ...this.#record, files });
+  }
+
+  /** F1. */
+  dropReplaced(data: string): Promise<void> {
+    return Tree.with(data, async (tree) => {
+      const files = this.#record.files.filter(({ path, stamp }) => {
+        const stats = unlessUnreadable(() => fs.lstatSync(tree.at(path), { bigint: true }));
+        return stats && stamp === stampOf({ inode: BigInt.asUintN(64, stats.ino), ctimeNs: stats.ctimeNs });
+      });
+      this.#save({ ...this.#record, files });
+    });
+  }
+
+  #save(record: FindingsRecord): void {
+    if (isDeepStrictEqual(record, this.#record)) return;
+    this.#record = record;
+    try {
+      fs.mkdirSync(this.#directory, { recursive: true, mode: 0o700 });
+      writeWhole(join(this.#directory, 'findings.json'), record);
+    } catch {
+      // The disk is full or fails, and the volume must still be able to leave it.
+    }
+  }
+}

@@ -1,0 +1,99 @@
+// The earlier generations of one copy that a holder can still rebuild (collapse.ts says which).
+//
+//   UID/peaks/N/peak.json, index     a peak; both are removed once it no longer matters
+//   UID/peaks/N/saved/               what transfers have removed or overwritten from then until the next peak (salvage.ts)
+//
+// Each numbered directory is an *era*. A peak needs its own era and all later ones.
+
+import * as fs from 'node:fs';
+import { basename, join } from 'node:path';
+import { z } from 'zod';
+import { randomHex } from '../../../src/lib/hash.ts';
+import { readWhole, writeWhole } from '../../files.ts';
+import { entriesIn, removeAll, syncDirectory, unlessUnreadable } from '../directories.ts';
+import type { Extent, Peak } from './collapse.ts';
+import { keySchema, type Sealed } from './records.ts';
+
+export const peaksName = 'peaks';
+const recordName = 'peak.json';
+
+const recordSchema = z.object({
+  key: keySchema,
+  digest: z.string(),
+  time: z.iso.datetime(),
+  bytes: z.number(),
+  files: z.number(),
+  /** The monotonic clock of one process. For a later process, the peak is as old as that process. */
+  opened: z.object({ process: z.string(), atMs: z.number() }),
+});
+
+const thisProcess = randomHex(8);
+
+export interface StoredPeak extends Peak, Sealed {
+  readonly era: string;
+  /** The moment that its data shows. */
+  readonly time: string;
+}
+
+export class Peaks {
+  readonly #directory: string;
+
+  /** `home`: the directory of the copy. */
+  constructor(home: string) {
+    this.#directory = join(home, peaksName);
+  }
+
+  /** Oldest first. */
+  eras(): string[] {
+    return entriesIn(this.#directory)
+      .toSorted((a, b) => Number(a) - Number(b))
+      .map((name) => join(this.#directory, name));
+  }
+
+  /** Oldest first. */
+  list(): StoredPeak[] {
+    return this.eras().flatMap((era) => peakIn(era) ?? []);
+  }
+
+  /** Makes the current generation a peak, durably. It may be one already, after a transfer that has failed. */
+  open(generation: Sealed & { readonly time: string }, extent: Extent): StoredPeak {
+    const { file, key, digest, time } = generation;
+    const last = this.eras().at(-1);
+    const same = this.list().find((peak) => peak.era === last && peak.digest === digest);
+    const era = same?.era ?? join(this.#directory, String(Number(basename(last ?? '0')) + 1));
+    if (same === undefined) {
+      fs.mkdirSync(join(era, 'saved'), { recursive: true, mode: 0o700 });
+      fs.linkSync(file, join(era, 'index'));
+      for (const path of [era, this.#directory, join(this.#directory, '..')]) syncDirectory(path);
+    }
+    const [bytes, files] = [
+      Math.max(extent.bytes, same?.bytes ?? 0),
+      Math.max(extent.files, same?.files ?? 0),
+    ];
+    const opened = { process: thisProcess, atMs: performance.now() };
+    writeWhole(join(era, recordName), { key, digest, time, bytes, files, opened });
+    return { era, file: join(era, 'index'), key, digest, time, bytes, files, ageMs: 0 };
+  }
+
+  /** Closes all other peaks, and removes the eras that none needs. */
+  async retain(peaks: readonly Pick<StoredPeak, 'era'>[]): Promise<void> {
+    const eras = this.eras();
+    const isOpen = (era: string): boolean => peaks.some((peak) => peak.era === era);
+    for (const { era, file } of this.list()) {
+      if (isOpen(era)) continue;
+      fs.rmSync(join(era, recordName));
+      fs.rmSync(file, { force: true });
+      syncDirectory(era);
+    }
+    const first = eras.findIndex(isOpen);
+    for (const path of first === -1 ? [this.#directory] : eras.slice(0, first)) await removeAll(path);
+  }
+}
+
+function peakIn(era: string): StoredPeak | undefined {
+  const record = unlessUnreadable(() => readWhole(join(era, recordName), recordSchema));
+  if (record === undefined) return undefined;
+  const { opened, ...peak } = record;
+  const ageMs = performance.now() - (opened.process === thisProcess ? opened.atMs : 0);
+  return { ...peak, era, file: join(era, 'index'), ageMs };
+}

@@ -1,0 +1,63 @@
+// The checksums next to kept data, so that a restore can verify it: DIRECTORY/seal.json and DIRECTORY/index, for DIRECTORY/data.
+
+import * as fs from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { z } from 'zod';
+import { readWhole, writeWhole } from '../../files.ts';
+import { unlessUnreadable } from '../directories.ts';
+import { dataName } from '../paths.ts';
+import { namesOf } from './entry.ts';
+import { keySchema, readRecord, type Sealed } from './records.ts';
+import type { Outset } from './scan.ts';
+import { scrub } from './scrub.ts';
+import { findDamage } from './verify.ts';
+import { type CopyOptions, Damage, Work } from './work.ts';
+
+export const sealName = 'seal.json';
+
+const sealSchema = z.object({
+  key: keySchema,
+  digest: z.string(),
+  /** Of a former volume directory, whose services have written since. The index counts only for files with its stamps. */
+  outset: z.object({ timeMs: z.number(), mapped: z.array(z.string().regex(/^\d+$/)) }).optional(),
+});
+
+export function writeSeal(directory: string, { file, key, digest }: Sealed, outset?: Outset): void {
+  const index = join(directory, 'index');
+  if (file !== index) {
+    fs.rmSync(index, { force: true });
+    fs.linkSync(file, index);
+  }
+  const stamped = outset && { timeMs: outset.timeMs, mapped: [...outset.mapped].map(String) };
+  writeWhole(join(directory, sealName), { key, digest, outset: stamped });
+}
+
+/** Reads kept data or a pinned copy, and describes its damage. Data without checksums, such as that of release 0.3.0, passes. */
+export async function findDamageIn(directory: string, options: CopyOptions): Promise<string | undefined> {
+  const seal: z.infer<typeof sealSchema> | undefined =
+    unlessUnreadable(() => readWhole(join(directory, sealName), sealSchema)) ??
+    unlessUnreadable(() => readRecord(dirname(directory), basename(directory)))?.whole;
+  if (seal === undefined) return undefined;
+  const { key, digest } = seal;
+  const [data, file, work] = [
+    join(directory, dataName),
+    join(directory, 'index'),
+    new Work(directory, options),
+  ];
+  if (seal.outset === undefined) return findDamage(data, { file, key, digest }, work);
+  const outset = { timeMs: seal.outset.timeMs, mapped: new Set(seal.outset.mapped.map(BigInt)) };
+  try {
+    const { rotten } = await scrub({
+      data,
+      key,
+      index: { file, digest, sizeBytes: 0, outset },
+      outset,
+      work,
+    });
+    const paths = rotten.map(({ path }) => path);
+    return paths.length === 0 ? undefined : `${namesOf(paths)} changed without a write`;
+  } catch (error) {
+    if (error instanceof Damage) return 'its index is damaged';
+    throw error;
+  }
+}

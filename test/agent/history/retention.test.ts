@@ -1,0 +1,57 @@
+// Which kept data a node removes on its own, and when.
+
+import * as fs from 'node:fs';
+import { join } from 'node:path';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { KeptRemoval } from '../../../agent/volumes/history/removal.ts';
+import { expiredOf, surplusOfRollouts } from '../../../agent/volumes/history/retention.ts';
+import { keptRecordOf, VolumeLayout } from '../../../agent/volumes/layout.ts';
+import { temporaryDirectory } from '../rig.ts';
+
+const volume = { name: 'db', uid: 'uid' };
+const time = '2026-01-01T00:00:00.000Z';
+const aged = (why: Parameters<typeof keptRecordOf>[1], days: number) => ({
+  ...keptRecordOf(volume, why, time),
+  hours: days * 24,
+});
+
+test('replaced data expires after a week, except the newest three', () => {
+  const expired = (...ages: number[]): number[] =>
+    expiredOf(ages.map((days) => aged('replaced', days))).map(({ hours }) => hours / 24);
+  expect([expired(1, 2, 3, 6, 8), expired(40, 10, 20, 30)]).toEqual([[8], [40]]);
+});
+
+test('data that may exist nowhere else never expires', () => {
+  const failover = { ...volume, reason: 'failover', hours: 99_999 } as const;
+  const kept = [
+    failover,
+    aged('superseded', 900),
+    aged('damage', 900),
+    aged('spare', 8),
+    aged('collapse', 7),
+  ];
+  expect(expiredOf(kept)).toEqual([aged('spare', 8)]);
+});
+
+test('the newest rollout is the one that began last, whatever the clock of the node showed', () => {
+  const kept = ['2026-01-01T00:00:00Z', '2026-02-01T00:00:00Z'].map(
+    (rollout) => ({ uid: 'uid', reason: 'rollout', rollout }) as const,
+  );
+  expect(surplusOfRollouts(kept, { uid: 'uid', count: 1, since: '2027' })).toEqual([kept[0]]);
+});
+
+test('the week of a collapse is counted across restarts, and no jump of the clock shortens it', () => {
+  const layout = new VolumeLayout(temporaryDirectory());
+  const directory = layout.prepare('scratch', 'entry');
+  fs.mkdirSync(join(directory, 'data'), { recursive: true });
+  layout.keep(directory, keptRecordOf(volume, 'collapse', time));
+  vi.useFakeTimers({ now: new Date('2099-01-01') });
+  onTestFinished(() => void vi.useRealTimers());
+  const runFor = (hours: number): number => {
+    const removal = new KeptRemoval({ layout, onChange: () => {} }, () => {});
+    vi.advanceTimersByTime(hours * 3_600_000);
+    removal.close();
+    return layout.kept().length;
+  };
+  expect([runFor(100), runFor(68), runFor(1)]).toEqual([1, 1, 0]);
+});
