@@ -66,6 +66,7 @@ import { lacksWithoutRoot, type Users } from './users/users.ts';
 import { Backups } from './volumes/backups/backups.ts';
 import { listBackups } from './volumes/backups/listing.ts';
 import { StateUpload } from './volumes/backups/state-upload.ts';
+import { clockReading } from './volumes/clocks.ts';
 import { exportVolume } from './volumes/history/export.ts';
 import { KeptRemoval } from './volumes/history/removal.ts';
 import { RolloutKeeper } from './volumes/history/rollouts.ts';
@@ -215,7 +216,9 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     isUsed: (name) => volumes.isUsed(name),
     recordsPlaces: () => session.capabilities.has('level4'),
     onPlace: () => volumes.onPlace(),
-    send: (state) => session.capabilities.has('copies') && session.send({ type: 'volumes.state', ...state }),
+    send: (state) =>
+      session.capabilities.has('copies') &&
+      session.send({ type: 'volumes.state', ...state, clock: clockReading() }),
     log,
   });
   const volumes: Volumes = new Volumes({

@@ -16,6 +16,7 @@ import { z } from 'zod';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/status-schema.ts';
 import { readWhole, writeWhole } from '../files.ts';
+import { LeaderClock } from './clocks.ts';
 import { entriesIn, removeAll, syncDirectory } from './directories.ts';
 import { dataName, volumesDirectoryOf } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
@@ -71,6 +72,8 @@ export function moveToKept(from: string, to: string): void {
 }
 
 export class VolumeLayout {
+  /** Dates kept data and backups. */
+  readonly clock = new LeaderClock();
   readonly #root: string;
   readonly #place: PlaceGuard | undefined;
 

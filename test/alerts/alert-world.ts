@@ -23,6 +23,8 @@ export class AlertWorld {
   peers = ['n1', 'n2', 'n3'];
   readonly deadPeers = new Set<string>();
   alarms: ClusterView['alarms'] = [];
+  /** How far the clocks of peers are ahead. */
+  readonly peerClocks = new Map<string, number>();
   nodeUsage: readonly NodeUsage[] = [];
   replicaUsage: readonly ReplicaUsage[] = [];
   poll: Poll | undefined;
@@ -49,6 +51,7 @@ export class AlertWorld {
       usage: { now: () => ({ at: 0, nodes: this.nodeUsage, replicas: this.replicaUsage }) },
       traffic: this.traffic,
       lastPoll: () => this.poll,
+      peerAheadMs: (id) => this.peerClocks.get(id),
       checks: { run: () => {}, reset: () => {}, verdict: () => this.verdict },
       clock: { monotonicMs: () => world.now, wallMs: () => world.lab.time },
       propose: async (_term, command) => {

@@ -157,11 +157,26 @@ test('a volume that has lost its last holder fires, but not one on a machine tha
   expect(await it.after(60)).toEqual(['resolved volume-no-holder data']);
 });
 
+test('a wrong clock of a node or a peer fires until it is set', async () => {
+  const it = await AlertWorld.with({});
+  const { states, lab } = it.world;
+  lab.raiseLevel(4);
+  it.peerClocks.set('n3', 120_000);
+  const behind = (ms: number) => (): void => states.onContact('n2', lab.time - ms);
+  expect(await it.after(50, behind(1e11))).toEqual([]);
+  expect((await it.after(20, behind(1e11))).toSorted()).toEqual([
+    'firing clock-skew n2',
+    'firing clock-skew n3',
+  ]);
+  expect(await it.after(20, behind(3_000))).toEqual(['resolved clock-skew n2']);
+});
+
 test('an old copy fires, and a dead holder only gives node-down', async () => {
   const it = await AlertWorld.with({ services: { db: mounting('data') } });
   const [holder = ''] = it.world.copies();
   it.world.lagging.add(holder);
   it.world.lab.time += 7_200_000;
+  it.world.now += 7_200_000;
   expect(await it.after(60)).toEqual(['firing volume-copy-old data']);
   it.world.lagging.clear();
   expect(await it.after(20)).toEqual(['resolved volume-copy-old data']);

@@ -63,6 +63,7 @@ export class CopyWorld extends DataWorld {
     const validate = world.onChanges;
     world.onChanges = (changes) => {
       validate(changes);
+      world.states.onChanges(changes);
       world.#controller.onChanges(changes);
     };
     world.#controller.start(1);

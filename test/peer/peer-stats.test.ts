@@ -28,6 +28,7 @@ function cluster(): {
     own.set(storeId, { fsyncP99Ms: at === 0 ? null : at, logBytes: at * 100, appliedIndex: at });
     const one = new PeerStatsExchange({
       self: peerId,
+      clock: { monotonicMs: () => 5, wallMs: () => at * 60_000 },
       own: () => own.get(storeId) as PeerStats,
       linked: () => all.map((other) => other.storeId).filter((other) => other !== storeId),
       members: () => members,
@@ -71,10 +72,17 @@ test('nobody tells anything unless somebody looks, and an answer asks for none',
   ]);
 });
 
+test('a peer learns how far the clocks of the others are ahead, and rarely asks', () => {
+  const { exchanges, sent } = cluster();
+  expect(['b', 'c'].map((id) => exchanges.get(leader)?.aheadMsOf(id))).toEqual([60_000, 120_000]);
+  expect(sent).toHaveLength(6);
+});
+
 test('what a peer told is forgotten with its link', () => {
   const { exchanges } = cluster();
   const mine = new PeerStatsExchange({
     self: asPeerId('a'),
+    clock: { monotonicMs: () => 0, wallMs: () => 0 },
     own: () => ({ fsyncP99Ms: null, logBytes: 0, appliedIndex: 0 }),
     linked: () => [other],
     members: () => members,

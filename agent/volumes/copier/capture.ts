@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
+import { clockReading, uptimeWithin } from '../clocks.ts';
 import { type Change, spaceOf } from './changes.ts';
 import { pathFrom } from './entry.ts';
 import type { Summary } from './index-file.ts';
@@ -62,6 +63,8 @@ export interface CaptureOptions {
 export interface Captured {
   /** The moment that the data shows. */
   readonly time: string;
+  /** The same as an uptime. */
+  readonly uptimeMs: number;
   readonly method: CopyMethod | 'unchanged';
   readonly pauseMs: number;
   /** Of each volume. */
@@ -84,12 +87,14 @@ export async function capture(
   sources: readonly Source[],
   options: CaptureOptions,
 ): Promise<{ readonly captured: Captured; readonly indexes: readonly Index[] }> {
+  const began = clockReading();
   const run = new Capture(sources, options);
   const { timeMs, ...moment } = await run.reachMoment();
   const indexes = run.volumes.map(({ index }) => present(index, 'a captured volume has an index'));
   const captured = {
     ...moment,
     time: new Date(timeMs).toISOString(),
+    uptimeMs: uptimeWithin(began, timeMs),
     sizeBytes: indexes.map(({ sizeBytes }) => sizeBytes),
     checkCpuMs: run.checkCpuMs,
     warnings: options.work.warnings,

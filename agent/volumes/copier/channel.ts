@@ -55,6 +55,8 @@ const messageSchema = z.discriminatedUnion('kind', [
         replacedEpoch: z.int().optional(),
       }),
     ),
+    /** How long ago the owner captured them. Absent from an owner of 0.3.0. */
+    ageMs: z.number().optional(),
   }),
   z.object({ kind: z.literal('done'), warnings: z.array(z.string()) }),
   z.object({ kind: z.literal('refused'), reason: z.string() }),

@@ -25,7 +25,7 @@ import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
 
 export type StoredCopy = VolumeId & { readonly epoch: number };
-export type WholeCopy = VolumeId & { readonly generation: Generation };
+export type WholeCopy = VolumeId & { readonly generation: Generation; readonly uptimeMs?: number };
 export type OpenCopy = WholeCopy & { readonly data: string; readonly index: Sealed };
 
 export interface CopiesOptions {
@@ -61,9 +61,12 @@ export class Copies {
 
   list(): WholeCopy[] {
     recheck(this.#shelf);
-    return [...this.#shelf.records.values()].flatMap(({ name, uid, whole }) =>
-      whole === undefined ? [] : { name, uid, generation: whole.generation },
-    );
+    return [...this.#shelf.records.values()].flatMap(({ name, uid, whole }) => {
+      const uptimeMs = this.#shelf.uptimes.get(uid);
+      return whole === undefined
+        ? []
+        : { name, uid, generation: whole.generation, ...(uptimeMs !== undefined && { uptimeMs }) };
+    });
   }
 
   /** Also those that are not whole. */

@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import { uptimeMs } from '../clocks.ts';
 import type { Destination } from './capture.ts';
 import { encodeChange } from './changes.ts';
 import { Channel, type MessageOf, type Offer, type Purpose } from './channel.ts';
@@ -111,8 +112,9 @@ export class HolderLink {
     };
   }
 
-  async commit(volumes: MessageOf<'commit'>['volumes']): Promise<void> {
-    await this.#try((channel) => channel.send({ kind: 'commit', volumes }));
+  /** `capturedMs`: the moment of the volumes, as an uptime. */
+  async commit(volumes: MessageOf<'commit'>['volumes'], capturedMs: number): Promise<void> {
+    await this.#try((channel) => channel.send({ kind: 'commit', volumes, ageMs: uptimeMs() - capturedMs }));
     await this.#done;
   }
 

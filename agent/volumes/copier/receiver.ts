@@ -3,11 +3,13 @@
 // R1. A whole copy never goes back to an older generation.
 // R2. A transfer that changes nothing only updates the time in memory. That is saved every `saveTimeMs`, and an older time is safe.
 // R3. No commit destroys a generation that has to be kept (keeper.ts).
+// R4. The holder measures the age of a copy by its uptime. Only the date outlasts a restart, so it takes the earlier of both clocks.
 
 import * as fs from 'node:fs';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Origin } from '../../../src/model/volumes/status-schema.ts';
+import { clockReading } from '../clocks.ts';
 import { isDirectory, removeAll, syncDirectory } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import type { Access } from './access.ts';
@@ -64,7 +66,7 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
     for (;;) {
       const message = await channel.receive('pass', 'commit');
       current = message.kind === 'pass' ? volumes[uids.indexOf(message.uid)] : undefined;
-      if (message.kind === 'commit') return await commit(volumes, message, reception);
+      if (message.kind === 'commit') return await commitDated(volumes, message, reception);
       if (current === undefined)
         throw new OrionError('MALFORMED', 'changes of a volume that was not offered');
       refuseIfPinned(current, reception);
@@ -112,10 +114,28 @@ function refuseIfPinned({ offer }: Incoming, { access }: Reception): void {
     throw new OrionError('BUSY', `its copy of ${offer.name} is being read, such as for a backup`);
 }
 
+/** R4. */
+async function commitDated(
+  volumes: readonly Incoming[],
+  message: MessageOf<'commit'>,
+  reception: Reception,
+): Promise<void> {
+  const { ageMs } = message;
+  if (ageMs === undefined) return commit(volumes, message, reception);
+  const now = clockReading();
+  // Clocks that are right still differ a little.
+  const latest = new Date(now.wallMs - ageMs + 1_000).toISOString();
+  const dated = message.volumes.map((one) =>
+    one.generation.time > latest ? { ...one, generation: { ...one.generation, time: latest } } : one,
+  );
+  await commit(volumes, { ...message, volumes: dated }, reception, now.uptimeMs - ageMs);
+}
+
 async function commit(
   volumes: readonly Incoming[],
   message: MessageOf<'commit'>,
   reception: Reception,
+  uptimeMs?: number,
 ): Promise<void> {
   const { admit, journal, shelf, work } = reception;
   const planned = volumes.map((volume, position) => commitOf(volume, message.volumes[position]));
@@ -132,6 +152,7 @@ async function commit(
   if (volumes.every(isSame) && uids.every((uid) => shelf.savedAgoMs(uid) < copierLimits.saveTimeMs)) {
     admit();
     for (const { record } of planned) shelf.records.set(record.uid, record);
+    shelf.date(planned, uptimeMs);
     return;
   }
   const total = (field: 'spaceBytes' | 'newFiles'): number =>
@@ -147,6 +168,7 @@ async function commit(
   admit();
   for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, reception);
   shelf.commit(journal, planned);
+  shelf.date(planned, uptimeMs);
   await shelf.settle(uids, (warning) => work.warn(warning));
   if (uids.some((uid) => shelf.records.get(uid)?.whole === undefined))
     throw new OrionError(

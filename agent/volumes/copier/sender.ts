@@ -275,7 +275,7 @@ export class Sender {
         replacedEpoch,
       });
     }
-    await Promise.all(links.map((link) => link.commit(commit)));
+    await Promise.all(links.map((link) => link.commit(commit, captured.uptimeMs)));
     if (links.every(({ error }) => error !== undefined)) signal.throwIfAborted();
     return {
       ...captured,

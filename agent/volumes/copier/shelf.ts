@@ -22,6 +22,8 @@ export class Shelf {
   readonly directory: string;
   /** By uid. A committed record is here before its journal is applied. */
   readonly records = new Map<string, CopyRecord>();
+  /** By uid: the moment of a copy as an uptime of this node, if this process has measured it. */
+  readonly uptimes = new Map<string, number | undefined>();
   readonly keeper: Keeper;
   readonly #keptDirectory: string;
   /** By uid: what a copy was when this process found it damaged. */
@@ -104,6 +106,10 @@ export class Shelf {
     }
   }
 
+  date(commit: Commit, uptimeMs: number | undefined): void {
+    for (const { record } of commit) this.uptimes.set(record.uid, uptimeMs);
+  }
+
   savedAgoMs(uid: string): number {
     return performance.now() - (this.#committedMs.get(uid) ?? this.#loadedMs);
   }
@@ -129,6 +135,7 @@ export class Shelf {
     const { home } = filesOf(this.directory, uid);
     const removed = join(this.directory, `.removed.${randomHex(8)}`);
     this.records.delete(uid);
+    this.uptimes.delete(uid);
     this.#committedMs.delete(uid);
     this.#beforeDamage.delete(uid);
     if (!fs.existsSync(home)) return;

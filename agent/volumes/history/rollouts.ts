@@ -136,7 +136,13 @@ export class RolloutKeeper implements VolumeExtension {
         const { time } = await host.run('copyLocally', { volumes, directory }, work);
         for (const { name, uid } of volumes) {
           const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
-          host.layout.keep(join(directory, uid), { name, uid, reason: 'rollout', time, rollout });
+          host.layout.keep(join(directory, uid), {
+            name,
+            uid,
+            reason: 'rollout',
+            time: host.layout.clock.translate(time),
+            rollout,
+          });
           this.#warnings.delete(uid);
           void this.#options.removal.remove(() => earlier);
         }

@@ -99,7 +99,8 @@ export class CopierClient {
     const copies = state.copies.map((copy) => {
       const known = this.state?.copies.find(({ uid }) => uid === copy.uid);
       const isSame = known !== undefined && compareGenerations(known.generation, copy.generation) === 0;
-      return isSame && known.generation.time > copy.generation.time ? known : copy;
+      if (!isSame || copy.uptimeMs !== undefined) return copy;
+      return known.uptimeMs !== undefined || known.generation.time > copy.generation.time ? known : copy;
     });
     this.state = { ...state, copies };
     this.problem = undefined;

@@ -17,6 +17,8 @@ export interface HeldGeneration extends VolumeId {
   /** Its files, without the excluded ones. Read only. */
   readonly data: string;
   readonly generation: Generation;
+  /** Of a copy: its moment as an uptime of this node, if that was measured. */
+  readonly uptimeMs?: number;
 }
 
 export interface VolumeHost {

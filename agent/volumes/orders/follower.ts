@@ -188,10 +188,11 @@ export class OrderFollower implements VolumeHost {
 
   /** Returns a reason to close the session, if any. */
   onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>, clusterId: string): string | undefined {
-    const { type: _type, version, places, witnesses = [], ...orders } = message;
+    const { type: _type, version, wallMs, places, witnesses = [], ...orders } = message;
     if (!this.#orders.accept({ clusterId, version, orders }))
       return 'the orders about volumes are older than those already accepted';
     const isFirst = this.#source === 'disk';
+    this.layout.clock.onLeaderTime(wallMs);
     this.#source = 'session';
     this.#witnesses = witnesses;
     this.place.onOrders(places);

@@ -262,7 +262,7 @@ export class Ownership {
 
   /** W3. */
   #recordOf({ name, uid, origin }: Ordered, marker: VolumeMarker | undefined): KeptRecord {
-    const time = new Date().toISOString();
+    const time = new Date(this.#options.layout.clock.nowMs()).toISOString();
     if (marker?.uid === uid && origin?.kind !== 'staged') return { name, uid, reason: 'failover', time };
     if (marker?.uid === uid && origin?.kind === 'staged' && this.#replacements.get(uid) === origin.operation)
       return { name, uid, reason: 'replaced', time, epoch: marker.epoch };

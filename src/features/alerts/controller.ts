@@ -13,7 +13,7 @@ import { type Alert, type AlertCommand, alertModel } from './schema.ts';
 import { type TrafficSource, TrafficWindow } from './traffic-window.ts';
 import { planUpdates, type Timers } from './transitions.ts';
 
-export interface AlertControllerOptions extends Pick<Facts, 'view' | 'states' | 'lastPoll'> {
+export interface AlertControllerOptions extends Pick<Facts, 'view' | 'states' | 'lastPoll' | 'peerAheadMs'> {
   readonly cluster: () => Facts['cluster'];
   readonly usage: Pick<UsageSource, 'now'>;
   readonly traffic: TrafficSource;
@@ -74,7 +74,7 @@ export class AlertController extends LeaderLoop {
   }
 
   #evaluate(): Evaluation {
-    const { view, states, lastPoll, cluster, usage, checks, clock } = this.#options;
+    const { view, states, lastPoll, peerAheadMs, cluster, usage, checks, clock } = this.#options;
     const rules = [...view.table('alert').values()].filter(hasRule);
     checks.run(rules.flatMap(checkOf));
     if (rules.some(({ spec }) => spec.metric?.startsWith('requests.')))
@@ -87,6 +87,7 @@ export class AlertController extends LeaderLoop {
       ...facts,
       states,
       lastPoll,
+      peerAheadMs,
       usage: usage.now(),
       traffic: this.#traffic,
       verdictOf: (rule) => checks.verdict(rule),

@@ -5,6 +5,7 @@ import { hasRule } from '../../model/alerts/incident.ts';
 import type { BuiltInName } from '../../model/alerts/names.ts';
 import type { Rule } from '../../model/alerts/rule-schema.ts';
 import { withoutConsequences } from './causes.ts';
+import { findClocks } from './find-clocks.ts';
 import { findInCluster } from './find-cluster.ts';
 import { findDamage } from './find-damage.ts';
 import { findFailedRuns } from './find-jobs.ts';
@@ -35,6 +36,7 @@ export const builtInRules: readonly (Rule & { readonly name: BuiltInName })[] = 
 const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findMachines,
   findInCluster,
+  findClocks,
   findServices,
   findFailedRuns,
   findVolumes,

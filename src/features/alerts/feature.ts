@@ -14,6 +14,7 @@ export const alertFeature = {
         view: peer.view,
         states: dispatcher.volumes.states,
         cluster: () => peer.cluster(),
+        peerAheadMs: (id) => peer.aheadMsOf(id),
         lastPoll: (name) => repositories().lastPoll(name),
         usage: dispatcher.usage,
         traffic: dispatcher.traffic,

@@ -15,6 +15,8 @@ export interface Facts extends VolumeFacts {
   /** The leader's wall clock. */
   readonly nowMs: number;
   readonly cluster: Pick<ClusterView, 'peers' | 'alarms'>;
+  /** How far the clock of another peer is ahead of the leader's, if that is known. */
+  readonly peerAheadMs: (peer: string) => number | undefined;
   readonly usage: Usage;
   readonly traffic: Pick<TrafficWindow, 'of'>;
   readonly lastPoll: (repository: string) => Poll | undefined;

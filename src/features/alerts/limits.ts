@@ -44,6 +44,8 @@ export const alertLimits = {
   checkSeconds: 30,
   /** A peer counts as down after this long without a message. */
   peerSilentMs: 5_000,
+  /** Clocks may differ by this much. */
+  skewMs: 30_000,
   /** A replica has left its crash loop after running for this long. */
   stableMs: 30_000,
 } as const;
@@ -57,6 +59,8 @@ export const builtInDelayMs = {
   service: 30_000,
   volume: 30_000,
   channel: 60_000,
+  /** A machine that has just booted sets its clock within this time. */
+  clock: 60_000,
   /** From the moment at which a member cluster becomes `away`. A router takes a minute or two to restart. */
   member: 120_000,
   repository: 900_000,

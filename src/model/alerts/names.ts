@@ -26,6 +26,7 @@ export const builtInNames = [
   'gpu-hot',
   'gpu-full',
   'certificate-expiring',
+  'clock-skew',
   'volume-copy-old',
   'volume-no-holder',
   'volume-damaged',

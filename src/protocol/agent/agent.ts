@@ -328,8 +328,13 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
   /** To agents with `volumes`: all deleted volumes whose data the node may still have. */
   z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
-  /** To agents with `copies`, after the assignments of the same change. */
-  z.strictObject({ type: z.literal('volumes.orders'), version: setVersionSchema, ...volumeOrdersShape }),
+  /** To agents with `copies`, after the assignments of the same change. `wallMs`: the leader's time. */
+  z.strictObject({
+    type: z.literal('volumes.orders'),
+    version: setVersionSchema,
+    wallMs: timestampMs.optional(),
+    ...volumeOrdersShape,
+  }),
   /** To agents with `copies`: asks for the snapshots of a repository. */
   z.strictObject({ type: z.literal('backups.list'), ...backupsListShape }),
   /** To the same: one step of sending a backup of the state to a target. */

@@ -107,8 +107,12 @@ export const volumeStateShape = {
   faults: z.array(faultSchema).max(listMax).optional(),
   /** Absent: an agent before 0.4.0. The directories, copies and kept data of a place that is missing are not reported. */
   places: z.array(placeSchema).max(placesMax).optional(),
-  /** Every whole copy. */
-  copies: z.array(volumeIdSchema.extend({ generation: generationSchema })).max(listMax),
+  /** The node's clocks when it sent the report. */
+  clock: z.strictObject({ wallMs: z.number(), uptimeMs: z.number() }).optional(),
+  /** Every whole copy. `uptimeMs`: `generation.time` as an uptime of this node, if it has measured that. */
+  copies: z
+    .array(volumeIdSchema.extend({ generation: generationSchema, uptimeMs: z.number().optional() }))
+    .max(listMax),
   kept: z.array(keptSchema.extend(volumeIdSchema.shape)).max(listMax),
   /** The acknowledged ones. */
   fences: z.array(z.string().max(128)).max(listMax),

@@ -362,10 +362,10 @@ export class Dispatcher implements LogSource, SessionHost {
     this.#logs.refresh();
   }
 
-  onHeartbeat(node: string, used: Resources): void {
+  onHeartbeat(node: string, used: Resources, wallMs: number): void {
     this.#options.liveness.heartbeat(node);
     this.address.onContact(node);
-    this.volumes.states.onContact(node);
+    this.volumes.states.onContact(node, wallMs);
     const { build, proxyBuild } = this.#byNode.get(node)?.session ?? {};
     this.#used.set(node, {
       ...used,

@@ -77,7 +77,8 @@ export interface SessionHost {
   readonly volumes: Pick<VolumeFeed, 'states'>;
   readonly address: Pick<AddressReports, 'onReport'>;
   onLive(session: Session, node: string): void;
-  onHeartbeat(node: string, used: Resources): void;
+  /** `wallMs`: the node's time. */
+  onHeartbeat(node: string, used: Resources, wallMs: number): void;
   onUsage(node: string, usage: Extract<AgentUp, { type: 'usage' }>): void;
   /** Records an event that no change of an object causes. */
   onEvent(event: Event['spec']): void;
@@ -252,7 +253,7 @@ export class Session {
     )
       return false;
     const version = { epoch: controlPlane.epoch, term: this.term, version: state.sentVersion };
-    this.send({ type: 'volumes.orders', version, ...orders });
+    this.send({ type: 'volumes.orders', version, wallMs: this.#host.clock.wallMs(), ...orders });
     return true;
   }
 
@@ -374,7 +375,7 @@ export class Session {
     switch (message.type) {
       case 'heartbeat':
         if (state.kind !== 'live') return;
-        this.#host.onHeartbeat(state.agent.nodeId, message.metrics);
+        this.#host.onHeartbeat(state.agent.nodeId, message.metrics, message.timestamp);
         return this.#volumes.onHeartbeat(state.agent.nodeId);
       case 'status':
         return state.reports.add(message);

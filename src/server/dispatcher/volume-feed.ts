@@ -55,6 +55,7 @@ export class VolumeFeed {
   }
 
   onChanges(changes: readonly RowChange[]): void {
+    this.states.onChanges(changes);
     for (const { before, after } of changes) {
       if (before?.kind === 'Node' && after === undefined) this.states.onNodeDeleted(before.metadata.name);
       if (before?.kind === 'Volume' && after === undefined) this.states.onVolumeDeleted(before.metadata.uid);

@@ -187,6 +187,7 @@ export class Core implements WriteParts {
     this.peerStats = new PeerStatsExchange({
       self: options.self.peerId,
       own: () => statsOf(log, state),
+      clock: options.clock,
       linked: options.linked,
       members: () => membersOf(this.#status.configuration),
       send,

@@ -1,8 +1,9 @@
 // Disk and state statistics of each peer, collected by the leader for `GET /api/cluster/stats` and watches.
 // Owns: the last response of each peer. The leader polls only while a client requests the stats, and does not
-// wait: each request returns the responses to the previous one.
+// wait: each request returns the responses to the previous one. The responses also show how far the peers' clocks differ.
 
 import type { Member, PeerId, StoreId } from '../../../raft/types.ts';
+import type { Clock } from '../../lib/clock.ts';
 import type { PeerStats } from '../../protocol/api/watch.ts';
 import type { LogStore, PeerMessage } from './ports.ts';
 
@@ -11,11 +12,14 @@ export interface PeerStatsMessage {
   readonly kind: 'figures';
   readonly figures: PeerStats;
   readonly asks: boolean;
+  /** The sender's time. Absent before 0.4.0. */
+  readonly wallMs?: number;
 }
 
 export interface PeerStatsExchangeOptions {
   readonly self: PeerId;
   readonly own: () => PeerStats;
+  readonly clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   /** The peers that this peer has links to. */
   readonly linked: () => readonly StoreId[];
   readonly members: () => readonly Member[];
@@ -28,9 +32,15 @@ export function statsOf(log: Pick<LogStore, 'stats'>, state: { readonly appliedI
   return { fsyncP99Ms: syncP99Ms ?? null, logBytes: bytes, appliedIndex: state.appliedIndex };
 }
 
+/** How often the leader asks for the time of a peer, while it needs that. */
+const clockEveryMs = 15_000;
+
 export class PeerStatsExchange {
   readonly #options: PeerStatsExchangeOptions;
   readonly #received = new Map<StoreId, PeerStats>();
+  /** The wall clock of each peer minus this peer's monotonic one. */
+  readonly #clockBases = new Map<StoreId, number>();
+  #clocksAskedMs = -Infinity;
 
   constructor(options: PeerStatsExchangeOptions) {
     this.#options = options;
@@ -49,16 +59,31 @@ export class PeerStatsExchange {
     return all;
   }
 
-  onMessage(from: StoreId, { figures, asks }: PeerStatsMessage): void {
+  /** How far the wall clock of a peer was ahead of this one's at its last response. Also requests a new one from time to time. */
+  aheadMsOf(peerId: string): number | undefined {
+    const { clock, linked, members } = this.#options;
+    if (clock.monotonicMs() - this.#clocksAskedMs >= clockEveryMs) {
+      this.#clocksAskedMs = clock.monotonicMs();
+      for (const storeId of linked()) this.#send(storeId, true);
+    }
+    const storeId = members().find((one) => one.peerId === peerId)?.storeId;
+    const baseMs = storeId === undefined ? undefined : this.#clockBases.get(storeId);
+    return baseMs === undefined ? undefined : baseMs + clock.monotonicMs() - clock.wallMs();
+  }
+
+  onMessage(from: StoreId, { figures, asks, wallMs }: PeerStatsMessage): void {
+    if (wallMs !== undefined) this.#clockBases.set(from, wallMs - this.#options.clock.monotonicMs());
     this.#received.set(from, figures);
     if (asks) this.#send(from, false);
   }
 
   onLinkDown(storeId: StoreId): void {
     this.#received.delete(storeId);
+    this.#clockBases.delete(storeId);
   }
 
   #send(to: StoreId, asks: boolean): void {
-    this.#options.send(to, { kind: 'figures', figures: this.#options.own(), asks });
+    const { send, own, clock } = this.#options;
+    send(to, { kind: 'figures', figures: own(), asks, wallMs: Math.max(0, Math.floor(clock.wallMs())) });
   }
 }

@@ -320,6 +320,11 @@ export class Peer implements ControlPlane {
     return () => this.#changeListeners.delete(listener);
   }
 
+  /** How far the wall clock of another peer is ahead of this one's, if that is known. */
+  aheadMsOf(peerId: string): number | undefined {
+    return this.#life.core?.peerStats.aheadMsOf(peerId);
+  }
+
   #collectStats(core: Core): LeaderStats {
     const peers = core.peerStats.look();
     const { fsyncP99Ms, logBytes } = statsOf(this.#options.log, this.#state);

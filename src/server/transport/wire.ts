@@ -62,7 +62,11 @@ function isPeerMessage(it: Fields): boolean | 'unknown' {
     case 'alarms':
       return isSmallList(it['alarms'], isAlarm);
     case 'figures':
-      return isFlag(it['asks']) && isStats(asFields(it['figures']));
+      return (
+        isFlag(it['asks']) &&
+        (it['wallMs'] === undefined || isCount(it['wallMs'])) &&
+        isStats(asFields(it['figures']))
+      );
     case 'snapshotOffer':
       return isCount(it['transfer']) && isCount(it['term']) && isSnapshot(it['snapshot']);
     case 'snapshotAccept':

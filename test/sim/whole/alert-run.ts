@@ -52,6 +52,7 @@ export class AlertRun {
               }),
               usage,
               traffic,
+              peerAheadMs: () => undefined,
               lastPoll: () => undefined,
               checks: { run: () => {}, reset: () => {}, verdict: () => ({ state: 'unknown', summary: '' }) },
               clock,

@@ -38,13 +38,6 @@ export const canCopy = ({ status }: Node): boolean => status.capabilities?.inclu
 export const isDown = (node: string, view: View): boolean =>
   (view.nodes.get(node)?.status.state ?? 'down') === 'down';
 
-/** Undefined unless the node is down. */
-export function downSinceMs(node: string, view: View): number | undefined {
-  const status = view.nodes.get(node)?.status;
-  const ready = status?.conditions.find(({ type }) => type === 'Ready');
-  return status?.state === 'down' && ready !== undefined ? Date.parse(ready.lastTransitionTime) : undefined;
-}
-
 /** Whether the node meets the requirements of each user. Its state, a cordon and what runs there do not count, because they change. */
 export function canRun({ users }: VolumeGroup, name: string, view: View): boolean {
   const node = view.nodes.get(name);

@@ -19,7 +19,7 @@ import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { automaticFailoverOf, decidingVolumes } from '../../../model/volumes/policy.ts';
 import { type Candidate, isOwnerOutdated, needsConsent } from './candidates.ts';
-import { downSinceMs, isCopied, isDown, type VolumeFacts } from './copies.ts';
+import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { commandOf, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
 import { unreportedNodes } from './survivors.ts';
@@ -97,6 +97,8 @@ export function chooseAutomatically(
   // Agents before level 4 would overwrite the newer copy.
   if (best.obstacle !== undefined || (best.newerOn !== undefined && facts.view.level < 4))
     return refusal(`${best.newerOn ?? best.to}, which has the newest copy, cannot run its services`); // A5
+  if (candidate.volumes.some(({ copy }) => facts.states.times.isAgeUnknown(candidate.to, copy.uid)))
+    return refusal(`the copy on ${candidate.to} has a date in the future, so its age is unknown`);
   const lostSeconds = secondsSince(candidate.time, lastSignMs);
   const { maxAgeSeconds = 0 } = automaticFailoverOf(group.volumes, facts.view.level) ?? {};
   if (lostSeconds <= maxAgeSeconds)
@@ -128,8 +130,8 @@ function obstacleToAutomatic(
 
 /** The latest time at which the node can have sent a message. */
 function lastSignOf(node: string, { view, states }: VolumeFacts): number {
-  const measuredMs = states.wallMs() - states.silentMs(node);
-  return states.hadContact(node) ? measuredMs : Math.min(measuredMs, downSinceMs(node, view) ?? Infinity);
+  const downMs = !states.hadContact(node) && isDown(node, view) ? states.downMs(node) : 0;
+  return states.wallMs() - Math.max(states.silentMs(node), downMs);
 }
 
 /** The latest time at which the users of `group` can have written, if its node is down or its disk has failed. */

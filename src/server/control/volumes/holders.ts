@@ -12,7 +12,6 @@ import {
   canCopy,
   canRun,
   copiesWanted,
-  downSinceMs,
   epochOf,
   hasCurrentCopy,
   type VolumeFacts,
@@ -74,8 +73,7 @@ export class HolderPass {
     const { view, states } = this.#facts;
     const node = view.nodes.get(name);
     if (node === undefined || !canCopy(node) || node.spec.drain !== undefined) return false;
-    const downMs = states.wallMs() - (downSinceMs(name, view) ?? Infinity);
-    if (downMs > copyLimits.holderDownMs) return false;
+    if (node.status.state === 'down' && states.downMs(name) > copyLimits.holderDownMs) return false;
     const sentBytes = (states.current.get(group.node)?.progress ?? [])
       .filter(({ uid }) => group.volumes.some(({ metadata }) => metadata.uid === uid))
       .reduce((sum, { doneBytes = 0 }) => sum + doneBytes, 0);

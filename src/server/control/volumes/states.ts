@@ -2,12 +2,15 @@
 // R1. A report is current while the session that sent it lasts. Decisions use only current reports.
 // R2. The last report of a node that is gone is kept for display, until the term ends or the node is deleted.
 // R3. A new leader knows nothing. It counts the silence of each node from the start of its term.
+// R4. All times in the reports are by the leader's clock (report-times.ts).
 
 import type { Clock } from '../../../lib/clock.ts';
 import type { VolumeId } from '../../../model/services/volume-schema.ts';
 import type { Generation } from '../../../model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
+import type { RowChange } from '../../state/view.ts';
 import { copyLimits } from './limits.ts';
+import { ReportTimes } from './report-times.ts';
 
 /** A directory or a whole copy on a connected node. */
 export interface Survivor {
@@ -20,12 +23,15 @@ export interface Survivor {
 }
 
 export class VolumeStates {
+  readonly times: ReportTimes;
   readonly #clock: Pick<Clock, 'monotonicMs' | 'wallMs'>;
   readonly #current = new Map<string, VolumeState>();
   readonly #last = new Map<string, VolumeState>();
   readonly #contactMs = new Map<string, number>();
   /** By node and uid: when this leader first heard of a fault that lasts. */
   readonly #faultsMs = new Map<string, ReadonlyMap<string, number>>();
+  /** When this peer applied that a node is down. It outlasts terms. */
+  readonly #downMs = new Map<string, number>();
   readonly #listeners = new Set<() => void>();
   readonly #deleted = new Set<string>();
   /** By the name of a volume. Made on the first read after a change. */
@@ -34,6 +40,7 @@ export class VolumeStates {
 
   constructor(clock: Pick<Clock, 'monotonicMs' | 'wallMs'>) {
     this.#clock = clock;
+    this.times = new ReportTimes(clock);
     this.#sinceMs = clock.monotonicMs();
   }
 
@@ -73,6 +80,11 @@ export class VolumeStates {
     return nowMs - (this.#faultsMs.get(node)?.get(uid) ?? nowMs);
   }
 
+  /** A node that is down has been so for at least this long. The time in its row is by the clock of an earlier leader. */
+  downMs(node: string): number {
+    return this.#clock.monotonicMs() - (this.#downMs.get(node) ?? this.#sinceMs);
+  }
+
   /** Whether `silentMs` counts from a message of the node. */
   hadContact(node: string): boolean {
     return this.#contactMs.has(node);
@@ -84,16 +96,32 @@ export class VolumeStates {
     return () => void this.#listeners.delete(listener);
   }
 
-  onContact(node: string): void {
+  /** `wallMs`: the node's time in its message. */
+  onContact(node: string, wallMs?: number): void {
     this.#contactMs.set(node, this.#clock.monotonicMs());
+    if (wallMs !== undefined) this.times.onNodeTime(node, wallMs);
+    this.#followStep();
   }
 
   onReport(node: string, state: VolumeState): void {
     const sinceMs = (uid: string): number => this.#clock.monotonicMs() - this.faultyMs(node, uid);
     this.#faultsMs.set(node, new Map(state.faults?.map(({ uid }) => [uid, sinceMs(uid)])));
-    this.#current.set(node, state);
-    this.#last.set(node, state);
+    this.#followStep();
+    this.times.onReport(node, state, !this.#current.has(node));
+    const translated = this.times.translated(node) ?? state;
+    this.#current.set(node, translated);
+    this.#last.set(node, translated);
     this.#notify();
+  }
+
+  /** Called for each applied entry, also on followers. */
+  onChanges(changes: readonly RowChange[]): void {
+    for (const { before, after } of changes) {
+      if (after?.kind !== 'Node') continue;
+      if (after.status.state !== 'down') this.#downMs.delete(after.metadata.name);
+      else if (before?.kind !== 'Node' || before.status.state !== 'down')
+        this.#downMs.set(after.metadata.name, this.#clock.monotonicMs());
+    }
   }
 
   onDisconnected(node: string): void {
@@ -104,6 +132,8 @@ export class VolumeStates {
     this.#last.delete(node);
     this.#faultsMs.delete(node);
     this.#contactMs.delete(node);
+    this.#downMs.delete(node);
+    this.times.forget(node);
   }
 
   onVolumeDeleted(uid: string): void {
@@ -116,7 +146,18 @@ export class VolumeStates {
   reset(): void {
     this.#named = undefined;
     for (const map of [this.#current, this.#last, this.#contactMs, this.#faultsMs]) map.clear();
+    this.times.reset();
     this.#sinceMs = this.#clock.monotonicMs();
+  }
+
+  /** R4, after the leader's own clock was set. */
+  #followStep(): void {
+    if (!this.times.takeStep()) return;
+    for (const [node, state] of this.#last) {
+      const translated = this.times.translated(node) ?? state;
+      this.#last.set(node, translated);
+      if (this.#current.has(node)) this.#current.set(node, translated);
+    }
   }
 
   #notify(): void {
