@@ -64,7 +64,7 @@ import { openMemoryDirectory } from './users/memory-directory.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
 import { Backups } from './volumes/backups/backups.ts';
-import { listBackups } from './volumes/backups/listing.ts';
+import { BackupQueries } from './volumes/backups/queries.ts';
 import { StateUpload } from './volumes/backups/state-upload.ts';
 import { clockReading } from './volumes/clocks.ts';
 import { exportVolume } from './volumes/history/export.ts';
@@ -368,7 +368,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
         }),
     ));
   let hasLocalPeers = hasOnlyLocalPeers(options.peers);
-  const stateUpload = new StateUpload(directory.path);
+  const stateUpload = new StateUpload(directory.path, volumeHost.layout.clock);
+  const backupQueries = new BackupQueries(directory.path, volumeHost.layout.clock);
   const git: GitCalls = new GitCalls({
     directory: directory.path,
     mustIsolate: user !== undefined,
@@ -462,8 +463,9 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
         tunnels.onTransfer(id, (frames, signal, input) =>
           files.onUpload(sha256, { bytes, frames, input }, signal),
         ),
-      'backups.list': (message) =>
-        void listBackups(directory.path, message).then((listed) => session.send(listed)),
+      'backups.list': (message) => void backupQueries.list(message).then((listed) => session.send(listed)),
+      'backups.sight': (message) => void backupQueries.sight(message).then((seen) => session.send(seen)),
+      'backups.check': (message) => void backupQueries.check(message).then((result) => session.send(result)),
       'state.upload': (message) => stateUpload.onStep(message, (response) => session.send(response)),
       shutdown: () => departure.onAcknowledged(),
     },
@@ -477,6 +479,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       void git.abortAll();
       volumeHost.onSessionEnd();
       stateUpload.onSessionEnd();
+      backupQueries.onSessionEnd();
       network.address.onSessionEnd();
     },
     log,

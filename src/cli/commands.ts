@@ -21,6 +21,7 @@ export type Word =
   | 'queue'
   | 'certificate'
   | 'volume'
+  | 'target'
   | 'alert'
   | 'channel'
   | 'peer'
@@ -217,6 +218,16 @@ export const commands: readonly CommandEntry[] = [
     path: 'volume export',
     load: async () => (await import('./commands/volumes/export.ts')).VolumeExportCommand,
     words: ['volume'],
+  },
+  {
+    path: 'target accept',
+    load: async () => (await import('./commands/volumes/target.ts')).TargetAcceptCommand,
+    words: ['target'],
+  },
+  {
+    path: 'target check',
+    load: async () => (await import('./commands/volumes/target.ts')).TargetCheckCommand,
+    words: ['target'],
   },
   {
     path: 'get',

@@ -79,6 +79,8 @@ export class CompleteCommand extends OrionCommand {
         return kinds.map(({ plural, short }) => ({ value: plural, description: short.join(', ') }));
       case 'service':
         return asCandidates(await this.#names('Service', line));
+      case 'target':
+        return asCandidates(await this.#names('BackupTarget', line));
       case 'job':
         return asCandidates(await this.#names('Job', line));
       case 'run':

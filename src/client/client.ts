@@ -455,6 +455,31 @@ export class OrionClient {
     return readLogs(open, options);
   }
 
+  /** Uses what is at the location of a backup target now. `node`: the only one that sees it. */
+  async acceptTarget(
+    name: string,
+    node?: string,
+    options: WriteOptions = {},
+  ): Promise<Collections['backuptargets']> {
+    const path = `${objectPath('backuptargets', name)}/accept`;
+    return this.#json({
+      method: 'POST',
+      path,
+      ...jsonBody({ node }, options),
+      ...keyOf(options),
+      answerMs: 130_000,
+    });
+  }
+
+  /** Begins a check of all repositories of a backup target. It has ended when `status.checkRequest` is absent. */
+  async checkTarget(name: string, options: WriteOptions = {}): Promise<Collections['backuptargets']> {
+    return this.#json({
+      method: 'POST',
+      path: `${objectPath('backuptargets', name)}/check`,
+      ...keyOf(options),
+    });
+  }
+
   /** Begins a backup of the state to each voter and backup target. */
   async startBackup(options: WriteOptions = {}): Promise<Collections['backups']> {
     return this.#json({ method: 'POST', path: '/api/backups', ...keyOf(options) });

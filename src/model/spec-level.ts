@@ -10,6 +10,7 @@ import type { Placement } from './scheduling/placement-schema.ts';
 import { appOptionsOf, shellVariablePattern } from './services/container-options.ts';
 import type { Mount } from './services/container-schema.ts';
 import { isComponent, isFirstRuntime } from './services/runtime-names.ts';
+import type { ListedVolume } from './volumes/manifest-schema.ts';
 
 /** Fields that the first release does not know. */
 const fieldLevels = {
@@ -65,6 +66,9 @@ const scheduleLevel = ({ schedule = [] }: JobSpec): number => (schedule.some(isI
 const pullLevel = 3;
 
 const volumeLevels = { manyWriters: 4 } as const;
+
+const backupLevel = ({ backup }: ListedVolume): number =>
+  typeof backup === 'object' && backup.keep === 'off' ? 4 : firstLevel;
 
 const manifestLevels = { commit: 3 } as const;
 
@@ -162,7 +166,10 @@ export function levelOf(body: CommandBody): number {
     .flatMap(({ routes = [] }) => routes)
     .reduce((level, { spec }) => Math.max(level, routeLevel(spec)), ofKind);
   const ofSections = body.manifests.map(({ sections }) =>
-    Math.max(sectionsLevel(sections), ...(sections?.volumes ?? []).map((one) => levelIn(one, volumeLevels))),
+    Math.max(
+      sectionsLevel(sections),
+      ...(sections?.volumes ?? []).map((one) => Math.max(levelIn(one, volumeLevels), backupLevel(one))),
+    ),
   );
   const ofManifests = body.manifests.map((manifest) => levelIn(manifest, manifestLevels));
   return specs.reduce(

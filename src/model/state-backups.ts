@@ -1,11 +1,23 @@
 // What peers, the CLI and the UIs derive from the backups of the cluster's state (src/features/state-backups/).
 
 import type { Backup } from './objects.ts';
+import { protectedOf } from './volumes/retention.ts';
 
 export type BackupCopy = Backup['status']['copies'][number];
 
 export const newestFirst = (backups: Iterable<Backup>): readonly Backup[] =>
   [...backups].toSorted((a, b) => b.spec.index - a.spec.index);
+
+/** The names of those that no place may remove yet. Their ages count from the newest one, so all peers agree. */
+export function youngBackups(backups: Iterable<Backup>, level: number): ReadonlySet<string> {
+  const dated = newestFirst(backups).map(({ metadata: { name, createdAt }, spec }) => ({
+    name,
+    time: createdAt,
+    reason: spec.reason === 'manual' ? ('manual' as const) : ('scheduled' as const),
+  }));
+  if (level < 4 || dated[0] === undefined) return new Set();
+  return new Set(Array.from(protectedOf(dated, Date.parse(dated[0].time)), ({ name }) => name));
+}
 
 export const storedCopies = ({ status }: Backup): readonly BackupCopy[] =>
   status.copies.filter(({ state }) => state === 'stored');
@@ -14,3 +26,6 @@ export const placeOf = ({ kind, name }: Pick<BackupCopy, 'kind' | 'name'>): stri
 
 export const failuresOf = ({ status }: Backup): readonly string[] =>
   status.copies.filter(({ state }) => state === 'failed').map((copy) => `${placeOf(copy)}: ${copy.error}`);
+
+export const retentionWarningOf = (copy: BackupCopy): string | undefined =>
+  copy.retentionError && `${placeOf(copy)}: old backups were not removed: ${copy.retentionError}`;

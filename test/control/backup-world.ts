@@ -1,8 +1,10 @@
 // The real state, orders and controller of backups, with a model of the agents' restic.
 
 import { expect } from 'vitest';
+import { RepositoryChecks } from '../../src/features/backups/checks.ts';
 import { BackupController } from '../../src/features/backups/controller.ts';
 import { backupOrdersFor } from '../../src/features/backups/orders.ts';
+import { TargetReview } from '../../src/features/backups/target-review.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import {
@@ -12,7 +14,12 @@ import {
   type TestOrder,
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import type { Controller } from '../../src/server/control/leader-loop.ts';
+import { BackupLists } from '../../src/server/dispatcher/backup-lists.ts';
+import type { BackupTargets } from '../../src/server/dispatcher/backup-targets.ts';
+import { ownCapabilities } from '../state/lab.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
+import { TargetModel } from './target-model.ts';
 import { drained } from './world.ts';
 
 export const nas = { name: 'nas', repository: 's3:https://nas.lan/orion', password: 'key' };
@@ -47,22 +54,44 @@ export class BackupWorld {
   /** `kind volume@node` of each order that an agent has ended. */
   readonly runs: string[] = [];
   readonly warnings: string[] = [];
-  readonly #controller: BackupController;
+  readonly model = new TargetModel();
+  readonly lists: BackupLists;
+  readonly targets: BackupTargets;
+  readonly #controllers: readonly Controller[];
   readonly #results = new Map<string, VolumeState['results'][number]>();
   #ids = 0;
 
   private constructor(world: CopyWorld) {
     this.world = world;
-    this.#controller = new BackupController({
+    this.lists = new BackupLists({
+      view: world.facts.view,
+      deliver,
+      sessionOf: (node) =>
+        world.control.liveNodes.has(node)
+          ? { capabilities: new Set(ownCapabilities), calls: this.model.callsOf(node) }
+          : undefined,
+      propose: async (body) => world.run(body),
+    });
+    this.targets = this.lists.targets;
+    const upkeep = {
+      view: world.facts.view,
+      deliver,
+      targets: this.targets,
+      clock: { monotonicMs: () => world.now, wallMs: () => world.lab.time },
+      onError: (error: unknown) => world.errors.push(error),
+    };
+    const controller = new BackupController({
       ...world.facts,
       deliver,
+      targets: this.targets,
       propose: async (_term, body) => ({ result: world.run(body) }),
       wallMs: () => world.lab.time,
       newId: () => this.#newId(),
       onEvent: ({ reason, message }) => this.warnings.push(`${reason}: ${message}`),
       onError: (error) => world.errors.push(error),
     });
-    this.#controller.start(1);
+    this.#controllers = [controller, new TargetReview(upkeep), new RepositoryChecks(upkeep)];
+    for (const one of this.#controllers) one.start(1);
   }
 
   /** A secure cluster with the target `nas`, at noon. The service runs on n1. */
@@ -85,7 +114,9 @@ export class BackupWorld {
   }
 
   orders(node: string): BackupOrders | undefined {
-    return backupOrdersSchema.optional().parse(backupOrdersFor({ ...this.world.facts, deliver }, node));
+    return backupOrdersSchema
+      .optional()
+      .parse(backupOrdersFor({ ...this.world.facts, deliver, targets: this.targets }, node));
   }
 
   /** Sets the clock to a day and time of January 2030, such as `02T03:00`, and lets a run end. */
@@ -100,7 +131,7 @@ export class BackupWorld {
       await world.pass(1);
       for (const [node, state] of world.states.current)
         world.states.onReport(node, { ...state, results: [...state.results, ...this.#resultsOf(node)] });
-      this.#controller.tick();
+      for (const one of this.#controllers) one.tick();
       await drained();
     }
     expect(world.errors).toEqual([]);
@@ -129,6 +160,7 @@ export class BackupWorld {
       isSuccessor: false,
       isNewRepository: false,
     };
+    this.model.at(node).snapshots.push(backup.snapshot);
     const ending = this.error === undefined ? !('service' in order) && { backup } : { error: this.error };
     const result = { id, uid: volume.uid, ...ending };
     this.#results.set(id, result);

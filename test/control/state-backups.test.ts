@@ -92,6 +92,29 @@ test('large backups leave a voter early, and stay at a target', async () => {
   expect(places).toEqual(['p1,nas', 'p1,nas', 'p1,nas', 'nas', 'nas']);
 });
 
+test('from level 4, manual backups stay for 7 days, however many and large they are', async () => {
+  world.lab.raiseLevel(4);
+  bytes = 600e6;
+  const manual = async (hours: number): Promise<number> => {
+    world.lab.time += hours * 3_600_000;
+    world.run({ kind: 'stateBackup.begin', reason: 'manual', fingerprint: '', voters: ['p1'] });
+    await pass(0);
+    return backups().filter(({ spec, status }) => spec.reason === 'manual' && status.copies.length === 2)
+      .length;
+  };
+  for (let count = 1; count <= 6; count += 1) expect(await manual(1)).toBe(count);
+  expect(await manual(3 * 365 * 24)).toBe(7);
+  expect(await manual(8 * 24)).toBe(3);
+});
+
+test('daily backups go on after a leader whose clock was ahead', async () => {
+  for (const hours of [30_000, -29_999]) {
+    world.run(secret(`after${hours}`));
+    await pass(hours);
+  }
+  expect(backups()).toHaveLength(3);
+});
+
 test('failures warn, are retried without writes, and keep the last usable backup listed', async () => {
   isFailing = true;
   for (let day = 0; day < 9; day += 1) {

@@ -1,10 +1,11 @@
-// restic in the version of this machine and in a current one, and an S3 server. `.ci/install` installs them.
+// restic in the version of this machine and in a current one, an S3 server and an append-only one. `.ci/install` installs them.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { onTestFinished } from 'vitest';
 import { builtPath } from '../../src/platform/helper-programs.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { freePorts } from '../e2e/ports.ts';
@@ -54,4 +55,15 @@ export async function serveS3(): Promise<S3Server> {
       rmSync(directory, { recursive: true });
     },
   };
+}
+
+/** Returns the location of a server that refuses to remove backups. It ends with the test. */
+export async function serveAppendOnly(directory: string): Promise<string> {
+  const [port] = await freePorts(1);
+  const address = `127.0.0.1:${port}`;
+  const args = ['serve', 'restic', '--config', '', '--append-only', '--addr', address, directory];
+  const server = spawn(rclone ?? 'rclone', args, { stdio: 'ignore' });
+  onTestFinished(() => void server.kill('SIGKILL'));
+  await until('rclone listens', () => fetch(`http://${address}/`));
+  return `rest:http://${address}`;
 }

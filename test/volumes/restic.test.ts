@@ -7,33 +7,42 @@ import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseCredentials, withRestCredentials } from '../../agent/volumes/backups/credentials.ts';
 import { failureIn } from '../../agent/volumes/backups/failures.ts';
+import { sightTarget } from '../../agent/volumes/backups/identity.ts';
+import { BackupQueries } from '../../agent/volumes/backups/queries.ts';
+import { applyRetention } from '../../agent/volumes/backups/removal.ts';
 import {
-  applyRetention,
   listSnapshots,
+  type OpenRepository,
+  openRepository,
   prepareRepository,
   restoreSnapshot,
   writeSnapshot,
 } from '../../agent/volumes/backups/repository.ts';
-import { type Restic, resticFor } from '../../agent/volumes/backups/restic.ts';
+import { StateUpload } from '../../agent/volumes/backups/state-upload.ts';
+import { LeaderClock } from '../../agent/volumes/clocks.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
+import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 import { until } from '../e2e/until.ts';
-import { currentRestic, systemRestic } from './backup-tools.ts';
+import { currentRestic, rclone, serveAppendOnly, systemRestic } from './backup-tools.ts';
 
 const password = 'the-password-of-restic';
 const work = { signal: new AbortController().signal, onProgress: (): void => {} };
+
+const timeOf = (day: number): string => `2020-01-${String(day).padStart(2, '0')}T03:00:00.250Z`;
+const keep = { daily: 1, weekly: 0, monthly: 0 };
 
 afterEach(() => vi.unstubAllEnvs());
 
 /** An agent's directory, with a repository in it. */
 class Bench {
   readonly directory = temporaryDirectory();
-  readonly location = join(this.directory, 'repository');
+  readonly clock = new LeaderClock();
+  location = join(this.directory, 'repository');
   readonly #box = newBoxKeys();
   readonly #program: string;
-  readonly restic = this.resticWith(password);
 
   constructor(program = 'restic') {
     this.#program = program;
@@ -41,8 +50,25 @@ class Bench {
     fs.writeFileSync(join(this.directory, 'credentials.json'), JSON.stringify({ box: this.#box }));
   }
 
-  resticWith(key: string): Restic {
-    return resticFor(this.directory, this.#repositoryWith(key));
+  open(repository = this.repositoryWith(password)): Promise<OpenRepository> {
+    return openRepository(this, repository, work.signal);
+  }
+
+  /** `day` is of January 2020. Returns the agent's response. */
+  async backUpState(day: number, reason: string, keep = 1): Promise<AgentUp> {
+    const upload = new StateUpload(this.directory, this.clock);
+    const repository = this.repositoryWith(password);
+    const order = { repository, clusterId: 'c', name: `${reason}-${day}`, reason, time: timeOf(day), keep };
+    return new Promise((resolve) =>
+      upload.onStep({ type: 'state.upload', requestId: 1, step: { offset: 0, order } }, resolve),
+    );
+  }
+
+  /** Of its snapshots, newest first. */
+  async days(): Promise<number[]> {
+    return ((await listSnapshots(await this.open(), work.signal)) ?? []).map(({ time }) =>
+      new Date(time).getUTCDate(),
+    );
   }
 
   /** A directory `data`, as a node has one. */
@@ -58,16 +84,17 @@ class Bench {
     const order: BackupOrder = {
       id: 'task',
       volume: { name: 'db', uid: 'first' },
-      repository: this.#repositoryWith(password),
+      repository: this.repositoryWith(password),
+      reason: 'scheduled',
       expectedBytes: 0,
       isYoung: true,
       isOnOwner: false,
       ...changes,
     };
-    const earlier = await prepareRepository(this.restic, work.signal);
-    const time = `2020-01-0${day}T03:00:00.250Z`;
-    const outcome = await writeSnapshot(this.restic, { order, earlier, data, time }, work);
-    const retentionError = await applyRetention(this.restic, order, { ...outcome, ...work });
+    const repository = await this.open(order.repository);
+    const earlier = await prepareRepository(repository, work.signal);
+    const outcome = await writeSnapshot(repository, { order, earlier, data, time: timeOf(day) }, work);
+    const retentionError = await applyRetention(repository, order, { ...outcome, ...work });
     return { ...outcome, ...(retentionError !== undefined && { retentionError }) };
   }
 
@@ -95,7 +122,7 @@ class Bench {
     return { RESTIC_REPOSITORY: this.location, RESTIC_PASSWORD: password, HOME: this.directory };
   }
 
-  #repositoryWith(key: string): Repository {
+  repositoryWith(key: string): Repository {
     const sealed = sealSecretFor({ generation: 1, publicKey: this.#box.publicKey }, 'key', Buffer.from(key));
     return { target: 'nas', location: this.location, password: sealed };
   }
@@ -107,65 +134,154 @@ describe.for([
 ] as const)('%s', ([, program]) => {
   test.skipIf(program === undefined)('keeps one series for all nodes, and restores it', async () => {
     const bench = new Bench(program);
-    const keep = { daily: 1, weekly: 0, monthly: 0 };
     const first = await bench.backUp(bench.data('n1', { rows: 'old' }), 1);
     expect(first).toMatchObject({ sizeBytes: 3, isNewRepository: true, isSuccessor: false });
 
     // A lock that is in use blocks retention, but no backup. That of a killed restic blocks nothing.
     const kill = await bench.lock();
     const data = bench.data('n2', { rows: 'new rows' });
-    const blocked = await bench.backUp(data, 2, { keep });
+    const blocked = await bench.backUp(data, 4, { keep });
     await kill();
     expect(blocked.retentionError).toMatch(/another restic has locked/);
     fs.symlinkSync('/nowhere', join(data, 'link'));
     fs.chmodSync(data, 0o750);
-    const last = await bench.backUp(data, 3, { keep, isOnOwner: true });
+    const last = await bench.backUp(data, 7, { keep, isOnOwner: true });
     expect([last.retentionError, bench.locks()]).toEqual([undefined, []]);
 
     // The empty successor of a lost volume removes none of its backups. Nor does a collapse.
     const successor = { keep, volume: { name: 'db', uid: 'second' } };
     const empty = bench.data('n3', {});
-    expect(await bench.backUp(empty, 4, successor)).toMatchObject({ sizeBytes: 0, isSuccessor: true });
-    await bench.backUp(empty, 5, { keep, expectedBytes: last.sizeBytes });
+    expect(await bench.backUp(empty, 10, successor)).toMatchObject({ sizeBytes: 0, isSuccessor: true });
+    await bench.backUp(empty, 13, { keep, expectedBytes: last.sizeBytes });
     expect(JSON.parse(bench.byHand('snapshots', '--json'))).toMatchObject(
-      [3, 4, 5].map((day) => ({
-        time: `2020-01-0${day}T03:00:00.25Z`,
+      [7, 10, 13].map((day) => ({
+        time: timeOf(day).replace('0Z', 'Z'),
         hostname: 'orion',
         paths: ['/proc/self/cwd/data'],
       })),
     );
 
     const restored = join(bench.directory, 'data');
-    await restoreSnapshot(bench.restic, { snapshot: last.snapshot, data: restored }, work);
+    await restoreSnapshot(await bench.open(), { snapshot: last.snapshot, data: restored }, work);
     expect(fs.readFileSync(join(restored, 'rows'), 'utf8')).toBe('new rows');
     expect(fs.readlinkSync(join(restored, 'link'))).toBe('/nowhere');
     expect(fs.statSync(restored).mode & 0o777).toBe(0o750);
 
-    await expect(listSnapshots(bench.resticWith('wrong'), work.signal)).rejects.toThrow(
+    await expect(listSnapshots(await bench.open(bench.repositoryWith('wrong')), work.signal)).rejects.toThrow(
       /the secret "key" is not the password of/,
     );
+  });
+
+  test.skipIf(program === undefined)(
+    'keeps young backups of the state, and all while the clocks differ',
+    async () => {
+      const bench = new Bench(program);
+      await bench.backUpState(1, 'manual');
+      await bench.backUpState(2, 'daily');
+      await bench.backUpState(3, 'manual');
+      bench.clock.onLeaderTime(Date.now() + 1e11);
+      expect(await bench.backUpState(5, 'daily')).toMatchObject({
+        retentionError: expect.stringContaining('clock'),
+      });
+      bench.clock.onLeaderTime(Date.now());
+      expect(await bench.backUpState(6, 'daily')).toEqual({ type: 'state.uploaded', requestId: 1 });
+      expect(await bench.days()).toEqual([6, 5, 3, 1]);
+    },
+  );
+
+  test.skipIf(program === undefined || rclone === undefined)(
+    'stores backups on an append-only server, and says why old ones stay',
+    async () => {
+      const [ofVolume, ofState] = [new Bench(program), new Bench(program)];
+      const server = await serveAppendOnly(temporaryDirectory());
+      [ofVolume.location, ofState.location] = [`${server}/db`, `${server}/_cluster`];
+      const data = ofVolume.data('n1', { rows: 'old' });
+      await Promise.all([ofVolume.backUp(data, 1), ofState.backUpState(1, 'daily')]);
+      const outcomes = await Promise.all([
+        ofVolume.backUp(data, 4, { keep }),
+        ofState.backUpState(4, 'daily'),
+      ]);
+      const retentionError = expect.stringMatching(/^(?!.*\.go:).*keep: off/);
+      expect(outcomes).toMatchObject([{ retentionError }, { retentionError }]);
+      expect([outcomes[1], await ofState.days()]).toEqual([
+        expect.not.objectContaining({ error: expect.anything() }),
+        [4, 1],
+      ]);
+    },
+    300_000,
+  );
+
+  test.skipIf(program === undefined)('needs the identity of the target, and checks the data', async () => {
+    const bench = new Bench(program);
+    const place = { location: join(bench.directory, '_target') };
+    const data = bench.data('n1', { rows: 'old' });
+    expect((await sightTarget(bench.directory, place, false)).id).toBeUndefined();
+    const { id = '' } = await sightTarget(bench.directory, place, true);
+    const repository = { ...bench.repositoryWith(password), identity: { ...place, id } };
+    await expect(
+      bench.backUp(data, 1, { repository: { ...repository, identity: { ...place, id: 'other' } } }),
+    ).rejects.toThrow(/is missing/);
+    await expect(bench.backUp(data, 1, { repository: { ...repository, isKnown: true } })).rejects.toThrow(
+      /has vanished/,
+    );
+    expect(fs.existsSync(bench.location)).toBe(false);
+
+    await bench.backUp(data, 1, { repository });
+    const request = {
+      type: 'backups.check',
+      requestId: 1,
+      repository,
+      subset: { part: 1, parts: 1 },
+    } as const;
+    const check = (): Promise<AgentUp> => new BackupQueries(bench.directory, bench.clock).check(request);
+    expect(await check()).not.toHaveProperty('error');
+    fs.rmSync(join(bench.location, 'index'), { recursive: true });
+    expect(await check()).toHaveProperty('error');
   });
 });
 
 test.skipIf(systemRestic === undefined)('an aborted restic ends, and leaves no lock', async () => {
   const bench = new Bench(systemRestic);
-  await prepareRepository(bench.restic, work.signal);
+  const repository = await bench.open();
+  await prepareRepository(repository, work.signal);
   const data = bench.data('n1', { huge: '' });
   fs.truncateSync(join(data, 'huge'), 2 ** 40);
   const abort = new AbortController();
   const onLine = (): void => abort.abort(new Error('it is not wanted'));
-  await expect(bench.restic(['backup', '--json', data], { signal: abort.signal, onLine })).rejects.toThrow(
-    /not wanted/,
-  );
+  await expect(
+    repository.restic(['backup', '--json', data], { signal: abort.signal, onLine }),
+  ).rejects.toThrow(/not wanted/);
   expect(bench.locks()).toEqual([]);
 });
+
+test.skipIf(systemRestic === undefined)(
+  'a repository is created whatever restic says about a missing one',
+  async () => {
+    const wrapper = join(temporaryDirectory(), 'restic');
+    fs.writeFileSync(
+      wrapper,
+      `#!/bin/sh\n${systemRestic} "$@" 2> /dev/null || { echo 'unheard of' >&2; exit 1; }\n`,
+      { mode: 0o755 },
+    );
+    const bench = new Bench(wrapper);
+    const data = bench.data('n1', { rows: 'old' });
+    expect(await bench.backUp(data, 1)).toMatchObject({ isNewRepository: true });
+    // The same failure for a repository that exists destroys nothing.
+    await expect(bench.backUp(data, 2, { repository: bench.repositoryWith('wrong') })).rejects.toThrow(
+      /unheard of/,
+    );
+    expect(await bench.days()).toEqual([1]);
+  },
+);
 
 test('a missing restic, and a missing directory, are errors', async () => {
   const bench = new Bench();
   vi.stubEnv('PATH', bench.directory);
-  await expect(listSnapshots(bench.restic, work.signal)).rejects.toThrow(/restic is not installed: install/);
+  await expect(listSnapshots(await bench.open(), work.signal)).rejects.toThrow(
+    /restic is not installed: install/,
+  );
   const input = { order: {} as BackupOrder, earlier: [], data: join(bench.directory, 'data'), time: '' };
-  await expect(writeSnapshot(bench.restic, input, work)).rejects.toThrow(/data is missing/);
+  await expect(writeSnapshot(await bench.open(), input, work)).rejects.toThrow(/data is missing/);
 });
 
 test('credentials set only the variables of backends, and errors never quote them', () => {
@@ -185,4 +301,14 @@ test('errors are reduced to their distinct messages, without secrets', () => {
     cause: 'missing',
     detail: 'Stat: The specified bucket does not exist; the key "***" is bad; very',
   });
+});
+
+test('a stack trace is no part of a reason', () => {
+  const trace = [
+    'github.com/restic/restic/internal/backend/rest.(*Backend).Remove',
+    '\t/src/rest.go:339',
+    'runtime.goexit',
+    '\truntime/asm_amd64.s:1594',
+  ];
+  expect(failureIn(['blob not removed: 403', ...trace].join('\n'), []).detail).toBe('blob not removed: 403');
 });

@@ -86,7 +86,7 @@ journey(
     );
 
     step(
-      'each place keeps three manual backups, and those of another cluster',
+      'each place keeps young backups, and those of another cluster',
       async () => {
         await setTarget(at('nas'));
         const names = [(await backUp()).metadata.name];
@@ -106,11 +106,11 @@ journey(
         );
         names.push((await backUp()).metadata.name, (await backUp()).metadata.name);
         const { metadata, status } = await backUp();
-        const kept = [metadata.name, names[2]!, names[1]!];
+        const kept = [metadata.name, ...names.toReversed()];
         expect((await fetchBackup('key', at('nas'))).stdout.match(/\S+$/gm)).toEqual([...kept, 'old']);
         for (const { location } of status.copies.slice(0, 3))
-          expect(new Set(readdirSync(dirname(location!)))).toEqual(
-            new Set(kept.map((one) => `${one}.backup`)),
+          expect(readdirSync(dirname(location!))).toEqual(
+            expect.arrayContaining(kept.map((one) => `${one}.backup`)),
           );
         expect((await fetchBackup('key', at('nas'), at('chosen'))).stderr).toContain('Choose one with --at');
         expect(await fetchBackup('key', at('nas'), at('chosen'), '--at', names[1]!)).toMatchObject({

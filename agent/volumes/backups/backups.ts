@@ -7,11 +7,12 @@
 import { present } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
+import { isPath } from '../../../src/model/volumes/targets.ts';
 import type {
   BackupOrder,
   BackupOrders,
   BackupOutcome,
-  Snapshot,
+  Repository,
   TestOrder,
 } from '../../../src/protocol/agent/backup-orders.ts';
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
@@ -23,8 +24,15 @@ import type {
   VolumeHost,
   Work,
 } from '../orders/extension.ts';
-import { applyRetention, prepareRepository, restoreSnapshot, writeSnapshot } from './repository.ts';
-import { type Restic, resticFor } from './restic.ts';
+import { applyRetention } from './removal.ts';
+import {
+  type Listed,
+  type OpenRepository,
+  openRepository,
+  prepareRepository,
+  restoreSnapshot,
+  writeSnapshot,
+} from './repository.ts';
 import { type TestParts, testRestore } from './restore-test.ts';
 
 export interface BackupsOptions extends TestParts {
@@ -45,8 +53,8 @@ interface Task {
 interface Run {
   readonly order: BackupOrder;
   readonly task: Task;
-  readonly restic: Restic;
-  readonly earlier: readonly Snapshot[] | undefined;
+  readonly repository: OpenRepository;
+  readonly earlier: readonly Listed[] | undefined;
   outcome?: BackupOutcome;
 }
 
@@ -88,13 +96,14 @@ export class Backups implements VolumeExtension {
 
   stage({ volume, source, data, ...work }: Staging): Promise<void> | undefined {
     if (source.kind !== 'backup') return undefined;
-    const { host, directory } = this.#options;
-    const repository = host.orders().restic?.repositories[volume.uid];
+    const repository = this.#options.host.orders().restic?.repositories[volume.uid];
     if (repository === undefined)
       return Promise.reject(
         new Error(`the secrets of the backup target "${source.target}" did not arrive: set them again`),
       );
-    return restoreSnapshot(resticFor(directory, repository), { snapshot: source.snapshot, data }, work);
+    return this.#open(repository, work.signal).then((open) =>
+      restoreSnapshot(open, { snapshot: source.snapshot, data }, work),
+    );
   }
 
   state(): ExtensionState {
@@ -107,6 +116,18 @@ export class Backups implements VolumeExtension {
 
   close(): void {
     for (const { abort } of this.#tasks.values()) abort.abort(new Error('its agent has stopped'));
+  }
+
+  #open(repository: Repository, signal: AbortSignal): Promise<OpenRepository> {
+    const { directory, host } = this.#options;
+    return openRepository({ directory, clock: host.layout.clock }, repository, signal);
+  }
+
+  /** The moment of a generation by the leader's clock. An owner of 0.3.0 sends only its own date, but has just made the copy. */
+  #timeOf({ generation, uptimeMs }: HeldGeneration, isOnOwner: boolean): string {
+    const { clock } = this.#options.host.layout;
+    if (uptimeMs !== undefined) return clock.atUptime(uptimeMs);
+    return isOnOwner ? clock.translate(generation.time) : new Date(clock.nowMs()).toISOString();
   }
 
   #add({ id, volume: { name, uid } }: BackupOrder | TestOrder, activity: string): Task {
@@ -160,20 +181,21 @@ export class Backups implements VolumeExtension {
   async #backUp(members: readonly { readonly order: BackupOrder; readonly task: Task }[]): Promise<void> {
     const runs: Run[] = [];
     for (const { order, task } of members) {
-      const restic = resticFor(this.#options.directory, order.repository);
       await this.#attempt(task, async ({ signal, onProgress }) => {
         onProgress({ activity: `opening the repository at ${order.repository.target}` });
-        runs.push({ order, task, restic, earlier: await prepareRepository(restic, signal) });
+        const repository = await this.#open(order.repository, signal);
+        runs.push({ order, task, repository, earlier: await prepareRepository(repository, signal) });
       });
     }
     if (runs.length > 0) await this.#writeSnapshots(runs);
-    for (const { order, task, restic, outcome } of runs) {
+    for (const { order, task, repository, outcome } of runs) {
       if (outcome === undefined) continue;
       await this.#attempt(task, async ({ signal, onProgress }) => {
+        // A share that was unmounted meanwhile may have uncovered an older repository.
+        if (isPath(order.repository.location)) await repository.verify(signal);
         onProgress({ activity: 'removing old backups' });
         const latest = this.#orders?.backups.find(({ id }) => id === task.id) ?? order;
-        const error = await applyRetention(restic, latest, { ...outcome, signal });
-        const retentionError = error?.slice(0, errorCharsMax);
+        const retentionError = await applyRetention(repository, latest, { ...outcome, signal });
         this.#end(task, { backup: { ...outcome, ...(retentionError !== undefined && { retentionError }) } });
       });
     }
@@ -183,15 +205,16 @@ export class Backups implements VolumeExtension {
   async #writeSnapshots(runs: readonly Run[]): Promise<void> {
     const volumes = runs.map(({ order }) => order.volume);
     const write = async (held: readonly HeldGeneration[], signal: AbortSignal): Promise<void> => {
+      const time = this.#timeOf(present(held[0], 'a group has a volume'), runs[0]?.order.isOnOwner === true);
       for (const run of runs) {
-        const { order, task, restic, earlier } = run;
-        const { data, generation } = present(
+        const { order, task, repository, earlier } = run;
+        const { data } = present(
           held.find(({ uid }) => uid === task.uid),
           'each volume is held',
         );
         const work = { ...this.#workOf([task]), signal };
         try {
-          run.outcome = await writeSnapshot(restic, { order, earlier, data, time: generation.time }, work);
+          run.outcome = await writeSnapshot(repository, { order, earlier, data, time }, work);
         } catch (cause) {
           if (signal.aborted) throw cause; // The host knows the reason.
           this.#end(task, { cause });

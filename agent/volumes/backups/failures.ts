@@ -1,4 +1,5 @@
-// Reads restic's error output. Only restic 0.17 and later have exit codes for the causes of a failure.
+// Reads restic's error output. Only restic 0.17 and later have exit codes for the causes of a failure. The wording differs between
+// versions and kinds of targets, so it only improves messages, or makes orion more cautious.
 
 type Cause = 'password' | 'unreachable' | 'missing' | 'locked';
 
@@ -13,21 +14,33 @@ const detailCharsMax = 1_000;
 const causes: readonly (readonly [Cause, RegExp])[] = [
   ['password', /wrong password/],
   ['unreachable', /dial tcp|no such host|connection refused|unable to start the sftp session/i],
-  ['missing', /unable to open config file.*(does not exist|no such file|not found)/i],
+  ['missing', /unable to open config file.*(does not exist|doesn't exist|no such file|not ?found)/i],
   ['missing', /repository does not exist|Stat\(<config\/>\).*bucket does not exist/],
   ['locked', /already locked/],
 ];
 
-export function failureIn(output: string, secrets: readonly string[]): Failure {
+const exitCodes: Readonly<Record<number, Cause>> = { 10: 'missing', 11: 'locked', 12: 'password' };
+
+/** A function of a Go stack trace, with its file on the next line. */
+const stackFrame = /^.*\n\t.*\.(go|s):\d+.*$/gm;
+
+export function failureIn(
+  output: string,
+  secrets: readonly string[],
+  exitCode: number | null = null,
+): Failure {
   const masked = (text: string): string => secrets.reduce((rest, one) => rest.replaceAll(one, '***'), text);
   const lines = output
     .split('\n')
-    .flatMap((line) => (messageIn(line) ?? line).split('\n'))
+    .map((line) => messageIn(line) ?? line)
+    .join('\n')
+    .replaceAll(stackFrame, '')
+    .split('\n')
     .map((line) => masked(line.replace(/^Fatal: |^.* returned error, retrying after \S+ /, '')).trim())
     .filter((line) => line !== '');
   const hint = lines.indexOf('Is there a repository at the following location?');
   return {
-    cause: causes.find(([, pattern]) => pattern.test(output))?.[0],
+    cause: exitCodes[exitCode ?? 0] ?? causes.find(([, pattern]) => pattern.test(output))?.[0],
     detail: [...new Set(hint === -1 ? lines : lines.slice(0, hint))]
       .slice(-3)
       .join('; ')

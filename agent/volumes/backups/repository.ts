@@ -3,33 +3,42 @@
 // R1. A snapshot is tagged with the uid of its volume, and retention touches only that uid. So a new volume never pushes out the
 //     backups of an earlier one of its name.
 // R2. Only an incomplete snapshot, or retention, removes a snapshot. Retention always keeps the newest.
-// R3. Locks are removed only if restic finds them stale: their process is gone, or has not renewed them for 30 minutes. The leader
-//     knows the writers of its cluster, but not an operator's restic or a restored twin of the cluster, and a backup during a prune
-//     loses data.
+// R3. Locks are removed only if restic finds them stale: their process is gone, or has not renewed them for 30 minutes. That
+//     needs a right clock. The leader knows the writers of its cluster, but not an operator's restic or a restored twin of
+//     the cluster, and a backup during a prune loses data.
 // R4. Readers take no lock, so a killed one leaves none, and the lock of a lost machine cannot block a restore.
+// R5. Each snapshot has a number, which orders them whatever their dates say.
+// R6. Nothing is read or written at a target without its identity, and a repository that has had backups is never created again.
+// R7. A new repository is created also if restic's message is unknown. `restic init` refuses one that exists.
 
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
-import { messageOf } from '../../../src/lib/errors.ts';
 import { mebibytes } from '../../../src/model/quantity.ts';
-import { hasCollapsed } from '../../../src/model/volumes/backups.ts';
-import type { BackupOrder, BackupOutcome, Snapshot } from '../../../src/protocol/agent/backup-orders.ts';
+import { type BackupReason, inOrderOfCreation } from '../../../src/model/volumes/retention.ts';
+import { replacedHint } from '../../../src/model/volumes/targets.ts';
+import type {
+  BackupOrder,
+  BackupOutcome,
+  Repository,
+  Snapshot,
+} from '../../../src/protocol/agent/backup-orders.ts';
 import { freeBytesIn } from '../../sources/disk-space.ts';
+import type { LeaderClock } from '../clocks.ts';
 import { isDirectory, removeAll } from '../directories.ts';
 import type { Work } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
-import { MissingRepository, type Restic } from './restic.ts';
+import { deadlineOf, openMs, within } from './deadline.ts';
+import { verifyTarget } from './identity.ts';
+import { type Restic, ResticFailure, resticFor } from './restic.ts';
 
 const host = 'orion';
 const uidTag = 'uid:';
+const numberTag = 'number:';
 const successorTag = 'successor';
 
-/** Current versions retry an unreachable target for 15 minutes. */
-const listMs = 25_000;
 /** A backup that has read nothing for this long is given up. */
 const stalledMs = 30 * 60_000;
-const retentionMs = 6 * 3_600_000;
 
 const listSchema = z
   .array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).nullish() }))
@@ -45,48 +54,104 @@ const backupLineSchema = z.union([
   }),
 ]);
 
-/** Newest first. Undefined if the repository does not exist. */
-export async function listSnapshots(
-  restic: Restic,
+export interface Listed extends Snapshot {
+  /** R5. Absent in snapshots of 0.3.0. */
+  readonly number: number | undefined;
+  readonly reason: BackupReason | undefined;
+  readonly tags: readonly string[];
+}
+
+/** A repository whose target has the right identity. */
+export interface OpenRepository {
+  readonly spec: Repository;
+  readonly restic: Restic;
+  readonly clock: LeaderClock;
+  /** Rejects if the target has gone missing since. */
+  readonly verify: (signal: AbortSignal) => Promise<void>;
+}
+
+/** R6. `directory`: the agent's. */
+export async function openRepository(
+  { directory, clock }: { readonly directory: string; readonly clock: LeaderClock },
+  spec: Repository,
   signal: AbortSignal,
-): Promise<readonly Snapshot[] | undefined> {
-  const deadline = deadlineOf(signal, listMs, 'the repository could not be opened in time');
+): Promise<OpenRepository> {
+  const verify = (limited: AbortSignal): Promise<void> => verifyTarget(directory, spec, limited);
+  await verify(signal);
+  return { spec, restic: resticFor(directory, spec), clock, verify };
+}
+
+/** The tag of the snapshot that follows `earlier` (R5). */
+export const nextNumberTag = (earlier: readonly Listed[] = []): string =>
+  `${numberTag}${earlier.reduce((last, { number = 0 }) => Math.max(last, number), 0) + 1}`;
+
+/** Newest first. Undefined if the repository does not exist yet. */
+export async function listSnapshots(
+  { spec, restic, clock }: OpenRepository,
+  signal: AbortSignal,
+): Promise<readonly Listed[] | undefined> {
   try {
-    const listed = listSchema.parse(await jsonOf(restic, ['snapshots', '--host', host], deadline.signal));
-    return (listed ?? [])
-      .map(({ id, time, tags }) => ({
-        snapshot: id.slice(0, 8),
-        time: new Date(time).toISOString(),
-        uid: tags?.find((tag) => tag.startsWith(uidTag))?.slice(uidTag.length, 64) ?? '',
-        isSuccessor: tags?.includes(successorTag) === true,
-      }))
-      .toSorted((a, b) => b.time.localeCompare(a.time));
+    const json = await within(signal, openMs, 'the repository could not be opened in time', (limited) =>
+      jsonOf(restic, ['snapshots', '--host', host], limited),
+    );
+    return inOrderOfCreation((listSchema.parse(json) ?? []).map(listedOf), clock.nowMs());
   } catch (error) {
-    if (error instanceof MissingRepository) return undefined;
-    throw error;
-  } finally {
-    deadline.end();
+    if (!(error instanceof ResticFailure) || error.kind !== 'missing') throw error;
+    if (spec.isKnown !== true) return undefined;
+    const hint = `bring it back, or ${replacedHint(spec.target)}`;
+    throw new Error(`the repository ${spec.location} has vanished with its backups: ${hint}`, {
+      cause: error,
+    }); // R6
   }
 }
 
-/** Creates the repository if it is missing. Returns its snapshots as {@link listSnapshots} found them. */
+function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSchema>>[number]): Listed {
+  const tags = written ?? [];
+  const number = Number(tags.find((tag) => tag.startsWith(numberTag))?.slice(numberTag.length));
+  return {
+    snapshot: id.slice(0, 8),
+    time: new Date(time).toISOString(),
+    uid: tags.find((tag) => tag.startsWith(uidTag))?.slice(uidTag.length, 64) ?? '',
+    isSuccessor: tags.includes(successorTag),
+    number: Number.isSafeInteger(number) ? number : undefined,
+    reason: tags.includes('manual')
+      ? 'manual'
+      : tags.includes('scheduled') || tags.includes('daily')
+        ? 'scheduled'
+        : undefined,
+    tags,
+  };
+}
+
+/** Creates the repository if it does not exist yet. Returns its snapshots as {@link listSnapshots} found them. */
 export async function prepareRepository(
-  restic: Restic,
+  repository: OpenRepository,
   signal: AbortSignal,
-): Promise<readonly Snapshot[] | undefined> {
-  const snapshots = await listSnapshots(restic, signal);
-  const deadline = deadlineOf(signal, stalledMs, 'the target did not respond in time');
-  try {
-    await restic([snapshots === undefined ? 'init' : 'unlock'], deadline); // R3
-    return snapshots;
-  } finally {
-    deadline.end();
-  }
+): Promise<readonly Listed[] | undefined> {
+  const { spec, restic, clock } = repository;
+  const run = (command: string): Promise<void> =>
+    within(signal, stalledMs, 'the target did not respond in time', (limited) =>
+      restic([command], { signal: limited }),
+    );
+  const isInDoubt = (error: unknown): boolean =>
+    error instanceof ResticFailure && error.mayBeMissing && spec.isKnown !== true;
+  // R7. Only a failure that repeats while the target responds counts.
+  const snapshots = await listSnapshots(repository, signal).catch(async (first: unknown) => {
+    if (!isInDoubt(first)) throw first;
+    await repository.verify(signal);
+    return listSnapshots(repository, signal).catch((second: unknown) => {
+      if (!isInDoubt(second)) throw second;
+      return undefined;
+    });
+  });
+  if (snapshots === undefined) await run('init');
+  else if (clock.isAgreed()) await run('unlock'); // R3
+  return snapshots;
 }
 
 /** `data` must not change meanwhile. `earlier`: from {@link prepareRepository}. */
 export async function writeSnapshot(
-  restic: Restic,
+  { restic }: OpenRepository,
   {
     order,
     earlier,
@@ -94,7 +159,7 @@ export async function writeSnapshot(
     time,
   }: {
     readonly order: BackupOrder;
-    readonly earlier: readonly Snapshot[] | undefined;
+    readonly earlier: readonly Listed[] | undefined;
     readonly data: string;
     readonly time: string;
   },
@@ -105,6 +170,8 @@ export async function writeSnapshot(
   const { uid } = order.volume;
   const isSuccessor = order.isYoung && earlier?.some((one) => one.uid !== uid) === true;
   const args = ['backup', '--json', '--cleanup-cache', '--host', host, '--tag', `${uidTag}${uid}`];
+  args.push('--tag', nextNumberTag(earlier));
+  if (order.reason !== undefined) args.push('--tag', order.reason);
   if (isSuccessor) args.push('--tag', successorTag);
   // A snapshot of btrfs keeps inodes and times, by which restic would skip a file that was changed through mmap.
   if (order.isOnOwner) args.push('--force');
@@ -146,33 +213,14 @@ export async function writeSnapshot(
   };
 }
 
-/** R1, R2. Returns why it failed. Nothing is removed after the size has collapsed. */
-export async function applyRetention(
-  restic: Restic,
-  { volume, keep, expectedBytes }: BackupOrder,
-  { sizeBytes, signal }: { readonly sizeBytes: number; readonly signal: AbortSignal },
-): Promise<string | undefined> {
-  if (keep === undefined || hasCollapsed(expectedBytes, sizeBytes)) return undefined;
-  const rules = Object.entries({ last: 1, ...keep }).map(([unit, count]) => `--keep-${unit}=${count}`);
-  const own = ['--host', host, '--tag', `${uidTag}${volume.uid}`, '--group-by', 'host'];
-  const deadline = deadlineOf(signal, retentionMs, 'it took more than 6 hours');
-  try {
-    await restic(['forget', '--prune', ...own, ...rules], deadline);
-    return undefined;
-  } catch (error) {
-    return messageOf(error);
-  } finally {
-    deadline.end();
-  }
-}
-
 /** Creates `data` with the files of a snapshot. */
 export async function restoreSnapshot(
-  restic: Restic,
+  repository: OpenRepository,
   { snapshot, data }: { readonly snapshot: string; readonly data: string },
   { signal, onProgress }: Work,
 ): Promise<void> {
-  if ((await listSnapshots(restic, signal))?.some((one) => one.snapshot === snapshot) !== true)
+  const { restic } = repository;
+  if ((await listSnapshots(repository, signal))?.some((one) => one.snapshot === snapshot) !== true)
     throw new Error(`the backup ${snapshot} is not in its repository`);
   const stats = await jsonOf(restic, ['stats', snapshot], signal);
   const { total_size: totalBytes } = z.object({ total_size: z.number() }).parse(stats);
@@ -225,19 +273,4 @@ function parseJson(text: string): unknown {
   } catch {
     return undefined;
   }
-}
-
-/** A signal that follows `outer`, and aborts with `message` after `ms` unless it is extended. */
-function deadlineOf(
-  outer: AbortSignal,
-  ms: number,
-  message: string,
-): { readonly signal: AbortSignal; extend(): void; end(): void } {
-  const own = new AbortController();
-  const timer = setTimeout(() => own.abort(new Error(message)), ms);
-  return {
-    signal: AbortSignal.any([outer, own.signal]),
-    extend: () => void timer.refresh(),
-    end: () => clearTimeout(timer),
-  };
 }

@@ -18,6 +18,8 @@ import type { ResticReport, ResticRequest } from './restic.ts';
 const graceMs = 10_000;
 const reportMs = 1_000;
 const errorCharsMax = 16_384;
+/** Of the identity of a target, which has no data. */
+const publicPassword = 'orion';
 
 const report = (message: ResticReport, then = (): void => {}): void => void process.send?.(message, then);
 const fail = (message: string): void => report({ kind: 'failed', message }, () => process.exit(1));
@@ -32,14 +34,15 @@ process.once('message', (request: ResticRequest) => {
 
 function run({ keyFile, repository: { location, password, credentials }, args }: ResticRequest): void {
   const { box } = JSON.parse(readFileSync(keyFile, 'utf8')) as Credentials;
-  const key = lineOf(openSecret(password.name, password, box)).toString();
+  const key =
+    password === undefined ? publicPassword : lineOf(openSecret(password.name, password, box)).toString();
   if (key === '' || /[\0\ufffd]/.test(key))
-    throw new Error(`the secret "${password.name}" must be a text to serve as a password`);
+    throw new Error(`the secret "${password?.name}" must be a text to serve as a password`);
   const variables =
     credentials === undefined
       ? {}
       : parseCredentials(credentials.name, openSecret(credentials.name, credentials, box).toString());
-  const hidden = Object.entries({ ...variables, RESTIC_PASSWORD: key })
+  const hidden = Object.entries({ ...variables, ...(password && { RESTIC_PASSWORD: key }) })
     .filter(([name, value]) => /KEY|SECRET|TOKEN|SAS|PASSWORD/.test(name) && value !== '')
     .flatMap(([, value]) => [value, encodeURIComponent(value)]);
   setPriority(19);
@@ -56,7 +59,7 @@ function run({ keyFile, repository: { location, password, credentials }, args }:
   restic.stderr.setEncoding('utf8').on('data', (text: string) => {
     errors = `${errors}${text}`.slice(-errorCharsMax);
   });
-  const failure = (): Failure => failureIn(errors, hidden);
+  const failure = (): Failure => failureIn(errors, hidden, restic.exitCode);
   setInterval(
     () => report({ kind: 'running', failure: failure(), writtenBytes: writtenBy(restic.pid) }),
     reportMs,

@@ -8,13 +8,16 @@ import { present, unreachable } from '../../../src/lib/assert.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../../src/platform/pki/credentials.ts';
-import type { Repository } from '../../../src/protocol/agent/backup-orders.ts';
+import type { Repository, TargetPlace } from '../../../src/protocol/agent/backup-orders.ts';
 import type { Failure } from './failures.ts';
+
+/** Without a password, it is the identity of a target. */
+type Place = TargetPlace & Partial<Pick<Repository, 'password'>>;
 
 export interface ResticRequest {
   /** The file with the agent's key. */
   readonly keyFile: string;
-  readonly repository: Repository;
+  readonly repository: Place;
   readonly args: readonly string[];
 }
 
@@ -34,7 +37,19 @@ interface ResticCall {
 /** Rejects with a message for the user. */
 export type Restic = (args: readonly string[], call: ResticCall) => Promise<void>;
 
-export class MissingRepository extends Error {}
+/** restic has run, and failed. */
+export class ResticFailure extends Error {
+  /** Undefined if its output was not recognized. */
+  readonly kind: Failure['cause'];
+  /** Nothing shows that the repository exists, or that the target is unreachable. */
+  readonly mayBeMissing: boolean;
+
+  constructor(message: string, kind: Failure['cause'], isAborted: boolean) {
+    super(message);
+    this.kind = kind;
+    this.mayBeMissing = kind === 'missing' || (kind === undefined && !isAborted);
+  }
+}
 
 /** The same for every directory, so that restic records one path wherever the data is. */
 const fixedDirectory = '/proc/self/cwd';
@@ -43,7 +58,7 @@ const inherited = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
 
 /** `directory`: the agent's. */
 export const resticFor =
-  (directory: string, repository: Repository): Restic =>
+  (directory: string, repository: Place): Restic =>
   async (args, { signal, cwd = '/', onLine, onWritten }) => {
     signal.throwIfAborted();
     const helper = fork(helperPath('restic'), {
@@ -85,7 +100,8 @@ export const resticFor =
     const summary = signal.aborted
       ? messageOf(signal.reason)
       : `restic ${args[0]} failed for ${repository.location}`;
-    throw explain(repository, summary, last?.failure ?? { cause: undefined, detail: '' });
+    const failure = last?.failure ?? { cause: undefined, detail: '' };
+    throw new ResticFailure(explain(repository, summary, failure), failure.cause, signal.aborted);
   };
 
 /** A helper that was killed must not leave restic behind. */
@@ -97,22 +113,20 @@ function killGroup(pid: number | undefined): void {
   }
 }
 
-function explain({ location, password }: Repository, summary: string, { cause, detail }: Failure): Error {
+function explain({ location, password }: Place, summary: string, { cause, detail }: Failure): string {
   switch (cause) {
     case 'password':
-      return new Error(
-        `the secret "${password.name}" is not the password of ${location}: set it to the one with which that repository was created`,
-      );
+      return password === undefined
+        ? `${location} is a repository that orion has not created: move it away`
+        : `the secret "${password.name}" is not the password of ${location}: set it to the one with which that repository was created`;
     case 'unreachable':
-      return new Error(`${location} is unreachable: ${detail}`);
+      return `${location} is unreachable: ${detail}`;
     case 'missing':
-      return new MissingRepository(`there is no repository at ${location}`);
+      return `there is no repository at ${location}`;
     case 'locked':
-      return new Error(
-        `another restic has locked ${location}; the lock of one that was killed expires after 30 minutes: ${detail}`,
-      );
+      return `another restic has locked ${location}; the lock of one that was killed expires after 30 minutes: ${detail}`;
     case undefined:
-      return new Error(detail === '' ? summary : `${summary}: ${detail}`);
+      return detail === '' ? summary : `${summary}: ${detail}`;
     default:
       return unreachable(cause);
   }

@@ -13,8 +13,7 @@ import type { Sources } from '../../sources/sources.ts';
 import { placed } from '../../sources/versions.ts';
 import type { VolumeHost, Work } from '../orders/extension.ts';
 import { dataName, volumesDirectoryOf } from '../paths.ts';
-import { restoreSnapshot } from './repository.ts';
-import { resticFor } from './restic.ts';
+import { openRepository, restoreSnapshot } from './repository.ts';
 import { checkService } from './test-check.ts';
 
 export interface TestParts {
@@ -42,7 +41,12 @@ export function testRestore(parts: TestParts, order: TestOrder, work: Work): Pro
     }
     for (const { name, repository, snapshot } of order.sources) {
       const data = join(volumes, name, dataName);
-      await restoreSnapshot(resticFor(parts.directory, repository), { snapshot, data }, work);
+      const open = await openRepository(
+        { directory: parts.directory, clock: parts.host.layout.clock },
+        repository,
+        signal,
+      );
+      await restoreSnapshot(open, { snapshot, data }, work);
     }
     onProgress({ activity: `testing ${assigned.service} on the restored data` });
     const unprepared = await parts.sources.prepare(assigned, () => !signal.aborted);

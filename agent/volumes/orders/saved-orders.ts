@@ -45,7 +45,9 @@ export class SavedOrders {
   /** S2. Throws on I/O errors, and may be retried. */
   save(): void {
     if (this.isSaved) return;
-    writeWhole(this.#path, this.#record);
+    // Only a leader starts restic, and 0.3.0 could not open a file with the newer fields of those orders.
+    const { restic: _restic, ...orders } = this.current;
+    writeWhole(this.#path, { ...this.#record, orders });
     this.#saved = this.current;
   }
 }

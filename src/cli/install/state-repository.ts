@@ -7,6 +7,7 @@ import { withRestCredentials } from '../../../agent/volumes/backups/credentials.
 import { failureIn } from '../../../agent/volumes/backups/failures.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
+import { inOrderOfCreation } from '../../model/volumes/retention.ts';
 import { sealedBackupFile, stateRepository, unsealBackup } from '../../platform/pki/sealed-backup.ts';
 import type { BoxKeys } from '../../platform/pki/sealing.ts';
 
@@ -35,18 +36,18 @@ const listSchema = z
 /** Newest first. */
 export async function listBackups(target: Target): Promise<readonly StoredBackup[]> {
   const listed = listSchema.parse(JSON.parse(await text(restic(target, ['snapshots', '--json'], listMs))));
-  return (listed ?? [])
-    .map(({ id, time, tags }) => {
-      const tag = (prefix: string): string =>
-        tags?.find((one) => one.startsWith(prefix))?.slice(prefix.length) ?? '';
-      return {
-        snapshot: id.slice(0, 8),
-        name: tag('name:'),
-        clusterId: tag('uid:'),
-        time: new Date(time).toISOString(),
-      };
-    })
-    .toSorted((a, b) => b.time.localeCompare(a.time));
+  const backups = (listed ?? []).map(({ id, time, tags }) => {
+    const tag = (prefix: string): string =>
+      tags?.find((one) => one.startsWith(prefix))?.slice(prefix.length) ?? '';
+    return {
+      snapshot: id.slice(0, 8),
+      name: tag('name:'),
+      clusterId: tag('uid:'),
+      time: new Date(time).toISOString(),
+      number: Number(tag('number:')) || undefined,
+    };
+  });
+  return inOrderOfCreation(backups, Date.now());
 }
 
 export const downloadBackup = (target: Target, { snapshot }: StoredBackup): AsyncIterable<Uint8Array> =>

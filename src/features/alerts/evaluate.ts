@@ -16,6 +16,7 @@ import { findRepositories } from './find-repositories.ts';
 import { evaluateRule } from './find-rules.ts';
 import { findServices } from './find-services.ts';
 import { findStateBackup } from './find-state-backup.ts';
+import { findTargets } from './find-targets.ts';
 import { findVolumes } from './find-volumes.ts';
 import type { Facts, Finding } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
@@ -43,6 +44,7 @@ const finders: readonly ((facts: Facts) => Iterable<Finding>)[] = [
   findPlaces,
   findDamage,
   findStateBackup,
+  findTargets,
   findRepositories,
   findMembers,
   (facts) => builtInRules.flatMap((rule) => evaluateRule(facts, rule).findings),

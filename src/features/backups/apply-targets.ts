@@ -3,11 +3,13 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandResult, ObjectChange } from '../../model/command.ts';
+import { targetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { same } from '../../server/state/same.ts';
+import { doubtBackupsAt } from './apply-status.ts';
 import { backupLimits } from './limits.ts';
 
 /** Sections are applied in any order, so what the request lists counts as existing. */
@@ -37,7 +39,14 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
         if (message !== undefined) issues.push({ path: `${path}.${field}`, message });
       }
       const metadata = existing?.metadata ?? overlay.metadata({ name, labels: {}, owner });
-      overlay.put('backupTarget', { kind: 'BackupTarget', metadata, spec, status: {} });
+      const isInPlace = existing?.spec.repository === spec.repository; // B4
+      overlay.put('backupTarget', {
+        kind: 'BackupTarget',
+        metadata,
+        spec,
+        status: isInPlace ? existing.status : {},
+      });
+      if (!isInPlace && overlay.level >= targetLevel) doubtBackupsAt(overlay, name);
       const action = existing === undefined ? 'created' : isSame ? 'unchanged' : 'updated';
       if (!changes.has(name)) changes.set(name, { kind: 'BackupTarget', name, action });
     }

@@ -7,12 +7,16 @@ import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { withField } from '../../server/state/with-field.ts';
+import { acceptTarget, reportTarget, requestCheck } from './apply-status.ts';
 import { applyTargets, deleteTarget } from './apply-targets.ts';
 import type { BackupCommand } from './schema.ts';
 
 export const backupState = {
   appliers: {
     'backupTarget.delete': deleteTarget,
+    'backupTarget.report': reportTarget,
+    'backupTarget.accept': acceptTarget,
+    'backupTarget.check': requestCheck,
     'backup.place': placeBackups,
     'backup.schedule': recordSchedules,
   },

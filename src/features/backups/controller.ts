@@ -5,7 +5,9 @@
 //     holder, or if the copy fails, the owner backs up a local generation.
 // C2. The backups of a group that are requested together are placed together, and so show one point in time.
 // C3. A scheduled test waits for a backup that is due or in progress. It then tests that one, and does not hold back its retention.
+// C4. A backup goes to the first of the holders and the owner that sees its target, or fails.
 
+import { messageOf } from '../../lib/errors.ts';
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { Event, Volume } from '../../model/objects.ts';
 import {
@@ -17,6 +19,7 @@ import {
 } from '../../model/volumes/backups.ts';
 import { holdersOf, type VolumeGroup } from '../../model/volumes/groups.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
+import { hasBackupAt, targetLevel } from '../../model/volumes/targets.ts';
 import type { BackupOutcome } from '../../protocol/agent/backup-orders.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import { hasCurrentCopy, isCopied, isDown, isServed } from '../../server/control/volumes/copies.ts';
@@ -37,15 +40,23 @@ export interface BackupControllerOptions extends BackupFacts {
 }
 
 type Step = () => Promise<unknown>;
+type Search = 'running' | { readonly node: string } | { readonly error: string };
 type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | undefined };
 
 export class BackupController extends LeaderLoop {
   readonly #options: BackupControllerOptions;
+  /** C4, by the id of a task that waits for its node. */
+  readonly #searches = new Map<string, { readonly nodes: readonly string[]; readonly search: Search }>();
   #lookedMs = 0;
 
   constructor(options: BackupControllerOptions) {
     super(options.onError);
     this.#options = options;
+  }
+
+  override stop(): void {
+    super.stop();
+    this.#searches.clear();
   }
 
   protected next(term: number): Step | undefined {
@@ -55,7 +66,13 @@ export class BackupController extends LeaderLoop {
     if (isLooking) this.#lookedMs = nowMs;
     const isConcerned = ({ spec, status }: Volume): boolean =>
       status.tasks !== undefined || (isLooking && (spec.backup ?? status.schedules) !== undefined);
-    if (![...view.table('volume').values()].some(isConcerned)) return undefined;
+    const volumes = [...view.table('volume').values()];
+    for (const id of this.#searches.keys())
+      if (
+        !volumes.some(({ status }) => status.tasks?.some((task) => task.id === id && task.isPlaced !== true))
+      )
+        this.#searches.delete(id);
+    if (!volumes.some(isConcerned)) return undefined;
     const steps = groupsIn(view).flatMap((group) => {
       const endings = group.volumes.flatMap((volume) => this.#endings(term, volume));
       if (endings.length > 0) return endings;
@@ -94,7 +111,9 @@ export class BackupController extends LeaderLoop {
     if (isRunning('backup')) return []; // C3
     const task = scheduledKinds.find((kind) => !isRunning(kind) && isDue(volume, kind, nowMs));
     const isUntestable = task === 'test' && status.backup?.target !== spec.backup?.to;
-    return task === undefined || isUntestable ? [] : [{ kind: 'volume.startTask', name, id: newId(), task }];
+    if (task === undefined || isUntestable) return [];
+    const isScheduled = task === 'backup' && this.#options.view.level >= targetLevel;
+    return [{ kind: 'volume.startTask', name, id: newId(), task, ...(isScheduled && { isScheduled }) }];
   }
 
   /** C1, C2. */
@@ -106,18 +125,44 @@ export class BackupController extends LeaderLoop {
     });
     const results = states.current.get(group.node)?.results;
     if (waiting.length === 0 || results === undefined) return [];
-    const place = (node: string): CommandBody[] => [
-      { kind: 'backup.place', fence: { term }, ids: waiting.map(({ task }) => task.id), node },
-    ];
-    const holder = holdersOf(group).find((node) => hasCurrentCopy(group, node, states));
+    const holders = holdersOf(group).filter((node) => hasCurrentCopy(group, node, states));
     const copies = waiting.map(({ task }) => results.find(({ id }) => id === copyIdOf(task)));
     const hasFailed =
       copies.some((copy) => copy?.error !== undefined) ||
       waiting.some(
-        ({ volume, task }) => !isCopied(volume) || wallMs() - Date.parse(task.since) > backupLimits.copyMs,
+        ({ volume, task }) =>
+          !isCopied(volume) || Math.abs(wallMs() - Date.parse(task.since)) > backupLimits.copyMs,
       );
-    if (holder === undefined || hasFailed) return place(group.node);
-    return copies.includes(undefined) ? [] : place(holder);
+    const usable = hasFailed ? [] : holders;
+    if (usable.length > 0 && copies.includes(undefined)) return [];
+    const nodes = [...usable, group.node];
+    const found = waiting.map(({ volume, task }) => ({
+      id: task.id,
+      search: this.#search(task, volume, nodes),
+    }));
+    if (found.some(({ search }) => search === 'running')) return [];
+    return nodes.flatMap((node) => {
+      const ids = found.flatMap(({ id, search }) =>
+        typeof search === 'object' && 'node' in search && search.node === node ? id : [],
+      );
+      return ids.length === 0 ? [] : [{ kind: 'backup.place', fence: { term }, ids, node } as const];
+    });
+  }
+
+  /** C4. Starts the search if there is none for these nodes. */
+  #search({ id }: VolumeTask, { spec }: Volume, nodes: readonly string[]): Search {
+    const { view, targets } = this.#options;
+    const [first = ''] = nodes;
+    if (spec.backup === undefined || view.level < targetLevel) return { node: first };
+    const known = this.#searches.get(id);
+    if (known !== undefined && (known.search === 'running' || same(known.nodes, nodes))) return known.search;
+    const entry: { nodes: readonly string[]; search: Search } = { nodes, search: 'running' };
+    this.#searches.set(id, entry);
+    targets.reach(spec.backup.to, nodes).then(
+      (node) => (entry.search = { node }),
+      (error: unknown) => (entry.search = { error: messageOf(error) }),
+    );
+    return entry.search;
   }
 
   #endings(term: number, volume: Volume): Step[] {
@@ -134,6 +179,8 @@ export class BackupController extends LeaderLoop {
       return result.error === undefined
         ? { backup: result.backup }
         : { error: `on ${task.node}, ${result.error}` };
+    const { search } = this.#searches.get(task.id) ?? {};
+    if (typeof search === 'object' && 'error' in search) return search;
     if (isDown(task.node, this.#options.view)) return { error: `the node ${task.node} is down` };
     const order = (task.kind === 'test' ? testOrderOf : backupOrderOf)(this.#options, volume, task);
     return typeof order === 'string' ? { error: order } : undefined;
@@ -155,11 +202,11 @@ export class BackupController extends LeaderLoop {
       await propose(term, { ...command, error: ending.error });
       return warn(task.kind === 'test' ? 'RestoreTestFailed' : 'BackupFailed', ending.error);
     }
-    const backup = ending.backup && recordOf(volume, task, ending.backup);
+    const backup = ending.backup && recordOf(volume, task, ending.backup, this.#options.wallMs());
     await propose(term, { ...command, ...(backup && { backup }) });
     if (backup === undefined) return;
     for (const { reason, message } of backupWarnings({ backup })) warn(reason, message);
-    if (ending.backup?.isNewRepository === true && volume.status.backup?.target === backup.target)
+    if (ending.backup?.isNewRepository === true && hasBackupAt(volume, backup.target))
       warn(
         'RepositoryRecreated',
         `its repository at "${backup.target}" was missing on ${task.node} and was created again, without the earlier backups`,
@@ -171,8 +218,11 @@ function recordOf(
   volume: Volume,
   { since }: VolumeTask,
   outcome: BackupOutcome,
+  nowMs: number,
 ): NonNullable<Volume['status']['backup']> {
-  const { time, snapshot, sizeBytes, isSuccessor, retentionError } = outcome;
+  const { snapshot, sizeBytes, isSuccessor, retentionError } = outcome;
+  // C1. An agent of 0.3.0 reports the date of the owner.
+  const time = new Date(Math.min(Math.max(Date.parse(outcome.time), Date.parse(since)), nowMs)).toISOString();
   const collapse = collapseOf(volume, since) ?? {
     fromBytes: volume.status.backup?.sizeBytes ?? 0,
     time: since,

@@ -22,4 +22,13 @@ export const backupLimits = {
   collapseMs: 7 * dayMs,
   /** How long a new volume may be the empty successor of a lost one. */
   youngMs: 30 * dayMs,
+  /** A stored time that is further in the future is from a leader whose clock was wrong. */
+  futureMs: 10 * minuteMs,
+  /** A missing target is looked at again after a tenth of the time for which it has been missing, within these bounds. */
+  reviewMs: { min: 15_000, max: 10 * minuteMs },
+  /** For a request that accepts a target. */
+  acceptMs: 2 * minuteMs,
+  /** `restic check`. `postponeMs`: after one that could not run. Each reads one of the `parts` of the data. */
+  check: { firstMs: 10 * minuteMs, everyMs: 7 * dayMs, retryMs: dayMs, postponeMs: 10 * minuteMs, parts: 12 },
+  errorCharsMax: 1_000,
 } as const;

@@ -1,17 +1,20 @@
 // Derives each node's orders for restic from the tasks and operations of volumes.
 //
 // O1. A node gets the secrets of a target only while it has work there.
-// O2. Restores and tests take no lock on a repository. So no backup is removed while one of them reads it.
+// O2. Restores, tests and checks take no lock on a repository. So no backup is removed while one of them reads it.
+// O3. An agent of 0.3.0 would remove young backups, so from level 4 it removes none.
 
 import type { Service, Volume } from '../../model/objects.ts';
 import { workloadWith } from '../../model/services/references.ts';
 import { volumeNamesOf, writesVolume } from '../../model/services/volumes.ts';
 import { wasFilled } from '../../model/volumes/backups.ts';
 import type { VolumeTask } from '../../model/volumes/status-schema.ts';
+import { targetLevel } from '../../model/volumes/targets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { BackupOrder, BackupOrders, TestOrder } from '../../protocol/agent/backup-orders.ts';
 import { assignedSet } from '../../server/dispatcher/assigned.ts';
-import { sealedRepository } from '../../server/dispatcher/backup-lists.ts';
+import type { BackupTargets } from '../../server/dispatcher/backup-targets.ts';
+import { sealedRepository, verifiesTargets } from '../../server/dispatcher/repositories.ts';
 import { type Deliver, secretDelivery } from '../../server/dispatcher/secrets.ts';
 import { builtImageName, withBuiltImage } from '../../server/state/apply/built-images.ts';
 import type { View } from '../../server/state/view.ts';
@@ -20,6 +23,7 @@ import { backupLimits } from './limits.ts';
 export interface BackupFacts {
   readonly view: View;
   readonly deliver: Deliver;
+  readonly targets: Pick<BackupTargets, 'isChecked' | 'reach'>;
 }
 
 const defaultKeep = { daily: 7, weekly: 4, monthly: 6 };
@@ -48,19 +52,28 @@ export function backupOrdersFor(facts: BackupFacts, node: string): BackupOrders 
 export function backupOrderOf(
   facts: BackupFacts,
   volume: Volume,
-  { id, node, since }: VolumeTask,
+  { id, node, since, isScheduled }: VolumeTask,
 ): BackupOrder | string {
   const { metadata, spec, status } = volume;
   const { name, uid } = metadata;
   if (spec.backup === undefined) return 'its manifest has no `backup`';
   const repository = sealedRepository(facts, { node, target: spec.backup.to, volume: name });
   if (repository === undefined) return unsealed(spec.backup.to, node);
-  const { daily = 0, weekly = 0, monthly = 0 } = spec.backup.keep ?? defaultKeep;
+  const { keep = defaultKeep } = spec.backup;
+  const isCurrent = verifiesTargets(facts.view, node);
+  const mayRemove =
+    (isCurrent || facts.view.level < targetLevel) &&
+    !isRead(facts.view, name) &&
+    !facts.targets.isChecked(repository.location); // O2, O3
   return {
     id,
     volume: { name, uid },
     repository,
-    ...(!isRead(facts.view, name) && { keep: { daily, weekly, monthly } }),
+    ...(isCurrent && { reason: isScheduled === true ? 'scheduled' : 'manual' }),
+    ...(mayRemove &&
+      keep !== 'off' && {
+        keep: { daily: keep.daily ?? 0, weekly: keep.weekly ?? 0, monthly: keep.monthly ?? 0 },
+      }),
     isOnOwner: node === status.node,
     expectedBytes: collapseOf(volume, since)?.fromBytes ?? status.backup?.sizeBytes ?? 0,
     isYoung: !wasFilled(status) && Date.parse(since) - Date.parse(metadata.createdAt) < backupLimits.youngMs,

@@ -9,6 +9,7 @@ import { deletion } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, type Route, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
 import { operationBegun } from '../volumes/operation-routes.ts';
+import { targetRoutes, targetSpec } from './target-routes.ts';
 
 const taskRoute = (kind: ScheduledKind, summary: string, description: string): Route => ({
   method: 'post',
@@ -37,10 +38,12 @@ export const backupSpec: readonly Route[] = [
     },
     { access: 'admin' },
   ),
+  ...targetSpec,
 ];
 
 export function backupRoutes(app: FastifyInstance, context: ApiContext): void {
   deleteRoute(app, context, 'BackupTarget', 'backupTarget.delete');
+  targetRoutes(app, context);
   for (const task of scheduledKinds) {
     app.post<{ Params: { name: string } }>(`/api/volumes/:name/${task}`, async (request, reply) => {
       queryOf(request, []);

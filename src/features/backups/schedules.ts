@@ -3,6 +3,7 @@
 // S1. A run is due if the schedule has a tick since the last success. So any number of missed ticks is made up by one run.
 // S2. The alarm depends only on the time since the last success, whatever prevents one. Before the first success, that time counts
 //     from when the schedule was set.
+// S3. A time in the future, from a leader whose clock was ahead, suspends neither the runs nor the alarm.
 
 import { plainExpression, zoneIn } from '../../model/jobs/cron-forms.ts';
 import { ticksBetween } from '../../model/jobs/schedule.ts';
@@ -23,7 +24,8 @@ export function scheduleStateOf(
   const schedule = kind === 'test' ? backup?.test?.schedule : backup && (backup.schedule ?? defaultSchedule);
   if (schedule === undefined || status.phase !== 'ready') return undefined;
   const stored = status.schedules?.[kind];
-  const since = stored?.schedule === schedule ? stored.since : new Date(nowMs).toISOString();
+  const isCurrent = stored?.schedule === schedule && Date.parse(stored.since) < nowMs + backupLimits.futureMs; // S3
+  const since = isCurrent ? stored.since : new Date(nowMs).toISOString();
   const dueMs = tickAfter(schedule, Date.parse(since));
   const graceMs = within(
     tickAfter(schedule, dueMs) - dueMs,
@@ -40,7 +42,7 @@ export function isDue({ status }: Volume, kind: ScheduledKind, nowMs: number): b
   if (state === undefined) return false;
   const dueMs = tickAfter(state.schedule, Date.parse(state.since));
   const endedMs = Date.parse(status.results?.find((one) => one.kind === kind)?.time ?? state.since);
-  if (endedMs < dueMs) return nowMs >= dueMs;
+  if (endedMs < dueMs || endedMs > nowMs + backupLimits.futureMs) return nowMs >= dueMs;
   const waitMs = within(endedMs - dueMs, backupLimits.retryMsMin, backupLimits.retryMsMax[kind]);
   return nowMs >= Math.min(endedMs + waitMs, tickAfter(state.schedule, endedMs));
 }

@@ -4,6 +4,7 @@
 // B2. Only `admin` changes a target or its secrets, or controls a service that uses them: restic runs as root, starts programs for
 //     `sftp:` and `rclone:`, and writes to local paths. The secrets also open the backups of privileged services.
 // B3. The secrets of a target, and a target that a volume names, cannot be deleted. Deleting a target never deletes a backup.
+// B4. From level 4, a target has an identity (src/server/dispatcher/target-survey.ts). Only a user or a new location replaces it.
 
 import { z } from 'zod';
 import type { Fenced, Preconditions } from '../../model/command.ts';
@@ -37,11 +38,62 @@ const targetShape = {
     .describe('Name of a secret with lines NAME=VALUE, such as AWS_ACCESS_KEY_ID. Absent: it needs none.'),
 };
 
+const checkSchema = z.strictObject({
+  repository: z.string().describe('The name of a volume, or that of the repository of the state.'),
+  time: z.iso.datetime().describe('When it ended.'),
+  index: z.int().describe('The log index at which it began.'),
+  part: z.int().describe('Which twelfth of the data it has read.'),
+  isFull: z.literal(true).optional().describe('It has read all data.'),
+  error: z.string().optional().describe('Why it failed. Absent: it passed.'),
+});
+
+const statusSchema = z.strictObject({
+  identity: z
+    .strictObject({
+      id: z.string().describe('The id of the repository `_target` there.'),
+      seenBy: z.array(z.string()).describe('The nodes that have confirmed it.'),
+      clusterId: z.string().describe('The cluster that has confirmed it. A restored one does so again.'),
+      node: z.string().optional().describe('The only node that uses the target. Absent: any.'),
+    })
+    .optional()
+    .describe('Tells the target from a share that is not mounted. Absent: it has not been used yet.'),
+  problem: z.string().optional().describe('Why it could not get an identity.'),
+  missingOn: z
+    .array(
+      z.strictObject({
+        node: z.string().describe('Its name.'),
+        reason: z.string().describe('What it found instead.'),
+      }),
+    )
+    .optional()
+    .describe('The nodes that did not find the identity when they needed the target.'),
+  stateRepository: z
+    .string()
+    .optional()
+    .describe('The repository with backups of the state, once it exists.'),
+  checks: z.array(checkSchema).optional().describe('The last `restic check` of each repository.'),
+  checkRequest: z
+    .int()
+    .optional()
+    .describe('The log index of a request to check all repositories, until that is done.'),
+});
+
+type TargetStatus = z.infer<typeof statusSchema>;
+
+/** The fields of the status that change. `checkedUpTo`: this request for a check is done. */
+export type TargetReport = Omit<TargetStatus, 'checkRequest'> & { readonly checkedUpTo?: number };
+
+export const acceptTargetBodySchema = z.strictObject({
+  node: nameSchema
+    .optional()
+    .describe('The only node that sees the target. Absent: two nodes must see a path.'),
+});
+
 const targetSchema = z.strictObject({
   kind: z.literal('BackupTarget').describe('The kind of the object.'),
   metadata: metadataSchema.describe('`owner` is the manifest that created it.'),
   spec: z.strictObject(targetShape).describe('Where it is, and how it is opened.'),
-  status: z.strictObject({}).describe('Empty: each volume has the state of its backups.'),
+  status: statusSchema.describe('Its identity and checks. Each volume has the state of its backups.'),
 });
 
 const targetsSchema = namedList(
@@ -53,6 +105,20 @@ const targetsSchema = namedList(
 
 export type BackupCommand =
   | ({ readonly kind: 'backupTarget.delete'; readonly name: string } & Preconditions)
+  /** `repository`: the location that was looked at. The command is void if the target has moved. */
+  | {
+      readonly kind: 'backupTarget.report';
+      readonly name: string;
+      readonly repository: string;
+      readonly report: TargetReport;
+    }
+  | {
+      readonly kind: 'backupTarget.accept';
+      readonly name: string;
+      readonly repository: string;
+      readonly identity: NonNullable<TargetStatus['identity']>;
+    }
+  | { readonly kind: 'backupTarget.check'; readonly name: string }
   /** Gives backup tasks the node that runs restic. */
   | (Fenced & { readonly kind: 'backup.place'; readonly ids: readonly string[]; readonly node: string })
   /** Replaces `status.schedules` of a volume. The leader computes them, because time zone rules of peers may differ. */
@@ -63,7 +129,15 @@ export type BackupCommand =
       });
 
 export const backupModel = {
-  commands: commandSet<BackupCommand>({ 'backupTarget.delete': 3, 'backup.place': 3, 'backup.schedule': 3 }),
+  commands: commandSet<BackupCommand>({
+    'backupTarget.delete': 3,
+    'backupTarget.report': 4,
+    'backupTarget.accept': 4,
+    'backupTarget.check': 4,
+    'backup.place': 3,
+    'backup.schedule': 3,
+  }),
+  bodies: { AcceptTargetBody: acceptTargetBodySchema },
   objects: { BackupTarget: targetSchema },
   sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },
 } satisfies FeatureModel;

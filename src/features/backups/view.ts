@@ -1,9 +1,34 @@
 // The view of backup targets.
 
 import type { BackupTarget } from '../../model/objects.ts';
+import { checkProblem, failedChecks, targetProblem } from '../../model/volumes/targets.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
+import { span } from '../../views/model/cells.ts';
 import { deleteAction } from '../../views/model/questions.ts';
+import { timeText } from '../../views/time.ts';
+
+const tones = { ready: 'good', unknown: undefined, missing: 'warn', damaged: 'bad' } as const;
+
+function stateOf(target: BackupTarget): keyof typeof tones {
+  if (failedChecks(target).length > 0) return 'damaged';
+  if (targetProblem(target) !== undefined) return 'missing';
+  return target.status.identity === undefined ? 'unknown' : 'ready';
+}
+
+const problemsOf = (target: BackupTarget): readonly string[] => [
+  ...[targetProblem(target) ?? []].flat(),
+  ...failedChecks(target).map((check) => checkProblem(target.metadata.name, check)),
+];
+
+function checksOf({ status: { checks = [] } }: BackupTarget): string {
+  return checks
+    .map(
+      ({ repository, time, error }) =>
+        `${repository}: ${error === undefined ? 'passed' : 'failed'} at ${timeText(time)}`,
+    )
+    .join('\n');
+}
 
 export const backupTargetView: KindView<BackupTarget> = {
   page: {
@@ -16,16 +41,29 @@ export const backupTargetView: KindView<BackupTarget> = {
   empty: 'no backup targets: add one to spec.backupTargets of a manifest',
   columns: [
     nameColumn,
+    { title: 'STATE', cell: stateOf, tone: (target) => tones[stateOf(target)] },
     { title: 'PASSWORD', cell: ({ spec }) => spec.password, leaves: 2 },
     { title: 'CREDENTIALS', cell: ({ spec }) => spec.credentials ?? '', leaves: 3 },
     { title: 'OWNER', cell: ({ metadata }) => metadata.owner ?? '', isWide: true, ui: { from: 100 } },
     { ...ageColumn(), leaves: 1 },
     { title: 'REPOSITORY', cell: ({ spec }) => spec.repository, isCut: true },
   ],
-  facts: ({ spec }) => [
-    { title: 'Repository', value: spec.repository },
-    { title: 'Password', value: `the secret ${spec.password}` },
-    { title: 'Credentials', value: spec.credentials === undefined ? '' : `the secret ${spec.credentials}` },
+  facts: (target) => [
+    { title: 'Repository', value: target.spec.repository },
+    { title: 'Password', value: `the secret ${target.spec.password}` },
+    {
+      title: 'Credentials',
+      value: target.spec.credentials === undefined ? '' : `the secret ${target.spec.credentials}`,
+    },
+    { title: 'Identity', value: target.status.identity?.id.slice(0, 8) ?? '' },
+    { title: 'Only on', value: target.status.identity?.node ?? '' },
+    { title: 'Checks', value: checksOf(target) },
+    { title: 'Problems', value: problemsOf(target).join('\n'), tone: 'warn' },
   ],
   actions: [{ ...deleteAction('BackupTarget', () => 'its backups stay where they are'), role: 'admin' }],
+  problem: (target) => {
+    const state = stateOf(target);
+    if (state === 'ready' || state === 'unknown') return undefined;
+    return { tone: tones[state], state: [span(state, tones[state])], why: problemsOf(target).join('; ') };
+  },
 };

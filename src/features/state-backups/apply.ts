@@ -2,9 +2,16 @@
 
 import type { CommandResult } from '../../model/command.ts';
 import type { Backup } from '../../model/objects.ts';
-import { type BackupCopy, newestFirst, placeOf, storedCopies } from '../../model/state-backups.ts';
+import {
+  type BackupCopy,
+  newestFirst,
+  placeOf,
+  retentionWarningOf,
+  storedCopies,
+  youngBackups,
+} from '../../model/state-backups.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
-import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
+import { type CommandOf, refused, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { overSizeLimit, stateBackupLimits } from './limits.ts';
@@ -21,6 +28,11 @@ function begin(
   const [previous] = newestFirst(overlay.backups());
   if (reason === 'daily' && previous?.spec.fingerprint === fingerprint)
     return stale('this state has a backup');
+  if (reason === 'manual' && isFull(overlay))
+    return refused(
+      'CONFLICT',
+      `The cluster has ${stateBackupLimits.youngMax} backups from the last 7 days: take fewer, or save one with \`orion backup FILE\`.`,
+    );
   if (previous !== undefined)
     overlay.put('backup', { ...previous, status: statusOf(previous.status.copies.map(superseded), false) });
   const { index, time } = overlay;
@@ -42,6 +54,13 @@ function begin(
   return { kind: 'object', created: true, object: backup };
 }
 
+/** Counts by the entry's time, because the newest backup stays the same while new ones are refused. */
+function isFull(overlay: Overlay): boolean {
+  const isRecent = ({ metadata }: Backup): boolean =>
+    Math.abs(overlay.timeMs - Date.parse(metadata.createdAt)) < 7 * 86_400_000;
+  return overlay.level >= 4 && overlay.backups().filter(isRecent).length >= stateBackupLimits.youngMax;
+}
+
 const pending = (kind: BackupCopy['kind'], name: string): BackupCopy => ({ kind, name, state: 'pending' });
 
 const superseded = (copy: BackupCopy): BackupCopy =>
@@ -51,7 +70,9 @@ const superseded = (copy: BackupCopy): BackupCopy =>
 function prune(overlay: Overlay, reason: Backup['spec']['reason']): void {
   const backups = newestFirst(overlay.backups()).filter(({ spec }) => spec.reason === reason);
   const usable = backups.find((one) => storedCopies(one).length > 0);
-  for (const old of backups.slice(stateBackupLimits.keep[reason])) if (old !== usable) overlay.delete(old);
+  const young = youngBackups(overlay.backups(), overlay.level);
+  for (const old of backups.slice(stateBackupLimits.keep[reason]))
+    if (old !== usable && !young.has(old.metadata.name)) overlay.delete(old);
 }
 
 function report(overlay: Overlay, { name, copy }: CommandOf<'stateBackup.report'>): CommandResult {
@@ -63,12 +84,13 @@ function report(overlay: Overlay, { name, copy }: CommandOf<'stateBackup.report'
   overlay.put('backup', { ...backup, status: statusOf(copies.with(copies.indexOf(before), copy), isNewest) });
   if (copy.state === 'stored' && copy.kind === 'peer')
     forgetLargeCopies(overlay, backup.spec.reason, placeOf(copy));
-  if (copy.state === 'failed') {
+  const message = copy.state === 'failed' ? `${placeOf(copy)}: ${copy.error}` : retentionWarningOf(copy);
+  if (message !== undefined) {
     recordEvent(overlay, {
       regarding: { kind: 'Backup', name, uid: backup.metadata.uid },
       type: 'Warning',
-      reason: 'BackupFailed',
-      message: `${placeOf(copy)}: ${copy.error}`,
+      reason: copy.state === 'failed' ? 'BackupFailed' : 'RetentionFailed',
+      message,
       source: 'peer',
     });
   }
@@ -82,7 +104,9 @@ function forgetLargeCopies(overlay: Overlay, reason: Backup['spec']['reason'], p
   const stored = newestFirst(overlay.backups()).filter(
     (one) => one.spec.reason === reason && copyIn(one) !== undefined,
   );
+  const young = youngBackups(overlay.backups(), overlay.level);
   for (const old of overSizeLimit(stored, (one) => copyIn(one)?.bytes ?? 0)) {
+    if (young.has(old.metadata.name)) continue;
     const copies = old.status.copies.filter((one) => placeOf(one) !== place);
     if (storedCopies(old).length === 1) overlay.delete(old);
     else overlay.put('backup', { ...old, status: statusOf(copies, false) });

@@ -2,6 +2,7 @@
 
 import { join } from 'node:path';
 import { messageOf } from '../../lib/errors.ts';
+import { youngBackups } from '../../model/state-backups.ts';
 import { openBackupFile } from '../../server/api/resources/backup.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
 import { BackupFiles } from './files.ts';
@@ -23,10 +24,15 @@ export const stateBackupFeature = {
       signal,
       store: async (backup, { kind, name }) => {
         const files = new BackupFiles(join(dataDir, 'backups', peer.view.clusterId), clock);
-        if (kind === 'peer') return files.store(backup, currentState(host, signal));
+        if (kind === 'peer')
+          return files.store(
+            backup,
+            currentState(host, signal),
+            youngBackups(peer.view.table('backup').values(), peer.view.level),
+          );
         // The targets get their copies even if the leader's disk has no room for its own.
         const read = (): AsyncIterable<Uint8Array> => files.read(backup) ?? currentState(host, signal);
-        return { location: await uploadBackup(host, { backup, target: name, read, signal }) };
+        return uploadBackup(host, { backup, target: name, read, signal });
       },
       onError: (error) => log({ error: messageOf(error) }, 'failed to back up the state'),
     });

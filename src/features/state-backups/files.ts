@@ -2,7 +2,7 @@
 
 import { createReadStream, existsSync, statSync } from 'node:fs';
 import * as fs from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { Clock } from '../../lib/clock.ts';
 import type { Backup } from '../../model/objects.ts';
 import { mebibytes } from '../../model/quantity.ts';
@@ -29,10 +29,11 @@ export class BackupFiles {
     return existsSync(path) ? createReadStream(path) : undefined;
   }
 
-  /** Keeps the file if it exists. Calls must not overlap. */
+  /** Keeps the file if it exists. Calls must not overlap. `young`: the names of the backups that must stay. */
   async store(
     backup: Backup,
     content: AsyncIterable<Uint8Array>,
+    young: ReadonlySet<string> = new Set(),
   ): Promise<{ location: string; bytes: number }> {
     const location = this.#pathOf(backup);
     await fs.mkdir(this.#directory, { recursive: true, mode: 0o700 });
@@ -43,7 +44,7 @@ export class BackupFiles {
         this.#writes.run(() => this.#append(file, piece)),
       );
     }
-    await this.#prune(backup.spec.reason);
+    await this.#prune(backup.spec.reason, young);
     return { location, bytes: (await fs.stat(location)).size };
   }
 
@@ -57,13 +58,14 @@ export class BackupFiles {
     await file.datasync();
   }
 
-  async #prune(reason: Backup['spec']['reason']): Promise<void> {
+  async #prune(reason: Backup['spec']['reason'], young: ReadonlySet<string>): Promise<void> {
     const form = new RegExp(`^${reason}-\\d+-(\\d+)\\.backup$`);
     const indexOf = (name: string): number => Number(form.exec(name)?.[1]);
     const names = (await fs.readdir(this.#directory)).filter((name) => form.test(name));
     names.sort((a, b) => indexOf(b) - indexOf(a));
-    await this.#remove(names.splice(stateBackupLimits.keep[reason]));
-    await this.#remove(overSizeLimit(names, (name) => statSync(join(this.#directory, name)).size));
+    const surplus = names.splice(stateBackupLimits.keep[reason]);
+    surplus.push(...overSizeLimit(names, (name) => statSync(join(this.#directory, name)).size));
+    await this.#remove(surplus.filter((name) => !young.has(basename(name, '.backup'))));
   }
 
   async #remove(names: readonly string[]): Promise<void> {

@@ -3,8 +3,12 @@
 const minuteMs = 60_000;
 
 export const stateBackupLimits = {
-  /** Backups that each place keeps, by reason. */
+  /** Backups that each place keeps, by reason. Young ones stay, too (src/model/volumes/retention.ts). */
   keep: { daily: 7, manual: 3 },
+  /** The count for a target at which none may be removed. */
+  keepAll: 1_000_000,
+  /** A manual backup is refused while the last 7 days have this many. */
+  youngMax: 500,
   /** Backups contain images. So of each reason, a voter keeps the `newest`, and older ones up to `olderBytes` in all. */
   voter: { newest: 2, olderBytes: 2 ** 30 },
   periodMs: 24 * 60 * minuteMs,

@@ -22,9 +22,9 @@ export function isDue(view: View, wallMs: number, uptimeMs: number): boolean {
   const hasNewTarget = [...view.table('backupTarget').values()].some(
     ({ metadata }) => !copies.some(({ kind, name }) => kind === 'target' && name === metadata.name),
   );
-  return (
-    (hasNewTarget && isSettled) || wallMs - Date.parse(daily.metadata.createdAt) >= stateBackupLimits.periodMs
-  );
+  // A backup far in the future, from a leader whose clock was ahead, must not suspend the next ones.
+  const apartMs = Math.abs(wallMs - Date.parse(daily.metadata.createdAt));
+  return (hasNewTarget && isSettled) || apartMs >= stateBackupLimits.periodMs;
 }
 
 export function beginCommand(

@@ -1,7 +1,8 @@
 // The kind Backup: a backup of the cluster's state, with a copy on each voter and at each backup target.
 //
 // S1. A copy has at least the state at `spec.index`. Each voter writes its own, so they may differ by later entries.
-// S2. A place removes an old backup only after it has stored a new one, and only one of the same cluster id and reason.
+// S2. A place removes an old backup only after it has stored a new one, and only one of the same cluster id and reason. From
+//     level 4, young ones stay.
 // S3. A copy that fails again writes no entry, and a stored one never becomes failed.
 
 import { z } from 'zod';
@@ -15,6 +16,7 @@ const copySchema = z.strictObject({
   location: z.string().optional().describe('The file, or the repository and the node that wrote to it.'),
   bytes: z.int().optional().describe('The size of the file on a peer.'),
   error: z.string().optional().describe('Why it failed.'),
+  retentionError: z.string().optional().describe('It is stored, but old backups were not removed: why.'),
 });
 
 const specSchema = z.strictObject({

@@ -2,9 +2,10 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Backup } from '../../model/objects.ts';
+import type { BackupCopy } from '../../model/state-backups.ts';
+import { targetLevel } from '../../model/volumes/targets.ts';
 import { sealBackup, stateRepository } from '../../platform/pki/sealed-backup.ts';
-import { sealSecretFor } from '../../platform/pki/secrets.ts';
-import { sealedRepository } from '../../server/dispatcher/backup-lists.ts';
+import { sealedRepository, verifiesTargets } from '../../server/dispatcher/repositories.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import { stateBackupLimits } from './limits.ts';
 
@@ -15,43 +16,64 @@ interface Upload {
   readonly signal: AbortSignal;
 }
 
-/** Returns the location. Nodes are tried by name, so that a local path usually means the same disk. */
-export async function uploadBackup(host: FeatureHost, upload: Upload): Promise<string> {
-  const nodes = Array.from(host.peer.view.nodes.values(), ({ metadata }) => metadata.name)
-    .filter((node) => host.dispatcher.stateUploads.canUse(node))
-    .slice(0, stateBackupLimits.nodesMax);
+type Uploaded = Pick<BackupCopy, 'location' | 'retentionError'>;
+
+/** Nodes that see the target are tried by name. */
+export async function uploadBackup(host: FeatureHost, upload: Upload): Promise<Uploaded> {
+  const { targets } = host.dispatcher.backups;
+  const connected = targets.connected();
+  // An agent of 0.3.0 would write to a share that is not mounted.
+  const verifying = connected.filter((node) => verifiesTargets(host.peer.view, node));
+  let nodes = verifying.length > 0 ? verifying : connected;
   let failure: string | undefined;
-  for (const node of nodes) {
+  for (let tries = 0; tries < stateBackupLimits.nodesMax; tries += 1) {
+    const node = await targets.reach(upload.target, nodes).catch((error: unknown) => {
+      throw failure === undefined ? error : new Error(failure);
+    });
     try {
       return await uploadThrough(node, host, upload);
     } catch (error) {
       upload.signal.throwIfAborted();
       failure ??= `on ${node}, ${messageOf(error)}`;
+      nodes = nodes.slice(nodes.indexOf(node) + 1);
     }
   }
-  throw new Error(failure ?? 'no node is connected to run restic');
+  throw new Error(failure);
 }
 
 async function uploadThrough(
   node: string,
-  { peer: { view }, dispatcher: { stateUploads, deliver } }: FeatureHost,
+  { peer: { view }, dispatcher: { stateUploads, deliver, backups } }: FeatureHost,
   { backup: { metadata, spec }, target, read, signal }: Upload,
-): Promise<string> {
+): Promise<Uploaded> {
   const recoveryKey = view.security.cluster?.recoveryKey;
-  const publicKey = view.security.credential('agent', node)?.box;
-  if (recoveryKey === undefined || publicKey === undefined) throw new Error('the agent has no certificate');
-  const { name, password } = stateRepository(recoveryKey);
+  if (recoveryKey === undefined) throw new Error('the cluster has no recovery key');
+  const { name } = stateRepository(recoveryKey);
+  const row = view.table('backupTarget').get(target);
   const repository = sealedRepository({ view, deliver }, { node, target, volume: name });
-  if (repository === undefined) throw new Error('the target or its secrets are not available');
-  const { version, data, key } = sealSecretFor({ generation: 0, publicKey }, name, Buffer.from(password));
+  if (row === undefined || repository === undefined)
+    throw new Error('the target or its secrets are not available');
+  const isCurrent = view.level >= targetLevel;
+  const keepsAll =
+    [...view.table('volume').values()].some(
+      ({ spec: { backup } }) => backup?.to === target && backup.keep === 'off',
+    ) ||
+    backups.targets.isChecked(repository.location) ||
+    (isCurrent && !verifiesTargets(view, node)); // An agent of 0.3.0 would remove young backups.
   const order = {
-    repository: { ...repository, password: { name, version, data, key } },
+    repository,
     clusterId: view.clusterId,
     name: metadata.name,
     reason: spec.reason,
     time: metadata.createdAt,
-    keep: stateBackupLimits.keep[spec.reason],
+    keep: keepsAll ? stateBackupLimits.keepAll : stateBackupLimits.keep[spec.reason],
   };
-  await stateUploads.send(node, sealBackup(recoveryKey, read()), order, signal);
-  return `${repository.location}, from ${node}`;
+  const error = await stateUploads.send(node, sealBackup(recoveryKey, read()), order, signal);
+  const location = `${repository.location}, from ${node}`;
+  if (!isCurrent) return { location };
+  await backups.targets.report(row, { stateRepository: name });
+  return {
+    location,
+    ...(error !== undefined && { retentionError: error.slice(0, stateBackupLimits.errorCharsMax) }),
+  };
 }

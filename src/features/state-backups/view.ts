@@ -1,7 +1,13 @@
 // The view of the backups of the state.
 
 import type { Backup } from '../../model/objects.ts';
-import { type BackupCopy, failuresOf, placeOf, storedCopies } from '../../model/state-backups.ts';
+import {
+  type BackupCopy,
+  failuresOf,
+  placeOf,
+  retentionWarningOf,
+  storedCopies,
+} from '../../model/state-backups.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
@@ -47,7 +53,14 @@ export const backupView: KindView<Backup> = {
         .map((copy) => `${placeOf(copy)}: ${copy.location ?? copy.state}`)
         .join('\n'),
     },
-    { title: 'Problems', value: failuresOf(backup).join('\n'), tone: 'warn' },
+    {
+      title: 'Problems',
+      value: [
+        ...failuresOf(backup),
+        ...backup.status.copies.flatMap((copy) => retentionWarningOf(copy) ?? []),
+      ].join('\n'),
+      tone: 'warn',
+    },
   ],
   actions: [],
   problem: (backup) => {

@@ -15,7 +15,10 @@ interface WorkerOptions {
     'view' | 'cluster' | 'controlTerm' | 'propose' | 'proposeAsLeader' | 'readBarrier'
   >;
   readonly clock: Pick<Clock, 'wallMs' | 'monotonicMs'>;
-  readonly store: (backup: Backup, copy: BackupCopy) => Promise<Pick<BackupCopy, 'location' | 'bytes'>>;
+  readonly store: (
+    backup: Backup,
+    copy: BackupCopy,
+  ) => Promise<Pick<BackupCopy, 'location' | 'bytes' | 'retentionError'>>;
   readonly signal: AbortSignal;
   readonly onError: (error: unknown) => void;
 }
@@ -101,7 +104,10 @@ export class BackupWorker {
   async #watchPeer(backup: Backup, copy: BackupCopy): Promise<void> {
     const { peer, clock } = this.#options;
     const isConnected = peer.cluster().peers.some(({ id, role }) => id === copy.name && role !== 'unknown');
-    if (isConnected && clock.wallMs() - Date.parse(backup.metadata.createdAt) < stateBackupLimits.peerMs)
+    if (
+      isConnected &&
+      Math.abs(clock.wallMs() - Date.parse(backup.metadata.createdAt)) < stateBackupLimits.peerMs
+    )
       return;
     await this.#report(backup, { ...copy, state: 'failed', error: 'the peer does not respond' });
   }

@@ -21,7 +21,13 @@ export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask
   const group = groupOf(groupsOf(overlay), name);
   if (group === undefined)
     return refused('CONFLICT', `The volume "${name}" has no data yet: start a service that mounts it.`);
-  const task: VolumeTask = { id, kind, node: command.node ?? group.node, since: overlay.time };
+  const task: VolumeTask = {
+    id,
+    kind,
+    node: command.node ?? group.node,
+    since: overlay.time,
+    ...(command.isScheduled && { isScheduled: true }),
+  };
   const volumes = kind === 'copy' ? group.volumes : [volume];
   const obstacle =
     obstacleOnNode(overlay, task.node) ??

@@ -8,7 +8,7 @@ import { parseFields } from '../../model/documents/parse-fields.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
 import { importBodySchema, restoreBodySchema } from '../../model/volumes/history-schema.ts';
-import { chooseEntry, newestFirst } from '../../model/volumes/history.ts';
+import { chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
 import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';
@@ -38,9 +38,9 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
     '/api/volumes/:name/history',
     onLeader(async (volume, _request, reply) => {
       const backups = await backupsOf(context, volume);
-      const entries = [...entriesOnNodes(context, volume), ...backups.entries]
-        .sort(newestFirst)
-        .map(withoutSource);
+      const entries = inHistoryOrder([...entriesOnNodes(context, volume), ...backups.entries]).map(
+        withoutSource,
+      );
       const silent = [...context.controlPlane.view.nodes.values()]
         .filter(
           ({ metadata, status }) =>
@@ -140,7 +140,7 @@ async function entryAt(context: ApiContext, volume: Volume, at: string | undefin
   if (at === undefined && doubt !== undefined) throw new OrionError('CONFLICT', doubt);
   return chooseEntry(
     volume.metadata.name,
-    [...entriesOnNodes(context, volume), ...entries].sort(newestFirst),
+    inHistoryOrder([...entriesOnNodes(context, volume), ...entries]),
     at,
   );
 }

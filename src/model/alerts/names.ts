@@ -31,6 +31,8 @@ export const builtInNames = [
   'volume-no-holder',
   'volume-damaged',
   'backup-old',
+  'backup-target-missing',
+  'backup-check-failed',
   'repository-failing',
   'cluster-away',
   'channel-failing',

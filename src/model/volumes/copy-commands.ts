@@ -48,6 +48,8 @@ export type CopyCommand =
       readonly name: string;
       readonly id: string;
       readonly task: VolumeTask['kind'];
+      /** From level 4. */
+      readonly isScheduled?: true;
       readonly node?: string;
     }
   /** Starts the task `verify` of the volume's group. */

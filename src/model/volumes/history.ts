@@ -5,8 +5,18 @@ import type { HistoryEntry } from './history-schema.ts';
 
 const timePattern = /^\d{4}-\d\d-\d\dT\d\d:\d\d(:\d\d(\.\d+)?)?(Z|[+-]\d\d:\d\d)$/;
 
-export const newestFirst = (a: { readonly time: string }, b: { readonly time: string }): number =>
+const newestFirst = (a: { readonly time: string }, b: { readonly time: string }): number =>
   Date.parse(b.time) - Date.parse(a.time);
+
+/** Newest first. The backups keep their order, which is that of their creation: a wrong clock may have dated some. */
+export function inHistoryOrder<Entry extends Pick<HistoryEntry, 'kind' | 'time'>>(
+  entries: readonly Entry[],
+): Entry[] {
+  const backups = entries.filter(({ kind }) => kind === 'backup');
+  return entries
+    .toSorted(newestFirst)
+    .map((entry) => (entry.kind === 'backup' ? (backups.shift() ?? entry) : entry));
+}
 
 /**
  * The entry with the id `at`, the newest one at or before the time `at`, or without `at` the newest backup. `entries`: newest first.

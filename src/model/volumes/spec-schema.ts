@@ -10,9 +10,15 @@ const backupSpecSchema = z.strictObject({
   to: nameSchema.describe('Name of a backup target.'),
   schedule: z.string().max(200).optional().describe('A cron expression. Default: "0 3 * * *".'),
   keep: z
-    .strictObject({ daily: kept('days'), weekly: kept('weeks'), monthly: kept('months') })
+    .union(
+      [
+        z.literal('off'),
+        z.strictObject({ daily: kept('days'), weekly: kept('weeks'), monthly: kept('months') }),
+      ],
+      { error: 'must be off, or { daily, weekly, monthly } with numbers up to 1000' },
+    )
     .optional()
-    .describe('Retention. Default: 7 daily, 4 weekly and 6 monthly backups.'),
+    .describe('Retention. Default: 7 daily, 4 weekly and 6 monthly backups. off: orion removes none.'),
   test: z
     .strictObject({
       schedule: z.string().max(200).optional().describe('A cron expression. Absent: only on request.'),

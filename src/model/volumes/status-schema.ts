@@ -88,6 +88,7 @@ const taskSchema = z.strictObject({
   kind: taskKindSchema.describe('What it does.'),
   node: z.string().describe('The node that does it.'),
   since: time.describe('When it was requested.'),
+  isScheduled: z.literal(true).optional().describe('Of a backup: its schedule has started it, not a user.'),
   isPlaced: z.literal(true).optional().describe('Of a backup: `node` is final. Absent: it waits for a copy.'),
 });
 
@@ -184,6 +185,10 @@ export const storedStatusShape = {
         .literal(true)
         .optional()
         .describe('The volume is new, and the repository has backups of an earlier one of its name.'),
+      isUnconfirmed: z
+        .literal(true)
+        .optional()
+        .describe('Its target was replaced or moved since, and may not have it.'),
       retentionError: z.string().optional().describe('Why old backups were not removed.'),
     })
     .optional()

@@ -25,7 +25,14 @@ import { volumeEpochSchema, volumeIdSchema } from '../../model/services/volume-s
 import { upgradeOrderSchema, upgradeReportSchema } from '../../model/upgrade.ts';
 import { newMachineSchema, nonceSchema } from '../api/machines.ts';
 import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
-import { backupsListedShape, backupsListShape, stateStepSchema } from './backup-orders.ts';
+import {
+  backupsCheckShape,
+  backupsListedShape,
+  backupsListShape,
+  backupsSightedShape,
+  backupsSightShape,
+  stateStepSchema,
+} from './backup-orders.ts';
 import { buildOrderSchema, buildProgressSchema, buildReportSchema } from './builds.ts';
 import { gitCallSchemas, gitResponseSchemas } from './git.ts';
 import { logSelectionSchema } from './log-selection.ts';
@@ -189,9 +196,18 @@ export const agentUpSchema = z.discriminatedUnion('type', [
   fileReportSchema,
   /** Response to `backups.list`. */
   z.strictObject({ type: z.literal('backups.listed'), ...backupsListedShape }),
-  /** Response to `state.upload`. */
+  /** Response to `backups.sight`. */
+  z.strictObject({ type: z.literal('backups.sighted'), ...backupsSightedShape }),
+  /** Response to `backups.check`. */
+  z.strictObject({
+    type: z.literal('backups.checked'),
+    requestId: z.int(),
+    error: z.string().max(4_096).optional(),
+  }),
+  /** Response to `state.upload`. `retentionError`: the backup is stored, but old ones were not removed. */
   z.strictObject({
     type: z.literal('state.uploaded'),
+    retentionError: z.string().max(4_096).optional(),
     requestId: z.int(),
     error: z.string().max(4_096).optional(),
   }),
@@ -345,6 +361,10 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('volumes.export'), id: z.string().max(64), volume: volumeIdSchema }),
   /** To agents with `assistant`: like `tunnel`, for HTTP requests to the model gateway of their proxy. */
   z.strictObject({ type: z.literal('models.connect'), id: z.string().max(64) }),
+  /** To agents with `level4`: asks for the identity of a backup target. */
+  z.strictObject({ type: z.literal('backups.sight'), ...backupsSightShape }),
+  /** To the same: runs `restic check`. */
+  z.strictObject({ type: z.literal('backups.check'), ...backupsCheckShape }),
   maskLogsSchema,
   ...gitCallSchemas,
   ...fileOrderSchemas,

@@ -12,14 +12,44 @@ const repositorySchema = z.strictObject({
   location: z.string(),
   password: namedSecretSchema,
   credentials: namedSecretSchema.optional(),
+  /** Only to agents with `level4`, as the next one. The target is missing unless the repository at `location` has this id. */
+  identity: z.strictObject({ id: z.string(), location: z.string() }).optional(),
+  /** It has had backups, so it must not be created. */
+  isKnown: z.literal(true).optional(),
 });
+
+/** The repository that is the identity of a target. */
+const placeSchema = repositorySchema.pick({ location: true, credentials: true });
+
+const sightingSchema = z.strictObject({
+  id: z.string().max(64).optional(),
+  /** Why there is no `id`. */
+  error: z.string().max(1_000).optional(),
+  /** The number of components of the mount point that contains a path. A share that is mounted adds some. */
+  mountDepth: z.int().min(0),
+});
+
+export const backupsSightShape = { requestId: z.int(), place: placeSchema, create: z.boolean() };
+export const backupsSightedShape = { requestId: z.int(), sighting: sightingSchema };
+
+/** Without `subset`, it reads all data. */
+export const backupsCheckShape = {
+  requestId: z.int(),
+  repository: repositorySchema,
+  subset: z.strictObject({ part: z.int().min(1), parts: z.int().min(1) }).optional(),
+};
+
+/** The agent gives up a check after this long. */
+export const checkMs = 24 * 3_600_000;
 
 const backupOrderSchema = z.strictObject({
   /** Of the task. */
   id: z.string(),
   volume: volumeIdSchema,
   repository: repositorySchema,
-  /** Absent: a restore or a test reads the repository, so the agent removes no backup. */
+  /** Only to agents with `level4`. */
+  reason: z.enum(['scheduled', 'manual']).optional(),
+  /** Absent: the agent removes no backup. */
   keep: z.strictObject({ daily: z.int(), weekly: z.int(), monthly: z.int() }).optional(),
   /** The data is a local generation of the volume, not a copy. */
   isOnOwner: z.boolean(),
@@ -75,7 +105,7 @@ export const backupsListedShape = {
   error: z.string().max(4_096).optional(),
 };
 
-/** Stores the sealed backup of the state, and then keeps the newest `keep` of this cluster and reason. */
+/** Stores the sealed backup of the state, and then keeps the newest `keep` of this cluster and reason, and the young ones. */
 const stateOrderSchema = z.strictObject({
   repository: repositorySchema,
   clusterId: z.string(),
@@ -96,6 +126,8 @@ export const stateUploadMs = 2 * 3_600_000;
 
 export type StateOrder = z.infer<typeof stateOrderSchema>;
 export type StateStep = z.infer<typeof stateStepSchema>;
+export type TargetPlace = z.infer<typeof placeSchema>;
+export type Sighting = z.infer<typeof sightingSchema>;
 export type Repository = z.infer<typeof repositorySchema>;
 export type BackupOrder = z.infer<typeof backupOrderSchema>;
 export type TestOrder = z.infer<typeof testOrderSchema>;

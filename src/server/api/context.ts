@@ -57,6 +57,7 @@ export interface ApiContext {
   readonly archives: Archives;
   /** Only on the leader. Default: there are none. */
   readonly backups?: Pick<BackupLists, 'list'>;
+  readonly backupTargets?: Pick<BackupLists['targets'], 'replacementOf'>;
   /** Only on the leader. Default: no address is probed. */
   readonly probeAddress?: AddressReports['probe'];
   /** Only on the leader. Default: no agent responds. */

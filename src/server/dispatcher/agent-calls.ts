@@ -8,7 +8,9 @@ import { dispatcherLimits } from './limits.ts';
 
 const responseTypes = {
   'address.probe': 'address.probed',
+  'backups.check': 'backups.checked',
   'backups.list': 'backups.listed',
+  'backups.sight': 'backups.sighted',
   'build.order': 'build.report',
   'checks.run': 'checks.results',
   'git.list': 'git.listed',

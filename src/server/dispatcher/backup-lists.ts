@@ -1,87 +1,78 @@
 // Lists the backups of a volume through an agent: peers need neither restic nor access to the target.
 // Owns: the pending requests, at most one for each volume.
 
-import { OrionError } from '../../lib/errors.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
-import { repositoryOf } from '../../model/volumes/backups.ts';
-import type { Repository, Snapshot } from '../../protocol/agent/backup-orders.ts';
-import type { View } from '../state/view.ts';
+import { isPath } from '../../model/volumes/targets.ts';
+import type { Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from './agent-calls.ts';
+import { BackupTargets, type BackupTargetsOptions } from './backup-targets.ts';
 import { dispatcherLimits } from './limits.ts';
-import type { Deliver } from './secrets.ts';
-import type { Session } from './session.ts';
+import { identityOf, sealedRepository } from './repositories.ts';
 
 export type Backup = Snapshot & { readonly target: string };
 
-interface BackupListsOptions {
-  readonly view: Pick<View, 'table' | 'nodes'>;
-  readonly sessionOf: (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
-  readonly deliver: Deliver | undefined;
-}
+/** Nodes that are asked about a path without an identity. */
+const nodesMax = 8;
 
 export class BackupLists {
-  readonly #options: BackupListsOptions;
+  readonly targets: BackupTargets;
+  readonly #options: BackupTargetsOptions;
   /** By the name of a volume. */
   readonly #lists = new Map<string, Promise<readonly Backup[]>>();
 
-  constructor(options: BackupListsOptions) {
+  constructor(options: BackupTargetsOptions) {
     this.#options = options;
+    this.targets = new BackupTargets(options);
   }
 
   /** Newest first, with those of earlier volumes of its name. Empty without `spec.backup`. Rejects with CONFLICT and the reason. */
   list(volume: Volume): Promise<readonly Backup[]> {
     const { name } = volume.metadata;
-    const list = this.#lists.get(name) ?? this.#list(volume).finally(() => this.#lists.delete(name));
+    const target = volume.spec.backup?.to;
+    if (target === undefined) return Promise.resolve([]);
+    const list =
+      this.#lists.get(name) ??
+      this.#list(volume, target)
+        .catch((error: unknown) => {
+          throw new OrionError(
+            'CONFLICT',
+            `Cannot list the backups of "${name}" at "${target}": ${messageOf(error)}.`,
+          );
+        })
+        .finally(() => this.#lists.delete(name));
     this.#lists.set(name, list);
     return list;
   }
 
-  async #list({ metadata: { name }, spec, status }: Volume): Promise<readonly Backup[]> {
-    const { view, sessionOf, deliver } = this.#options;
-    const target = spec.backup?.to;
-    if (target === undefined) return [];
-    const failure = (reason: string): OrionError =>
-      new OrionError('CONFLICT', `Cannot list the backups of "${name}" at "${target}": ${reason}.`);
-    const node = [
-      status.node ?? [],
-      status.holders ?? [],
-      [...view.nodes.values()].map(({ metadata }) => metadata.name),
-    ]
-      .flat()
-      .find((one) => sessionOf(one)?.capabilities.has('copies') === true);
-    if (node === undefined) throw failure('no node is connected');
-    const repository = sealedRepository({ view, deliver }, { node, target, volume: name });
-    if (repository === undefined) throw failure(`its secrets cannot be sent to ${node}`);
-    const listed = await sessionOf(node)?.calls.ask(
-      'backups.list',
-      { repository },
-      { timeoutMs: dispatcherLimits.backupListMs },
+  async #list({ metadata: { name }, status }: Volume, target: string): Promise<readonly Backup[]> {
+    const { view } = this.#options;
+    const connected = this.targets.connected();
+    const preferred = [status.node ?? [], status.holders ?? []].flat();
+    const nodes = [...new Set([...preferred, ...connected])].filter((node) => connected.includes(node));
+    const row = view.table('backupTarget').get(target);
+    if (nodes[0] === undefined) throw new Error('no node is connected');
+    if (row === undefined || !isPath(row.spec.repository)) return this.#listOn(nodes[0], target, name);
+    if (identityOf(row, view) !== undefined)
+      return this.#listOn(await this.targets.reach(target, nodes), target, name);
+    // A reader creates no identity, so any node that finds backups will do.
+    const lists = await Promise.allSettled(
+      nodes.slice(0, nodesMax).map((node) => this.#listOn(node, target, name)),
     );
+    const found = lists.find((one) => one.status === 'fulfilled' && one.value.length > 0) ?? lists[0];
+    if (found?.status === 'fulfilled') return found.value;
+    throw found?.reason;
+  }
+
+  async #listOn(node: string, target: string, volume: string): Promise<readonly Backup[]> {
+    const repository = sealedRepository(this.#options, { node, target, volume });
+    if (repository === undefined) throw new Error(`its secrets cannot be sent to ${node}`);
+    const timeoutMs = dispatcherLimits.backupListMs;
+    const listed = await this.#options
+      .sessionOf(node)
+      ?.calls.ask('backups.list', { repository }, { timeoutMs });
     if (listed === undefined || listed.error !== undefined)
-      throw failure(`on ${node}, ${listed?.error ?? noResponse}`);
+      throw new Error(`on ${node}, ${listed?.error ?? noResponse}`);
     return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target }));
   }
-}
-
-/** The repository of a volume name, for the agent of `node`. Undefined if the target or a secret is not available. */
-export function sealedRepository(
-  { view, deliver }: { readonly view: Pick<View, 'table'>; readonly deliver: Deliver | undefined },
-  { node, target: name, volume }: { readonly node: string; readonly target: string; readonly volume: string },
-): Repository | undefined {
-  const target = view.table('backupTarget').get(name);
-  if (target === undefined) return undefined;
-  const sealed = (secret: string): Repository['credentials'] => {
-    const delivered = deliver?.(node, secret);
-    return delivered && { ...delivered, name: secret };
-  };
-  const { spec } = target;
-  const password = sealed(spec.password);
-  const credentials = spec.credentials === undefined ? undefined : sealed(spec.credentials);
-  if (password === undefined || credentials?.name !== spec.credentials) return undefined;
-  return {
-    target: name,
-    location: repositoryOf(target, volume),
-    password,
-    ...(credentials && { credentials }),
-  };
 }

@@ -210,6 +210,7 @@ export class Dispatcher implements LogSource, SessionHost {
     });
     this.stateUploads = new StateUploads((node) => this.#liveSession(node));
     this.backups = new BackupLists({
+      propose: (command) => this.controlPlane.proposeAsLeader(this.#term ?? -1, command),
       view: options.controlPlane.view,
       sessionOf: (node) => this.#liveSession(node),
       deliver,

@@ -386,7 +386,9 @@ export class Session {
         if (state.kind === 'live') this.#host.onUsage(state.agent.nodeId, message);
         return;
       case 'address.probed':
+      case 'backups.checked':
       case 'backups.listed':
+      case 'backups.sighted':
       case 'build.report':
       case 'checks.results':
       case 'git.listed':

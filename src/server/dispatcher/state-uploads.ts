@@ -4,7 +4,7 @@ import { type StateOrder, type StateStep, stateUploadMs } from '../../protocol/a
 import { noResponse } from './agent-calls.ts';
 import type { Session } from './session.ts';
 
-type SessionOf = (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
+type SessionOf = (node: string) => Pick<Session, 'calls'> | undefined;
 
 const responseMs = 60_000;
 
@@ -15,30 +15,27 @@ export class StateUploads {
     this.#sessionOf = sessionOf;
   }
 
-  canUse(node: string): boolean {
-    return this.#sessionOf(node)?.capabilities.has('copies') === true;
-  }
-
-  /** Resolves when the target has the backup. Calls must not overlap. */
+  /** Resolves when the target has the backup. Calls must not overlap. Returns why old backups were not removed. */
   async send(
     node: string,
     pieces: AsyncIterable<string>,
     order: StateOrder,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<string | undefined> {
     let offset = 0;
     for await (const text of pieces) {
       await this.#ask(node, { offset, text }, signal);
       offset += text.length;
     }
-    await this.#ask(node, { offset, order }, signal);
+    return this.#ask(node, { offset, order }, signal);
   }
 
-  async #ask(node: string, step: StateStep, signal: AbortSignal): Promise<void> {
+  async #ask(node: string, step: StateStep, signal: AbortSignal): Promise<string | undefined> {
     signal.throwIfAborted();
     const timeoutMs = responseMs + ('order' in step ? stateUploadMs : 0);
     const response = await this.#sessionOf(node)?.calls.ask('state.upload', { step }, { timeoutMs, signal });
     const error = response === undefined ? noResponse : response.error;
     if (error !== undefined) throw new Error(error);
+    return response?.retentionError;
   }
 }

@@ -62,6 +62,7 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
     usage: dispatcher.usage,
     volumes: dispatcher.volumes.states,
     backups: dispatcher.backups,
+    backupTargets: dispatcher.backups.targets,
     probeAddress: (...probe) => dispatcher.address.probe(...probe),
     upgradeCalls: dispatcher.upgradeCalls,
     sendToAgent: (node, message) => dispatcher.sendTo(node, message),

@@ -9,6 +9,7 @@ import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { placeProblem } from '../../../model/volumes/places.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan } from '../../../model/volumes/status-schema.ts';
+import { targetWarnings } from '../../../model/volumes/targets.ts';
 import { writersWarningsOf } from '../../../model/volumes/writers.ts';
 import { type Candidate, isOwnerOutdated } from './candidates.ts';
 import { canCopy, isCopied, isDown, isServed, type VolumeFacts } from './copies.ts';
@@ -40,6 +41,7 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
     ...warningsOf(volume, copies, facts),
     ...writersWarningsOf(volume, rowsOf(facts.view)),
     ...(volume.spec.backup === undefined ? [] : backupWarnings(status).map(({ message }) => message)),
+    ...targetWarnings(facts.view.table('backupTarget').get(volume.spec.backup?.to ?? ''), metadata.name),
     ...reports.flatMap((state) =>
       state.warnings.filter(({ uid }) => uid === metadata.uid).map(({ message }) => message),
     ),

@@ -1,0 +1,24 @@
+// Finds backup targets that are missing, and repositories whose check has failed.
+
+import { failedChecks, targetProblem } from '../../model/volumes/targets.ts';
+import type { Facts, Finding } from './finding.ts';
+import { builtInDelayMs } from './limits.ts';
+
+export function* findTargets({ view }: Pick<Facts, 'view'>): Generator<Finding> {
+  for (const target of view.table('backupTarget').values()) {
+    const subject = target.metadata.name;
+    const about = { kind: 'problem', subject, forMs: builtInDelayMs.brief } as const;
+    const problem = targetProblem(target);
+    if (problem !== undefined)
+      yield {
+        ...about,
+        alert: 'backup-target-missing',
+        severity: 'warning',
+        summary: `T${problem.slice(1)}.`,
+      };
+    const failed = failedChecks(target).map(({ repository }) => repository);
+    if (failed.length === 0) continue;
+    const summary = `The check of the backups at ${subject} has failed for ${failed.join(', ')}: see \`orion describe backuptarget ${subject}\`.`;
+    yield { ...about, alert: 'backup-check-failed', severity: 'critical', summary };
+  }
+}

@@ -1,0 +1,89 @@
+// Records the identity of a target, the nodes that miss it, and the checks of its repositories.
+
+import type { CommandResult } from '../../model/command.ts';
+import type { BackupTarget } from '../../model/objects.ts';
+import { checkProblem, failedChecks, hasBackupAt, targetProblem } from '../../model/volumes/targets.ts';
+import { recordEvent } from '../../server/state/apply/event.ts';
+import { type CommandOf, notFound, stale } from '../../server/state/apply/validate.ts';
+import type { Overlay } from '../../server/state/overlay.ts';
+import { withField } from '../../server/state/with-field.ts';
+
+export function reportTarget(
+  overlay: Overlay,
+  { name, repository, report }: CommandOf<'backupTarget.report'>,
+): CommandResult {
+  const before = overlay.get('backupTarget', name);
+  if (before?.spec.repository !== repository) return stale(`the backup target ${name} has changed meanwhile`);
+  const { checkedUpTo, ...fields } = report;
+  let status: BackupTarget['status'] = { ...before.status, ...fields };
+  if (fields.identity !== undefined) status = withField(status, 'problem', undefined);
+  if (status.missingOn?.length === 0) status = withField(status, 'missingOn', undefined);
+  if (checkedUpTo !== undefined && checkedUpTo === status.checkRequest)
+    status = withField(status, 'checkRequest', undefined);
+  const after = { ...before, status };
+  overlay.put('backupTarget', after);
+  const problem = targetProblem(after);
+  if (problem !== undefined && problem !== targetProblem(before))
+    record(overlay, after, 'Warning', 'BackupTargetMissing', problem);
+  for (const check of failedChecks(after)) {
+    if (!failedChecks(before).some((one) => one.repository === check.repository))
+      record(overlay, after, 'Warning', 'BackupCheckFailed', checkProblem(name, check));
+  }
+  return { kind: 'done' };
+}
+
+export function acceptTarget(
+  overlay: Overlay,
+  { name, repository, identity }: CommandOf<'backupTarget.accept'>,
+): CommandResult {
+  const target = overlay.get('backupTarget', name);
+  if (target === undefined) return notFound('BackupTarget', name);
+  if (target.spec.repository !== repository) return stale(`the backup target ${name} has changed meanwhile`);
+  // The same repositories are still damaged.
+  const checks = identity.id === target.status.identity?.id ? target.status.checks : undefined;
+  overlay.put('backupTarget', { ...target, status: { identity, ...(checks && { checks }) } });
+  doubtBackupsAt(overlay, name);
+  record(
+    overlay,
+    target,
+    'Normal',
+    'BackupTargetAccepted',
+    `it is used as ${identity.seenBy.join(', ')} can see it now`,
+  );
+  return { kind: 'done' };
+}
+
+export function requestCheck(overlay: Overlay, { name }: CommandOf<'backupTarget.check'>): CommandResult {
+  const target = overlay.get('backupTarget', name);
+  if (target === undefined) return notFound('BackupTarget', name);
+  overlay.put('backupTarget', { ...target, status: { ...target.status, checkRequest: overlay.index } });
+  return { kind: 'done' };
+}
+
+/** The target is another place now, so the repositories of its volumes may be created again. */
+export function doubtBackupsAt(overlay: Overlay, target: string): void {
+  for (const volume of overlay.volumes()) {
+    const { backup } = volume.status;
+    if (backup === undefined || !hasBackupAt(volume, target)) continue;
+    overlay.put('volume', {
+      ...volume,
+      status: { ...volume.status, backup: { ...backup, isUnconfirmed: true } },
+    });
+  }
+}
+
+function record(
+  overlay: Overlay,
+  { metadata: { name, uid } }: BackupTarget,
+  type: 'Normal' | 'Warning',
+  reason: string,
+  message: string,
+): void {
+  recordEvent(overlay, {
+    regarding: { kind: 'BackupTarget', name, uid },
+    type,
+    reason,
+    message,
+    source: 'scheduler',
+  });
+}

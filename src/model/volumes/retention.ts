@@ -1,0 +1,128 @@
+// Decides which backups may be removed, of volumes and of the state. Pure, and loads without zod.
+//
+// N1. A backup stays for 48 hours, and a manual one for 7 days. Manual backups never take the place of scheduled ones.
+// N2. Backups are ordered by their numbers, not by their dates, which a wrong clock may have written.
+// N3. An age is the sum of the plausible intervals between the later backups. So a jump of the clock makes nothing old.
+// N4. A backup with a date in the future stays. One with a doubtful date takes the place of no other.
+
+const dayMs = 86_400_000;
+
+const youngMs = { scheduled: 2 * dayMs, manual: 7 * dayMs };
+/** Longer than the interval of a monthly schedule. */
+const intervalMsMax = 35 * dayMs;
+/** The clocks of successive leaders differ a little. */
+const slackMs = 10 * 60_000;
+
+export type BackupReason = keyof typeof youngMs;
+
+interface Dated {
+  readonly time: string;
+  /** Absent in backups of 0.3.0, which may be of either kind. */
+  readonly reason?: BackupReason | undefined;
+}
+
+interface Aged<Backup> {
+  readonly backup: Backup;
+  readonly timeMs: number;
+  /** N1, N4. */
+  readonly isProtected: boolean;
+  readonly isFuture: boolean;
+  /** Its date is before that of an earlier backup. */
+  readonly isBehind: boolean;
+  /** The clock may have jumped ahead within the last 7 days, and after this backup. */
+  readonly isBeforeJump: boolean;
+}
+
+/** N2. Newest first. Backups of 0.3.0 have no number, and are sorted in by their dates. */
+export function inOrderOfCreation<
+  Backup extends { readonly time: string; readonly number?: number | undefined },
+>(backups: readonly Backup[], nowMs: number): Backup[] {
+  const numbered = backups.filter(({ number }) => number !== undefined);
+  const rankOf = ({ time, number }: Backup): number => {
+    if (number !== undefined) return number;
+    if (Date.parse(time) > nowMs + slackMs) return -1;
+    const later = numbered.filter((one) => one.time >= time && Date.parse(one.time) <= nowMs + slackMs);
+    return later.reduce((least, one) => Math.min(least, one.number ?? 0), Number.MAX_SAFE_INTEGER) - 1;
+  };
+  return backups
+    .map((backup) => ({ backup, rank: rankOf(backup) }))
+    .toSorted((a, b) => b.rank - a.rank || b.backup.time.localeCompare(a.backup.time))
+    .map(({ backup }) => backup);
+}
+
+/** N3. */
+function withAges<Backup extends Dated>(backups: readonly Backup[], nowMs: number): readonly Aged<Backup>[] {
+  const behind = new Set<Backup>();
+  let latestMs = -Infinity;
+  for (const backup of backups.toReversed()) {
+    const timeMs = Date.parse(backup.time);
+    if (timeMs < latestMs - slackMs) behind.add(backup);
+    if (timeMs <= nowMs + slackMs) latestMs = Math.max(latestMs, timeMs);
+  }
+  let [laterMs, ageMs, isBeforeJump] = [nowMs, 0, false];
+  return backups.map((backup) => {
+    const timeMs = Date.parse(backup.time);
+    const isBehind = behind.has(backup);
+    const intervalMs = isBehind ? 0 : Math.max(0, laterMs - timeMs);
+    laterMs -= intervalMs;
+    if (intervalMs <= intervalMsMax) ageMs += intervalMs;
+    else isBeforeJump ||= ageMs < youngMs.manual;
+    const isProtected = Math.min(ageMs, nowMs - timeMs) < youngMs[backup.reason ?? 'manual'] + slackMs;
+    return { backup, timeMs, isProtected, isFuture: timeMs > nowMs + slackMs, isBehind, isBeforeJump };
+  });
+}
+
+/** N1, N4: those that no rule may remove. `backups`: newest first. */
+export const protectedOf = <Backup extends Dated>(
+  backups: readonly Backup[],
+  nowMs: number,
+): ReadonlySet<Backup> =>
+  new Set(withAges(backups, nowMs).flatMap(({ backup, isProtected }) => (isProtected ? [backup] : [])));
+
+/** In UTC. Weeks begin on Monday. */
+const periodOf = {
+  daily: (timeMs: number): number => Math.floor(timeMs / dayMs),
+  weekly: (timeMs: number): number => Math.floor((timeMs / dayMs + 3) / 7),
+  monthly: (timeMs: number): number =>
+    new Date(timeMs).getUTCFullYear() * 12 + new Date(timeMs).getUTCMonth(),
+};
+
+export type KeepCounts = Readonly<Record<keyof typeof periodOf, number>>;
+
+/** The newest, and the last of each of that many periods. */
+function lastOfPeriods<One extends { readonly timeMs: number }>(
+  series: readonly One[],
+  keep: KeepCounts,
+): readonly One[] {
+  const ofUnit = (unit: keyof KeepCounts): readonly One[] => {
+    const last = new Map<number, One>();
+    for (const one of series) {
+      const period = periodOf[unit](one.timeMs);
+      if (last.size < keep[unit] && !last.has(period)) last.set(period, one);
+    }
+    return [...last.values()];
+  };
+  return [...series.slice(0, 1), ...ofUnit('daily'), ...ofUnit('weekly'), ...ofUnit('monthly')];
+}
+
+/** The backups of one volume that may be removed. `backups`: newest first. */
+export function surplusOfBackups<Backup extends Dated>(
+  backups: readonly Backup[],
+  keep: KeepCounts,
+  nowMs: number,
+): readonly Backup[] {
+  const all = withAges(backups, nowMs);
+  const past = all.filter(({ isFuture }) => !isFuture);
+  // N4: a backup stays if any reading of the dates keeps it.
+  const readings = [
+    past,
+    past.filter(({ isBehind }) => !isBehind),
+    past.filter(({ isBeforeJump }) => isBeforeJump),
+  ];
+  const kept = new Set(
+    readings
+      .flatMap((series) => [series, series.filter(({ backup }) => backup.reason !== 'manual')]) // N1
+      .flatMap((series) => lastOfPeriods(series, keep)),
+  );
+  return all.flatMap((one) => (one.isProtected || kept.has(one) ? [] : [one.backup]));
+}

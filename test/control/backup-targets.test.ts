@@ -1,0 +1,181 @@
+// The identity of backup targets, and the checks of their repositories, in the control plane.
+
+import { describe, expect, test } from 'vitest';
+import { findTargets } from '../../src/features/alerts/find-targets.ts';
+import { present } from '../../src/lib/assert.ts';
+import type { BackupTarget } from '../../src/model/objects.ts';
+import { levelOf } from '../../src/model/spec-level.ts';
+import { BackupWorld, manifest, nas, shop } from './backup-world.ts';
+import { nodes } from './data-world.ts';
+import { newShare } from './target-model.ts';
+
+const moveTo = (repository: string): ReturnType<typeof manifest> =>
+  manifest({ backupTargets: [{ ...nas, repository }] }, 'targets');
+
+/** The volume `data` on n1, with a target that is a path. */
+async function onShare(level = 4, backup: object = {}): Promise<BackupWorld> {
+  const backups = await BackupWorld.with({ data: {} });
+  if (level === 4) backups.world.lab.raiseLevel(4);
+  backups.world.run(moveTo('/mnt/nas'));
+  backups.world.run(shop({ data: { backup: { to: 'nas', schedule: '0 3 1 6 *', ...backup } } }));
+  await backups.pass(2);
+  return backups;
+}
+
+const targetOf = ({ world }: BackupWorld): BackupTarget =>
+  present(world.facts.view.table('backupTarget').get('nas'), 'it exists');
+const holderOf = ({ world }: BackupWorld): string => present(world.status().holders?.[0], 'it has a holder');
+const alertsOf = ({ world }: BackupWorld): string[] =>
+  Array.from(findTargets(world.facts), ({ alert }) => alert);
+
+/** The node that has made it, or the error. */
+async function backUp(backups: BackupWorld): Promise<string | undefined> {
+  backups.request('backup');
+  await backups.pass(6);
+  return (
+    backups.world.status().results?.find(({ kind }) => kind === 'backup')?.error ??
+    backups.runs.at(-1)?.split('@')[1]
+  );
+}
+
+async function accept(backups: BackupWorld, node?: string): Promise<void> {
+  const target = targetOf(backups);
+  const identity = await backups.targets.replacementOf(target, node);
+  backups.world.run({
+    kind: 'backupTarget.accept',
+    name: 'nas',
+    repository: target.spec.repository,
+    identity,
+  });
+}
+
+/** The order of a backup that never ends. */
+async function orderOf(backups: BackupWorld): Promise<object | undefined> {
+  backups.isSlow = true;
+  backups.request('backup');
+  await backups.pass(4);
+  return nodes.flatMap((node) => backups.orders(node)?.backups ?? [])[0];
+}
+
+describe('a path', () => {
+  test('that the holder has not mounted gets its backup from the owner, and alerts until it is mounted', async () => {
+    const backups = await onShare();
+    const holder = holderOf(backups);
+    backups.model.unmount(holder);
+    expect(await backUp(backups)).toBe('n1');
+    expect([backups.model.at(holder).id, alertsOf(backups)]).toEqual([undefined, ['backup-target-missing']]);
+    expect(backups.world.status().warnings).toEqual([expect.stringContaining(holder)]);
+    const entries = backups.world.lab.log.length;
+    await backups.pass(40);
+    expect(backups.world.lab.log).toHaveLength(entries);
+    backups.model.unmounted.clear();
+    await backups.pass(20);
+    expect([alertsOf(backups), await backUp(backups)]).toEqual([[], holder]);
+  });
+
+  test('that only one node sees is used only after a user has accepted that', async () => {
+    const backups = await onShare();
+    backups.model.unmount('n2', 'n3');
+    expect(await backUp(backups)).toContain('`orion target accept nas --node n1`');
+    expect([backups.runs, alertsOf(backups)]).toEqual([[], ['backup-target-missing']]);
+    await expect(accept(backups)).rejects.toMatchObject({ code: 'CONFLICT' });
+    await accept(backups, 'n1');
+    expect([await backUp(backups), alertsOf(backups)]).toEqual(['n1', []]);
+  });
+
+  test('that was replaced fails backups and lists, and gets nothing until it is accepted', async () => {
+    const backups = await onShare();
+    await backUp(backups);
+    backups.model.share = newShare();
+    expect(await backUp(backups)).toContain('`orion target accept nas`');
+    await expect(backups.lists.list(backups.world.row())).rejects.toThrow(/is missing on/);
+    await backups.pass(40);
+    expect([backups.runs.length, backups.model.share.id]).toEqual([1, undefined]);
+    await accept(backups);
+    const order = await orderOf(backups);
+    expect(order).toMatchObject({ repository: { identity: { id: backups.model.share.id } } });
+    expect(order).not.toHaveProperty('repository.isKnown');
+  });
+
+  test('keeps its identity and its known repositories, unless it moves', async () => {
+    const backups = await onShare();
+    await backUp(backups);
+    expect(backups.world.run(moveTo('/mnt/nas'))).toMatchObject({ changes: [{ action: 'unchanged' }] });
+    expect(await orderOf(backups)).toMatchObject({
+      reason: 'manual',
+      repository: { isKnown: true, identity: {} },
+    });
+    backups.world.run(moveTo('/mnt/other'));
+    expect([targetOf(backups).status, backups.world.status().backup?.isUnconfirmed]).toEqual([{}, true]);
+  });
+
+  test('is adopted by a new cluster, and by a restored one, which creates no identity', async () => {
+    const backups = await onShare();
+    backups.model.share.id = 'of an earlier cluster';
+    await backUp(backups);
+    expect(targetOf(backups).status.identity?.id).toBe('of an earlier cluster');
+    backups.world.backUp()();
+    backups.model.share = newShare();
+    await expect(backups.targets.reach('nas', nodes)).rejects.toThrow(/no node finds its identity/);
+    backups.model.share.id = 'replaced since';
+    await backups.targets.reach('nas', nodes);
+    expect(targetOf(backups).status).toMatchObject({ identity: { id: 'replaced since' } });
+  });
+
+  test('of 0.3.0 gets its identity where its backups are, even on one node', async () => {
+    const backups = await onShare(3);
+    const holder = holderOf(backups);
+    await backUp(backups);
+    backups.world.lab.raiseLevel(4);
+    backups.model.unmount(...nodes);
+    expect(await backUp(backups)).toMatch(/no node finds its earlier backups/);
+    expect(nodes.flatMap((node) => backups.model.at(node).id ?? [])).toEqual([]);
+    backups.model.unmounted.delete(holder);
+    expect([await backUp(backups), alertsOf(backups)]).toEqual([holder, ['backup-target-missing']]);
+  });
+});
+
+test('with keep: off, which needs level 4, an order removes nothing', async () => {
+  expect(levelOf(shop({ data: { backup: { to: 'nas', keep: 'off' } } }))).toBe(4);
+  expect(await orderOf(await onShare(4, { keep: 'off' }))).toEqual(
+    expect.not.objectContaining({ keep: expect.anything() }),
+  );
+});
+
+test('a schedule goes on after a leader whose clock was years ahead', async () => {
+  const backups = await onShare(4, { schedule: '0 3 * * *' });
+  backups.world.lab.time += 1e11;
+  await backups.pass(8);
+  await backups.at('02T02:00');
+  backups.isSlow = true;
+  await backups.at('02T03:00');
+  expect(backups.orders(holderOf(backups))?.backups).toMatchObject([{ reason: 'scheduled' }]);
+});
+
+describe('checks', () => {
+  test('read the next part each week, and repeat one that has failed until it is repaired', async () => {
+    const backups = await onShare();
+    await backUp(backups);
+    backups.model.damagedPart = 3;
+    for (const day of ['02', '08', '10', '18', '20']) await backups.at(`${day}T00:00`);
+    expect([backups.model.checks, alertsOf(backups)]).toEqual([[1, 2, 3, 3], ['backup-check-failed']]);
+    expect(backups.world.status().warnings).toEqual([expect.stringContaining('a pack is damaged')]);
+    expect(backups.world.events('BackupCheckFailed')).toHaveLength(1);
+    backups.model.damagedPart = undefined;
+    backups.world.run({ kind: 'backupTarget.check', name: 'nas' });
+    await backups.pass(3);
+    expect([backups.model.checks.at(-1), alertsOf(backups), targetOf(backups).status.checkRequest]).toEqual([
+      'all',
+      [],
+      undefined,
+    ]);
+  });
+
+  test('let backups go on, and hold back their retention', async () => {
+    const backups = await onShare();
+    await backUp(backups);
+    backups.model.checking = new Promise(() => {});
+    await backups.at('02T00:00');
+    expect(await orderOf(backups)).toEqual(expect.not.objectContaining({ keep: expect.anything() }));
+  });
+});

@@ -1,0 +1,58 @@
+// A model of what the agents find at a backup target, for the leader's calls.
+
+import type { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
+
+/** A directory: a share, or the mount point below it. */
+export interface Directory {
+  id?: string;
+  snapshots: string[];
+  readonly mountDepth: number;
+}
+
+export const newShare = (): Directory => ({ snapshots: [], mountDepth: 2 });
+
+export class TargetModel {
+  share = newShare();
+  /** The own directories of the nodes on which the share is not mounted. */
+  readonly unmounted = new Map<string, Directory>();
+  /** The part of the data whose check fails. */
+  damagedPart: number | undefined;
+  /** The part that each check has read. */
+  readonly checks: (number | 'all')[] = [];
+  /** Checks end only after this. */
+  checking = Promise.resolve();
+  #ids = 0;
+
+  unmount(...nodes: readonly string[]): void {
+    for (const node of nodes) this.unmounted.set(node, { snapshots: [], mountDepth: 0 });
+  }
+
+  at(node: string): Directory {
+    return this.unmounted.get(node) ?? this.share;
+  }
+
+  callsOf(node: string): AgentCalls {
+    const ask = async (
+      type: string,
+      { create, subset }: { create?: boolean; subset?: { part: number } },
+    ): Promise<object> => {
+      const directory = this.at(node);
+      if (type === 'backups.list')
+        return { snapshots: directory.snapshots.map((snapshot) => ({ snapshot })) };
+      if (type === 'backups.check') {
+        this.checks.push(subset?.part ?? 'all');
+        await this.checking;
+        const isDamaged =
+          this.damagedPart !== undefined && this.damagedPart === (subset?.part ?? this.damagedPart);
+        return isDamaged ? { error: 'a pack is damaged' } : {};
+      }
+      this.#ids += 1;
+      if (create === true) directory.id ??= `id-${this.#ids}`;
+      const { id, mountDepth } = directory;
+      return {
+        sighting: id === undefined ? { error: 'there is no repository', mountDepth } : { id, mountDepth },
+      };
+    };
+    return { ask } as unknown as AgentCalls;
+  }
+}
