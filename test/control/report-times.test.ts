@@ -98,6 +98,18 @@ test.each(offsets)('the date of an owner of 0.3.0 that is %d ms off is translate
   expect(leader.age).toBe(2);
 });
 
+test.each(offsets)('kept data that a clock %d ms off has dated takes its place in the history', (off) => {
+  const leader = new Leader();
+  const timeAt = (aheadMs: number): string => new Date(startMs + aheadMs).toISOString();
+  const entry = { ...volume, id: 'a', reason: 'failover', cause: 'collapse', path: '/' } as const;
+  leader.states.onContact('holder', startMs + leader.nowMs + off);
+  leader.states.onReport('holder', {
+    ...empty,
+    kept: [timeAt(off), timeAt(0)].map((time) => ({ ...entry, time })),
+  });
+  expect(leader.states.current.get('holder')?.kept.map(({ time }) => time)).toEqual([timeAt(0), timeAt(0)]);
+});
+
 const automatic = { volumes: [{ name: 'data', failover: { afterSeconds: 10, maxAgeSeconds: 100 } }] };
 
 test('a copy from the future is not taken for a fresh one', async () => {

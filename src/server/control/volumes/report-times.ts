@@ -7,6 +7,7 @@
 // T3. A copy that an agent of 0.3.0 has just sent or received has only the date of its owner, whose clock this leader measures.
 // T4. Otherwise only the recorded date is left, and the copy counts as old as the most pessimistic clock says. If that is still in
 //     the future, its age is unknown.
+// T5. Agents date kept data by the leader's clock, but a former copy keeps its date. That is moved if a clock is off by days.
 
 import type { Clock } from '../../../lib/clock.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
@@ -17,6 +18,7 @@ import type { VolumeState } from '../../../protocol/agent/volume-orders.ts';
 const noiseMs = 5_000;
 /** A larger change of the leader's wall clock against its monotonic one is a step. */
 const stepMs = 1_000;
+const dayMs = 86_400_000;
 
 type Copy = VolumeState['copies'][number];
 
@@ -110,7 +112,8 @@ export class ReportTimes {
         ? one
         : { ...one, pause: { ...one.pause, time: timeOf(Date.parse(one.pause.time) - aheadMs) } },
     );
-    return { ...state, copies, directories };
+    const kept = state.kept.map((one) => ({ ...one, time: this.#timeOfKept(node, one) }));
+    return { ...state, copies, directories, kept };
   }
 
   forget(node: string): void {
@@ -135,9 +138,20 @@ export class ReportTimes {
     };
   }
 
-  #ownerAheadMs(uid: string, { epoch }: Generation): number | undefined {
+  /** T5. */
+  #timeOfKept(node: string, { uid, time, cause }: VolumeState['kept'][number]): string {
+    const latestMs = this.#clock.wallMs() + noiseMs;
+    const timeMs = Date.parse(time);
+    if (timeMs <= latestMs && cause === undefined) return time;
+    const aheadMs = [this.aheadMs(node) ?? 0, this.#ownerAheadMs(uid) ?? 0].find(
+      (one) => (timeMs > latestMs || one < -dayMs) && timeMs - one <= latestMs,
+    );
+    return aheadMs === undefined ? time : timeOf(timeMs - aheadMs);
+  }
+
+  #ownerAheadMs(uid: string, generation?: Generation): number | undefined {
     for (const [node, { state }] of this.#reports)
-      if (state.directories.some((one) => one.uid === uid && one.epoch === epoch))
+      if (state.directories.some((one) => one.uid === uid && one.epoch === (generation?.epoch ?? one.epoch)))
         return this.#clearlyAheadMs(node);
     return undefined;
   }
