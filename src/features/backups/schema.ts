@@ -51,7 +51,9 @@ const statusSchema = z.strictObject({
   identity: z
     .strictObject({
       id: z.string().describe('The id of the repository `_target` there.'),
-      seenBy: z.array(z.string()).describe('The nodes that have confirmed it.'),
+      seenBy: z
+        .array(z.string())
+        .describe('The nodes that have confirmed it, or that saw it when others missed it.'),
       clusterId: z.string().describe('The cluster that has confirmed it. A restored one does so again.'),
       node: z.string().optional().describe('The only node that uses the target. Absent: any.'),
     })

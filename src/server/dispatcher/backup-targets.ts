@@ -74,7 +74,7 @@ export class BackupTargets {
       reasons.set(node, await this.#whyMissing(target, node));
       if (reasons.get(node) === undefined) break;
     }
-    await this.#recordMissing(target, reasons);
+    await this.#recordMissing(target, reasons, true);
     const [node, reason] = [...reasons].at(-1) ?? [];
     if (node !== undefined && reason === undefined) return node;
     throw new Error(targetProblem(this.#target(name)) ?? `on ${node}, ${reason}`);
@@ -92,7 +92,7 @@ export class BackupTargets {
       if (view.nodes.get(node) === undefined) reasons.set(node, undefined);
       else if (connected.includes(node)) reasons.set(node, await this.#whyMissing(target, node));
     }
-    await this.#recordMissing(target, reasons);
+    await this.#recordMissing(target, reasons, false);
   }
 
   /** The identity of what is at the target's location now, for `orion target accept`. Rejects with CONFLICT. */
@@ -242,18 +242,26 @@ export class BackupTargets {
   }
 
   /** `reasons`: by node; undefined for one that sees the target. A node keeps its first reason, so that retries write nothing. */
-  async #recordMissing(seen: BackupTarget, reasons: ReadonlyMap<string, string | undefined>): Promise<void> {
+  async #recordMissing(
+    seen: BackupTarget,
+    reasons: ReadonlyMap<string, string | undefined>,
+    isSearch: boolean,
+  ): Promise<void> {
     const target = this.#target(seen.metadata.name);
     const { identity, missingOn: before = [] } = target.status;
-    if (identity === undefined || !same(identity, seen.status.identity)) return;
+    if (identity === undefined || identity.id !== seen.status.identity?.id) return;
     const staying = before.filter(({ node }) => !reasons.has(node) || reasons.get(node) !== undefined);
     const added = [...reasons].flatMap(([node, reason]) =>
       reason === undefined || reason === noResponse || before.some((one) => one.node === node)
         ? []
         : { node, reason },
     );
-    if (staying.length < before.length || added.length > 0)
-      await this.report(target, { missingOn: [...staying, ...added] });
+    const missingOn = [...staying, ...added];
+    if (missingOn.length + before.length === 0) return;
+    // The hint names a node of `seenBy`, so an earlier sighting must not outlast a search that has failed.
+    const seers = [...reasons].flatMap(([node, reason]) => (reason === undefined ? node : []));
+    const seenBy = isSearch && missingOn.length > 0 ? seers : identity.seenBy;
+    await this.report(target, { missingOn, identity: { ...identity, seenBy } });
   }
 
   #target(name: string): BackupTarget {
