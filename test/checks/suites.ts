@@ -124,7 +124,7 @@ export const groups: readonly Stage[] = [
       'file-systems podman postgres',
       withSizes({ COPIES: [24, 200] }, tests('pausing', ['test/pausing/'])),
     ),
-    needing('restic restic-current', tests('volumes', ['test/volumes/'])),
+    needing('file-systems restic restic-current', tests('volumes', ['test/volumes/'])),
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
     tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
     withSizes({ SEEDS: [108, 324] }, simVolumes('$SEEDS')),

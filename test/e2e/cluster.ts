@@ -35,6 +35,8 @@ export interface ClusterOptions {
   readonly mainFile?: string;
   /** Further tables of cluster.toml. */
   readonly moreConfig?: string;
+  /** Called before anything is written to the directories of its members. */
+  readonly prepare?: (cluster: Cluster) => void;
 }
 
 /** A service's manifest entry that runs `script` (an ES module given as text) under node. */
@@ -113,6 +115,7 @@ export class Cluster {
     writeFileSync(cluster.configFile, configOf(peers) + (options.moreConfig ?? ''));
     for (let i = 0; i < (options.agents ?? 1); i += 1) cluster.addAgent({}, options.agentArgs);
     for (const program of [...peers, ...cluster.agents]) program.mainFile = options.mainFile ?? mainFile;
+    options.prepare?.(cluster);
     return cluster;
   }
 

@@ -18,7 +18,7 @@ function statOf(directory: string): string[] {
 }
 
 /** Only children of the agent count. */
-export function copierOf({ program }: Daemon): number | undefined {
+export function copierOf({ program }: Pick<Daemon, 'program'>): number | undefined {
   if (!program.running) return undefined;
   return read(`/proc/${program.pid}/task/${program.pid}/children`)
     .split(' ')
