@@ -53,7 +53,7 @@ export const landingTier: readonly Stage[] = [
   {
     name: 'searches',
     budgetMinutes: 2,
-    suites: [simVolumes(54), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')],
+    suites: [simVolumes(50), simWhole(6), sim(150), crash('--scripts 1 --cuts 20')],
   },
   {
     name: 'journeys',
@@ -127,7 +127,7 @@ export const groups: readonly Stage[] = [
     needing('file-systems restic restic-current', tests('volumes', ['test/volumes/'])),
     needing('podman postgres restic', tests('postgres-backup', filesIn('hosts', 'postgres-backup'))),
     tests('storage', ['test/bitflip/', 'test/crash/', ...filesIn('storage', 'state-crash state-damage')]),
-    withSizes({ SEEDS: [108, 324] }, simVolumes('$SEEDS')),
+    withSizes({ SEEDS: [275, 675] }, simVolumes('$SEEDS')),
     search('bitflip', 'bitflip/main.js --seed $ORION_TEST_SEED'),
     crash('--scripts 2 --cuts 100'),
   ]),

@@ -108,7 +108,10 @@ class Machines {
     await rig.cluster.until('the service commits', () =>
       fs.readFileSync(this.log, 'utf8').slice(size).includes('commit'),
     );
-    await rig.cluster.until('a copy succeeds', async () => (await rig.cli('volume', 'copy', 'db')).exitCode === 0);
+    await rig.cluster.until(
+      'a copy succeeds',
+      async () => (await rig.cli('volume', 'copy', 'db')).exitCode === 0,
+    );
   }
 
   /** For each start that lacked committed rows, how many. */
@@ -151,7 +154,9 @@ const duringMove =
       }
     };
     const withoutWaiting = { signal: AbortSignal.abort() };
-    await expect(rig.client.volume('db').move(holder, withoutWaiting)).rejects.toBe(withoutWaiting.signal.reason);
+    await expect(rig.client.volume('db').move(holder, withoutWaiting)).rejects.toBe(
+      withoutWaiting.signal.reason,
+    );
     while (!holds(marker())) await setImmediate();
   };
 

@@ -7,7 +7,6 @@ import { limits } from '../../../src/lib/limits.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
 import type { AgentDown, AgentUp } from '../../../src/protocol/agent/agent.ts';
 import type { VirtualTime } from '../virtual-time.ts';
-import { wallStartMs } from './process.ts';
 import type { Wire, WireOptions } from './wire.ts';
 
 /** A directory that there is not. */
@@ -25,6 +24,7 @@ export type Dial = (
 
 export interface AgentSessionOptions {
   readonly time: VirtualTime;
+  readonly wallMs: () => number;
   readonly prng: Prng;
   /** URLs. */
   readonly peers: readonly string[];
@@ -166,7 +166,7 @@ export class AgentSession {
       if (attempt !== this.#attempt) return;
       if (time.now - this.#heardMs > agentLimits.agentSilenceMs) return this.#leave(this.#book.failed());
       this.#book.served();
-      this.send({ type: 'heartbeat', timestamp: wallStartMs + time.now, metrics: { cpu: 0, memory: 0 } });
+      this.send({ type: 'heartbeat', timestamp: this.#options.wallMs(), metrics: { cpu: 0, memory: 0 } });
       this.#wire?.ping(String(time.now));
       this.#beatLater(everyMs);
     });

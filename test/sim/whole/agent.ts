@@ -127,6 +127,7 @@ export class SimAgent {
     );
     const session = new AgentSession({
       time,
+      wallMs: () => wallStartMs + this.box.clockAheadMs + time.now,
       prng,
       peers: this.#configured,
       remembered: this.#remembered,

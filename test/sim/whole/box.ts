@@ -44,6 +44,8 @@ export class SimBox {
   watch: ProgramWatch | undefined;
   /** The leader has what the agent sent at this moment. */
   heardMs = 0;
+  /** How wrong its date is. */
+  clockAheadMs = 0;
   readonly #time: VirtualTime;
   readonly #prng: Prng;
   readonly #onStart: (box: SimBox, program: Program) => void;

@@ -1,5 +1,6 @@
 // The controllers of one process, tied to its peer as the composition root ties them: at work while it may control.
 
+import { PlaceController } from '../../../src/features/places/controller.ts';
 import { limits } from '../../../src/lib/limits.ts';
 import type { CommandBody } from '../../../src/model/command.ts';
 import { Control } from '../../../src/server/control/control.ts';
@@ -84,6 +85,7 @@ export function runVolumeControllers(options: {
   };
   const controllers = [
     new VolumeController({ ...common, spareBytesOf: () => undefined }),
+    new PlaceController(common),
     new OperationController(common),
   ];
   runOnLeader(peer, process, controllers);

@@ -1,9 +1,10 @@
 // Runs seeds of the volume simulation, and prints how often each fault struck in each phase.
-//   npm run sim:volumes -- --seeds 1080 --from 1
+//   npm run sim:volumes -- --seeds 2250 --from 1
 //   npm run sim:volumes -- --seed 17             one run, with its trace
 
 import { parseArgs } from 'node:util';
-import { faults, phases, runVolumes, type Strike, strikes } from './run.ts';
+import { runVolumes } from './run.ts';
+import { faults, faultText, phases, type Strike, strikes } from './strikes.ts';
 
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
@@ -18,14 +19,16 @@ if (![first, count].every((one) => Number.isSafeInteger(one) && one >= 1)) {
 }
 let failed = 0;
 const struck: Strike[] = [];
-const commits = { move: 0, failover: 0 };
+const commits = { move: 0, failover: 0, restore: 0, accept: 0 };
 for (let seed = first; seed < first + count; seed += 1) {
   const result = await runVolumes(seed, values.seed === undefined ? undefined : write);
   if (result.struck !== undefined) struck.push(result.struck);
-  commits.move += result.commits.move;
-  commits.failover += result.commits.failover;
+  for (const kind of ['move', 'failover', 'restore', 'accept'] as const)
+    commits[kind] += result.commits[kind];
   if (result.failure === undefined) continue;
-  write(`seed ${seed} (${result.struck?.fault}, ${result.struck?.phase}) failed ${result.failure}`);
+  write(
+    `seed ${seed} (${result.struck && faultText(result.struck.fault)}, ${result.struck?.phase}) failed ${result.failure}`,
+  );
   failed += 1;
 }
 write(phases.join(' '));
@@ -34,8 +37,8 @@ for (const fault of faults) {
     const { length } = struck.filter((one) => one.fault === fault && one.phase === phase);
     return String(length).padStart(phase.length);
   });
-  write(`${hits.join(' ')}  ${fault}`);
+  write(`${hits.join(' ')}  ${faultText(fault)}`);
 }
-write(`volumes were moved ${commits.move} times, and failed over ${commits.failover} times`);
+write(`new epochs: ${JSON.stringify(commits)}`);
 write(`${count - failed} passed, ${failed} failed`);
 process.exitCode = failed === 0 ? 0 : 1;

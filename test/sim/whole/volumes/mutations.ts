@@ -40,4 +40,22 @@ export const volumeMutations: readonly Mutation[] = [
     file: 'src/server/control/volumes/failover.ts',
     edits: [{ find: 'newerFirst(a, b) ||', replace: 'newerFirst(b, a) ||' }],
   },
+  {
+    name: 'an owner that was rolled back overwrites the newer copy',
+    source: 'src/model/volumes/lineage.ts',
+    file: 'src/model/volumes/lineage.ts',
+    edits: [{ find: ' && copy.number > owner.follows', replace: ' && false' }],
+  },
+  {
+    name: 'a holder does not keep a copy that the new epoch does not continue',
+    source: 'agent/volumes/copier/succession.ts',
+    file: 'agent/volumes/copier/succession.ts',
+    edits: [{ find: '  epoch < next.epoch && ', replace: '  false && ' }],
+  },
+  {
+    name: 'the age of a copy is computed from the date of its owner',
+    source: 'T1 of src/server/control/volumes/report-times.ts',
+    file: 'src/server/control/volumes/report-times.ts',
+    edits: [{ find: 'timeOf(moment.atMs + this.#baseMs)', replace: 'copy.generation.time' }],
+  },
 ];

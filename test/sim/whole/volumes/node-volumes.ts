@@ -1,19 +1,26 @@
-// A model of the volumes of a node, by the contract of src/protocol/agent/volume-orders.ts.
-// Owns: its disk, its saved orders, and the rows that its programs write. Does not own: copying (copier.ts), what must hold (ledger.ts).
+// A model of the volumes of a node, by the contract of src/protocol/agent/volume-orders.ts. It calls the agent's own decisions on lineages
+// and on what to keep.
+// Owns: its saved orders, and the rows that its programs write. Does not own: copying (copier.ts), what must hold (ledger.ts).
 //
 // N1. A program starts only on directories with the uid and epoch of its claims.
-// N2. The owner makes the directory of a new epoch from its copy. A directory of an older epoch is set aside once no program uses it.
+// N2. The owner makes the directory of a new epoch from its origin. A directory of an older epoch is set aside once no program uses it.
 // N3. After a move, the directory of the former owner becomes its copy.
 
+import { causeToKeepDiscarded } from '../../../../agent/volumes/copier/succession.ts';
 import type { Prng } from '../../../../src/lib/prng.ts';
 import { compareGenerations } from '../../../../src/model/volumes/generations.ts';
+import { isAhead, offeredTo } from '../../../../src/model/volumes/lineage.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../../../src/protocol/agent/agent.ts';
-import type { GroupOrder, VolumeOrders } from '../../../../src/protocol/agent/volume-orders.ts';
+import type { VolumeOrders, VolumeState } from '../../../../src/protocol/agent/volume-orders.ts';
 import type { VirtualTime } from '../../virtual-time.ts';
 import type { AgentVolumes } from '../agent.ts';
 import type { Program, SimBox } from '../box.ts';
-import { type CopierOptions, SimCopier } from './copier.ts';
-import type { Directory, VolumeDisk, VolumeLedger } from './ledger.ts';
+import { wallStartMs } from '../process.ts';
+import { type CopierOptions, type Ordered, SimCopier } from './copier.ts';
+import { type Data, directoryOf, emptyDisk, type VolumeDisk } from './disk.ts';
+import type { VolumeLedger } from './ledger.ts';
+import { OwnerFaults } from './owner-faults.ts';
+import { SimPlace } from './place.ts';
 
 const writeMs = 50;
 const lookMs = 100;
@@ -25,42 +32,47 @@ export interface NodeVolumesOptions extends Pick<CopierOptions, 'guard' | 'reach
   readonly ledger: VolumeLedger;
 }
 
-const directoryOf = (name: string, epoch: number, rows: readonly number[]): Directory => ({
-  name,
-  epoch,
-  rows: [...rows],
-  captured: undefined,
-});
-
 export class NodeVolumes implements AgentVolumes {
-  readonly disk: VolumeDisk = { directories: new Map(), copies: new Map() };
+  readonly place: SimPlace;
   readonly copier: SimCopier;
   readonly #options: NodeVolumesOptions;
+  readonly #faults: OwnerFaults;
   #orders: VolumeOrders = { groups: [], discard: [] };
   /** Undefined while no agent runs. */
   #agent: Parameters<AgentVolumes['start']>[0] | undefined;
+  #stagings: VolumeState['results'] = [];
   #reported = '';
 
   constructor(options: NodeVolumesOptions) {
     this.#options = options;
-    this.copier = new SimCopier({
+    const place = (this.place = new SimPlace(options.box.name));
+    const copier = (this.copier = new SimCopier({
       ...options,
       node: options.box.name,
-      disk: this.disk,
+      place,
+      wallMs: () => this.#wallMs(),
       groups: () => this.#orders.groups,
       onChange: () => this.#report(),
+    }));
+    this.#faults = new OwnerFaults({
+      ...options,
+      place,
+      copier,
+      owned: () => this.#owned(),
+      isComing: (volume) => this.#originOf(volume) !== undefined,
     });
     this.#look();
   }
 
   /** Its orders name it the owner in an epoch for which it has no directory yet. */
   get isPromoting(): boolean {
-    return this.#owned().some(({ uid, epoch }) => this.disk.directories.get(uid)?.epoch !== epoch);
+    return this.#owned().some(({ uid, epoch }) => this.place.disk.directories.get(uid)?.epoch !== epoch);
   }
 
   start(agent: Parameters<AgentVolumes['start']>[0]): void {
     this.#agent = agent;
     this.copier.start();
+    this.#faults.onAgentStart();
   }
 
   stop(): void {
@@ -76,26 +88,30 @@ export class NodeVolumes implements AgentVolumes {
   onMessage(message: AgentDown): void {
     if (message.type !== 'volumes.orders') return;
     this.#orders = message;
-    // At once, so that the ledger judges the order by the copies that exist when it is given.
-    const { ledger, guard } = this.#options;
-    for (const { uid, epoch } of message.discard) {
-      const copy = this.disk.copies.get(uid);
-      if (copy === undefined || copy.generation.epoch > epoch) continue;
-      this.disk.copies.delete(uid);
-      guard(() => ledger.replaced(uid, copy, undefined));
+    this.place.onOrders(message.places, () => this.#options.ledger.lostData());
+    for (const witness of message.witnesses ?? []) {
+      const directory = this.place.readable?.directories.get(witness.uid);
+      if (directory === undefined) continue;
+      const follows = offeredTo(directory.lineage, witness.node);
+      if (isAhead(witness, { epoch: directory.epoch, follows })) directory.isBehind = true;
     }
+    // At once, so that the ledger checks the order against the copies that exist when it is given.
+    const disk = this.place.writable;
+    if (disk !== undefined) this.#discard(disk);
   }
 
   /** N1. */
   mayStart({ workload, volumes: claims = [] }: Assigned): boolean {
-    const { directories } = this.disk;
+    const { directories } = this.place.disk;
     const created = claims.filter(({ isNew }) => isNew).map(({ name, uid, epoch }) => ({ name, uid, epoch }));
-    for (const { name, uid, epoch } of created) directories.set(uid, directoryOf(name, epoch, []));
+    for (const { name, uid, epoch } of created)
+      directories.set(uid, directoryOf({ name, rows: [], isRotten: false }, epoch));
     if (created.length > 0) this.#agent?.send({ type: 'volumes', created, removed: [] });
     return (
       created.length === 0 &&
       claims.length === (workload.volumes ?? []).length &&
-      claims.every(({ uid, epoch }) => directories.get(uid)?.epoch === epoch)
+      claims.every(({ uid, epoch }) => this.place.readable?.directories.get(uid)?.epoch === epoch) &&
+      this.#faults.allowsStart
     );
   }
 
@@ -103,18 +119,23 @@ export class NodeVolumes implements AgentVolumes {
     const { box, time, ledger, guard } = this.#options;
     const { assignmentId, volumes = [] } = program.assigned;
     const mounted = new Map(
-      [...this.disk.directories].filter(([uid]) => volumes.some((one) => one.uid === uid)),
+      [...this.place.disk.directories].filter(([uid]) => volumes.some((one) => one.uid === uid)),
     );
-    guard(() => ledger.started(box.name, mounted));
+    guard(() => ledger.started(box.name, mounted, this.copier.asked ?? []));
     const write = (): void => {
       if (box.programs.get(assignmentId) !== program) return;
-      guard(() => ledger.write(box.name, mounted));
+      if (this.place.problem === undefined) guard(() => ledger.write(box.name, mounted));
       time.after(writeMs, write);
     };
     write();
   }
 
-  #owned(): GroupOrder['volumes'] {
+  #wallMs(): number {
+    const { box, time } = this.#options;
+    return wallStartMs + box.clockAheadMs + Math.floor(time.now);
+  }
+
+  #owned(): Ordered[] {
     return this.#orders.groups.flatMap(({ owner, volumes }) =>
       owner === this.#options.box.name ? volumes : [],
     );
@@ -123,57 +144,136 @@ export class NodeVolumes implements AgentVolumes {
   #look(): void {
     this.#options.time.after(lookMs, () => {
       if (this.#agent !== undefined) {
-        this.#follow();
+        const disk = this.place.problem === undefined ? this.place.disk : undefined;
+        if (disk !== undefined && this.#options.box.programs.size === 0) this.#follow(disk);
+        this.#stage();
+        this.#faults.review();
         this.#report();
       }
       this.#look();
     });
   }
 
-  /** N2. */
-  #follow(): void {
-    const { box } = this.#options;
-    const { directories, copies } = this.disk;
-    const { groups, discard } = this.#orders;
-    if (box.programs.size > 0 && this.#owned().length === 0) return;
-    for (const { uid, epoch, origin } of [...groups.flatMap(({ volumes }) => volumes), ...discard]) {
-      const { epoch: own = epoch, rows = [], captured } = directories.get(uid) ?? {};
-      if (own >= epoch) continue;
-      directories.delete(uid);
-      const hasMoved =
-        origin?.kind === 'copy' &&
-        captured?.rows.length === rows.length &&
-        compareGenerations(captured.generation, origin.generation) === 0;
-      if (hasMoved && !copies.has(uid)) copies.set(uid, captured); // N3
-    }
-    for (const { name, uid, epoch, origin } of this.#owned()) {
+  #discard({ copies, kept }: VolumeDisk): void {
+    const { ledger, guard } = this.#options;
+    for (const order of this.#orders.discard) {
+      const { uid, epoch } = order;
       const copy = copies.get(uid);
-      if (directories.has(uid) || origin?.kind !== 'copy' || copy === undefined || this.copier.isFull)
-        continue;
-      if (compareGenerations(copy.generation, origin.generation) < 0) continue;
-      directories.set(uid, directoryOf(name, epoch, copy.rows));
+      if (copy === undefined || copy.generation.epoch > epoch) continue;
+      const { generation } = copy;
       copies.delete(uid);
+      if (causeToKeepDiscarded({ epoch: generation.epoch, generation }, order) !== undefined)
+        kept.push({ ...copy, uid });
+      guard(() => ledger.replaced(uid, copy, undefined));
     }
   }
 
+  /** N2. */
+  #follow(disk: VolumeDisk): void {
+    const { directories, copies, staged } = disk;
+    const { groups, discard } = this.#orders;
+    const owned = this.#owned();
+    this.#discard(disk);
+    for (const volume of [...groups.flatMap(({ volumes }) => volumes), ...discard])
+      if (!owned.some(({ uid }) => uid === volume.uid)) this.#retire(disk, volume);
+    for (const volume of this.place.trouble === 'full' ? [] : owned) {
+      const { uid, epoch, origin } = volume;
+      const source = this.#originOf(volume);
+      if (source === undefined) continue;
+      if (origin?.kind !== 'directory') this.#retire(disk, volume);
+      const directory = directoryOf(source, epoch);
+      // The target of a failover has not read its copy.
+      const copy = origin?.kind === 'copy' ? copies.get(uid) : undefined;
+      if (copy?.isRotten === true) directory.doubt = { ...copy.generation, cause: 'damage' };
+      directories.set(uid, directory);
+      if (copy !== undefined) copies.delete(uid);
+      staged.delete(uid);
+    }
+  }
+
+  /** The data that the volume's directory has yet to be made from, if it is here. */
+  #originOf({ uid, epoch, origin }: Ordered): Data | undefined {
+    const disk = this.place.readable;
+    const directory = disk?.directories.get(uid);
+    if (disk === undefined || origin === undefined || (directory?.epoch ?? 0) >= epoch) return undefined;
+    if (origin.kind === 'directory') return directory?.epoch === origin.epoch ? directory : undefined;
+    const [staged, copy] = [disk.staged.get(uid), disk.copies.get(uid)];
+    if (origin.kind === 'staged') return staged?.operation === origin.operation ? staged : undefined;
+    return copy !== undefined && compareGenerations(copy.generation, origin.generation) >= 0
+      ? copy
+      : undefined;
+  }
+
+  /** N2, N3. */
+  #retire(
+    { directories, copies, kept }: VolumeDisk,
+    { uid, epoch, origin }: VolumeOrders['discard'][number],
+  ): void {
+    const directory = directories.get(uid);
+    if (directory === undefined || directory.epoch >= epoch) return;
+    const { rows, captured, isRotten } = directory;
+    directories.delete(uid);
+    const hasMoved =
+      origin?.kind === 'copy' &&
+      captured?.rows.length === rows.length &&
+      compareGenerations(captured.generation, origin.generation) === 0;
+    if (hasMoved && !copies.has(uid)) copies.set(uid, { ...captured, isRotten });
+    else kept.push({ ...directory, uid });
+  }
+
+  /** Verifies and copies the source of each restore to this node. */
+  #stage(): void {
+    const disk = this.place.writable;
+    const volumes = this.#orders.groups.flatMap((group) => group.volumes);
+    this.#stagings = volumes.flatMap(({ uid, operation }) => {
+      if (operation?.source === undefined || operation.to !== this.#options.box.name) return [];
+      const { id, source } = operation;
+      const result = { uid, id, step: 'preparing' } as const;
+      if (disk?.staged.get(uid)?.operation === id) return result;
+      const data = source.kind === 'kept' ? disk?.kept[Number(source.id)] : disk?.copies.get(uid);
+      if (disk === undefined || data === undefined || data.isRotten)
+        return { ...result, error: 'its source is damaged or gone' };
+      disk.staged.set(uid, { ...data, operation: id });
+      return result;
+    });
+  }
+
   #report(): void {
-    const { directories, copies } = this.disk;
+    const { box, time } = this.#options;
+    const { directories, copies, kept } = this.place.readable ?? emptyDisk(undefined);
     const isFenced = this.#agent?.assigned().every(({ onIsolation }) => onIsolation === 'stop') === true;
-    const owned = this.#orders.groups.filter(({ owner }) => owner === this.#options.box.name);
-    const state: AgentUp = {
+    const owned = this.#orders.groups.filter(({ owner }) => owner === box.name);
+    const faults = this.#faults.report();
+    const isMissing = (volume: Ordered): boolean =>
+      faults.some(({ uid }) => uid === volume.uid) ||
+      (directories.get(volume.uid)?.epoch !== volume.epoch && this.#originOf(volume) === undefined);
+    const state = {
       type: 'volumes.state',
       ...(this.copier.isUp && { port: 7_171 }),
-      directories: [...directories].map(([uid, { name, epoch }]) => ({ name, uid, epoch })),
-      missing: [],
-      copies: [...copies].map(([uid, { name, generation }]) => ({ name, uid, generation })),
-      kept: [],
+      places: [this.place.report()],
+      directories: [...directories].map(([uid, { name, epoch, lineage }]) => ({ name, uid, epoch, lineage })),
+      missing: this.#owned()
+        .filter(isMissing)
+        .map(({ name, uid, epoch }) => ({ name, uid, epoch })),
+      faults,
+      copies: [...copies].map(([uid, { name, generation }]) => {
+        const uptimeMs = this.copier.capturedMs.get(uid);
+        return { name, uid, generation, ...(uptimeMs !== undefined && { uptimeMs }) };
+      }),
+      kept: kept.map(({ name, uid }, id) => ({ name, uid, id: String(id), ...keptFacts })),
       fences: isFenced ? owned.flatMap(({ fence }) => fence ?? []) : [],
       progress: [],
       warnings: [],
-      results: this.copier.results,
-    };
+      notices: [...directories]
+        .filter(([, { isKnownRotten }]) => isKnownRotten)
+        .map(([uid]) => ({ uid, id: 'damage', kind: 'damage', message: 'a file is damaged' })),
+      results: [...this.copier.results, ...this.#stagings],
+    } satisfies AgentUp;
     const text = JSON.stringify(state);
-    if (text !== this.#reported) this.#agent?.send(state);
+    const clock = { wallMs: this.#wallMs(), uptimeMs: time.now };
+    if (text !== this.#reported) this.#agent?.send({ ...state, clock });
     this.#reported = text;
   }
 }
+
+const keptFacts = { reason: 'failover', time: new Date(wallStartMs).toISOString(), path: '/kept' } as const;

@@ -1,20 +1,21 @@
 // One run of whole peers with a group of two volumes: a fault strikes in one phase of a copy, a move or a failover, and the service
-// must then write again, with a copy on another node. The ledger judges the data throughout.
+// must then write again, with a copy on another node. The ledger checks the data throughout. From the second round of seeds on,
+// random faults of peers and nodes follow, in half of the runs with random commands of a user.
 
 import '../bounds.ts';
-import { present, unreachable } from '../../../../src/lib/assert.ts';
+import { present } from '../../../../src/lib/assert.ts';
 import { isOrionError, messageOf, passingCodes } from '../../../../src/lib/errors.ts';
 import { limits } from '../../../../src/lib/limits.ts';
 import { Prng } from '../../../../src/lib/prng.ts';
 import type { CommandBody } from '../../../../src/model/command.ts';
 import { supportedLevel } from '../../../../src/model/level.ts';
-import { parseManifests } from '../../../../src/model/manifest/manifest.ts';
 import type { Volume } from '../../../../src/model/objects.ts';
+import { compareGenerations } from '../../../../src/model/volumes/generations.ts';
+import type { VolumeFacts } from '../../../../src/server/control/volumes/copies.ts';
 import { drawFrom } from '../../faults.ts';
 import { Violation } from '../../observation.ts';
 import { Trace } from '../../trace.ts';
 import { AgentNemesis } from '../agent-nemesis.ts';
-import type { SimAgent } from '../agent.ts';
 import { WholeCluster } from '../cluster.ts';
 import { soundWholeParts } from '../machine.ts';
 import { WholeNemesis } from '../nemesis.ts';
@@ -22,48 +23,11 @@ import { drawWholePlan, quiet, type WholePlan } from '../plan.ts';
 import { runUntil } from '../run.ts';
 import type { WholePeer } from '../whole-peer.ts';
 import { originOf } from '../workload.ts';
+import type { VolumeDisk } from './disk.ts';
 import { VolumeLedger } from './ledger.ts';
 import { NodeVolumes } from './node-volumes.ts';
-
-export const phases = [
-  'copy/capturing',
-  'copy/sending',
-  'copy/applying',
-  'move/preparing',
-  'move/stopping',
-  'move/finishing',
-  'move/promoting',
-  'failover/waiting',
-  'failover/promoting',
-] as const;
-
-/** The source is the owner at the beginning, and the target is the node that receives the data. */
-export const faults = [
-  'sender killed',
-  'receiver killed',
-  'agent of the source killed',
-  'agent of the target killed',
-  'leader killed',
-  'disk of the source full',
-  'disk of the target full',
-  'nodes cut apart',
-  'source cut off',
-  'target cut off',
-  'source without power',
-  'target without power',
-] as const;
-
-const isOfSource = (fault: (typeof faults)[number]): boolean => /source|sender/.test(fault);
-
-export interface Strike {
-  readonly phase: (typeof phases)[number];
-  readonly fault: (typeof faults)[number];
-}
-
-/** Consecutive seeds go through all of them. From the second round on, random faults follow each. */
-export const strikes: readonly Strike[] = faults.flatMap((fault) =>
-  phases.map((phase) => ({ phase, fault })),
-);
+import { applying, failoverMs, Operator, volumeNames } from './operator.ts';
+import { type Fault, faultText, needsUser, type SimNode, type Strike, strike, strikes } from './strikes.ts';
 
 export interface VolumeResult {
   readonly failure: string | undefined;
@@ -72,8 +36,9 @@ export interface VolumeResult {
   readonly commits: VolumeLedger['commits'];
 }
 
-const names = ['data', 'files'];
-const failoverMs = 10_000;
+const commandMs = { from: 100, to: 1_500 };
+/** A copy that seems older, or from the future, shows a wrong clock. */
+const copyAgeMsMax = 60_000;
 const stormMs = 40_000;
 /** Longer than the limit of a stalled move and the backoff of a drain. */
 const livenessMs = 150_000;
@@ -90,12 +55,6 @@ export async function runVolumes(seed: number, print?: (line: string) => void): 
   return { failure, struck: run.struck, commits: run.ledger.commits };
 }
 
-interface SimNode {
-  readonly name: string;
-  readonly agent: SimAgent;
-  readonly volumes: NodeVolumes;
-}
-
 class VolumeRun {
   readonly cluster: WholeCluster;
   readonly ledger: VolumeLedger;
@@ -105,6 +64,8 @@ class VolumeRun {
   readonly #volumes = new Map<string, NodeVolumes>();
   /** Nodes that reach no other node. */
   readonly #apart = new Set<string>();
+  readonly #snapshots = new Map<string, VolumeDisk>();
+  readonly #operator: Operator;
   /** The latest rows of the first volume. */
   #status: Volume['status'] | undefined;
   #version = 0;
@@ -115,9 +76,10 @@ class VolumeRun {
     this.#prng = prng;
     this.#plan = { ...quiet(drawWholePlan(prng), prng), clients: 0 };
     this.ledger = new VolumeLedger(
-      () => [...this.#volumes.values()].map(({ disk }) => disk),
+      () => [...this.#volumes.values()].map(({ place }) => place.disk),
       (uid) => this.#reportedRows(uid),
     );
+    this.#operator = new Operator(new Prng(prng.next()), this.ledger);
     this.cluster = new WholeCluster({
       prng,
       plan: this.#plan,
@@ -145,7 +107,7 @@ class VolumeRun {
     });
   }
 
-  async play(strike: Strike, hasStorm: boolean): Promise<void> {
+  async play({ phase, fault }: Strike, hasStorm: boolean): Promise<void> {
     const { cluster } = this;
     cluster.user.leave();
     for (const peer of cluster.peers) peer.start();
@@ -155,29 +117,38 @@ class VolumeRun {
     });
     this.#ask(applying(this.#prng.chance(0.5) ? 1 : 2));
     await this.#reachHealth();
+    if (fault.kind === 'disk rolled back') {
+      for (const [node, { place }] of this.#volumes) this.#snapshots.set(node, structuredClone(place.disk));
+      await this.#reachHealth();
+    }
 
     const source = this.#node(this.#status?.node);
     const failedOverMs = limits.nodeDownMs + failoverMs;
-    const outageMs = strike.phase.startsWith('failover')
-      ? this.#loseNode(source, strike.fault, failedOverMs)
-      : 0;
-    if (strike.phase.startsWith('move')) this.#askToMove(source);
-    await this.#reach(strike.phase, () => this.#isIn(strike.phase, source));
+    const outageMs = phase.startsWith('failover') ? this.#loseNode(source, fault, failedOverMs) : 0;
+    if (phase.startsWith('move')) this.#askToMove(source);
+    await this.#reach(phase, () => this.#isIn(phase, source));
+    const isBrief = fault.kind !== 'random commands' && this.#prng.chance(0.5);
     const lastsMs = drawFrom(
       this.#prng,
-      this.#prng.chance(0.5) ? { from: 100, to: 3_000 } : { from: 3_000, to: failedOverMs },
+      isBrief ? { from: 100, to: 3_000 } : { from: 3_000, to: failedOverMs },
     );
-    cluster.note('strike', strike.phase, strike.fault, lastsMs);
-    cluster.time.after(lastsMs, this.#strike(strike.fault, source, this.#target(source)));
-    this.struck = strike;
+    cluster.note('strike', phase, faultText(fault), lastsMs);
+    cluster.time.after(
+      lastsMs,
+      this.#strike(fault.kind, fault.on === 'source' ? source : this.#target(source)),
+    );
+    this.struck = { phase, fault };
     const endMs = Math.max(cluster.time.now + lastsMs, outageMs);
+    const hasCommands = hasStorm && this.#prng.chance(0.5);
+    if (hasCommands) cluster.time.after(stormMs, this.#strike('random commands', source));
     if (hasStorm) await this.#storm();
     await runUntil(cluster, endMs - cluster.time.now + 1, () => false);
+    if (hasCommands || needsUser(fault)) this.#startCommands((facts) => this.#operator.repair(facts));
     await this.#reachHealth();
   }
 
   #onVolume({ metadata, status }: Volume): void {
-    if (metadata.name !== names[0] || Number(metadata.resourceVersion) <= this.#version) return;
+    if (metadata.name !== volumeNames[0] || Number(metadata.resourceVersion) <= this.#version) return;
     this.#version = Number(metadata.resourceVersion);
     this.#status = status;
   }
@@ -203,21 +174,47 @@ class VolumeRun {
   #reportedRows(uid: string): number {
     const reports = this.#leader()?.run?.gateway?.volumes.states.current ?? [];
     const lengths = [...reports].flatMap(([node, { copies }]) => {
-      const copy = this.#node(node).volumes.disk.copies.get(uid);
+      const copy = this.#node(node).volumes.place.disk.copies.get(uid);
       const isReported = copies.some(
-        (one) => one.uid === uid && one.generation.time === copy?.generation.time,
+        (one) =>
+          one.uid === uid && copy !== undefined && compareGenerations(one.generation, copy.generation) === 0,
       );
       return isReported ? (copy?.rows.length ?? 0) : [];
     });
     return Math.max(0, ...lengths);
   }
 
-  #ask(body: CommandBody): void {
-    const leader = present(this.#leader(), 'no fault has struck yet');
+  #facts(): VolumeFacts | undefined {
+    const leader = this.#leader();
+    const [view, states] = [leader?.peer?.view, leader?.run?.gateway?.volumes.states];
+    return view && states && { view, states };
+  }
+
+  /** Returns what stops them. */
+  #startCommands(choose: (facts: VolumeFacts) => CommandBody | undefined): () => void {
+    let isStopped = false;
+    const next = (): void => {
+      if (isStopped) return;
+      const facts = this.#facts();
+      const command = facts && choose(facts);
+      if (command !== undefined) this.#ask(command, { mayBeRefused: true });
+      this.cluster.time.after(drawFrom(this.#prng, commandMs), next);
+    };
+    next();
+    return () => void (isStopped = true);
+  }
+
+  #ask(body: CommandBody, { mayBeRefused = false } = {}): void {
+    const leader = present(this.#leader(), 'there is a leader');
+    this.cluster.note('command', JSON.stringify(body).slice(0, 300));
     this.#requests += 1;
     leader.enter(() => {
       leader.peer?.propose(body, originOf(`volumes-${this.#requests}`)).then(
-        ({ result }) => result.kind === 'refused' && this.cluster.onBroken(new Error(result.message)),
+        ({ result }) => {
+          if (result.kind !== 'refused') return;
+          this.cluster.note('refused', result.message);
+          if (!mayBeRefused) this.cluster.onBroken(new Error(result.message));
+        },
         (error: unknown) => isOrionError(error, ...passingCodes) || this.cluster.onBroken(error),
       );
     });
@@ -231,10 +228,10 @@ class VolumeRun {
   }
 
   /** The node is cut off or loses its power, whichever leaves something for `fault` to strike. Returns the time at which it is back. */
-  #loseNode(source: SimNode, fault: Strike['fault'], ms: number): number {
+  #loseNode(source: SimNode, { kind, on }: Fault, ms: number): number {
     const { time } = this.cluster;
-    const isCut = isOfSource(fault) ? fault !== 'source cut off' : this.#prng.chance(0.5);
-    time.after(ms, this.#strike(isCut ? 'source cut off' : 'source without power', source, source));
+    const isCut = on === 'source' ? kind !== 'cut off from the peers' : this.#prng.chance(0.5);
+    time.after(ms, this.#strike(isCut ? 'cut off from the peers' : 'without power', source));
     return time.now + ms;
   }
 
@@ -261,40 +258,16 @@ class VolumeRun {
   }
 
   /** Returns what ends the fault. */
-  #strike(fault: Strike['fault'], source: SimNode, target: SimNode): () => void {
-    const { name, agent, volumes } = isOfSource(fault) ? source : target;
-    switch (fault) {
-      case 'sender killed':
-      case 'receiver killed':
-        volumes.copier.kill();
-        return () => {};
-      case 'agent of the source killed':
-      case 'agent of the target killed':
-        agent.kill();
-        return () => agent.start();
-      case 'leader killed': {
-        const leader = present(this.#leader(), 'no peer was struck before');
-        leader.crash('killed');
-        return () => void (leader.isDown && leader.start());
-      }
-      case 'disk of the source full':
-      case 'disk of the target full':
-        volumes.copier.isFull = true;
-        return () => void (volumes.copier.isFull = false);
-      case 'nodes cut apart':
-        this.#apart.add(name);
-        return () => void this.#apart.delete(name);
-      case 'source cut off':
-      case 'target cut off':
-        agent.cut(this.cluster.peers.map((peer) => peer.name));
-        return () => agent.mend();
-      case 'source without power':
-      case 'target without power':
-        agent.losePower();
-        return () => agent.start();
-      default:
-        return unreachable(fault);
-    }
+  #strike(kind: Fault['kind'], node: SimNode): () => void {
+    return strike(kind, node, {
+      cluster: this.cluster,
+      ledger: this.ledger,
+      prng: this.#prng,
+      leader: this.#leader(),
+      apart: this.#apart,
+      snapshots: this.#snapshots,
+      startCommands: () => this.#startCommands((facts) => this.#operator.randomCommand(facts)),
+    });
   }
 
   /** Nothing is in progress, one program writes, and each holder has a row that was written after this call. */
@@ -304,10 +277,18 @@ class VolumeRun {
     await this.#reach('a service that writes, with current copies', () => {
       const { node = '', operation, fence, holders = [] } = this.#status ?? {};
       const hasNewRows = (holder: string): boolean => {
-        const copies = [...this.#node(holder).volumes.disk.copies.values()];
-        return copies.length === names.length && copies.every(({ rows }) => (rows.at(-1) ?? 0) > written);
+        const copies = [...this.#node(holder).volumes.place.disk.copies.values()];
+        return (
+          copies.length === volumeNames.length && copies.every(({ rows }) => (rows.at(-1) ?? 0) > written)
+        );
       };
-      const view = this.#leader()?.peer?.view;
+      const { view, states } = this.#facts() ?? {};
+      const seemsFresh = (holder: string): boolean =>
+        states?.current
+          .get(holder)
+          ?.copies.every(
+            ({ generation }) => Math.abs(states.wallMs() - Date.parse(generation.time)) < copyAgeMsMax,
+          ) === true;
       return (
         operation === undefined &&
         fence?.acknowledged === true &&
@@ -316,7 +297,7 @@ class VolumeRun {
         view.assignments.size === 1 &&
         agents.every(({ box, isHeard }) => isHeard && box.programs.size === Number(box.name === node)) &&
         holders.length > 0 &&
-        holders.every(hasNewRows)
+        holders.every((holder) => hasNewRows(holder) && seemsFresh(holder))
       );
     });
   }
@@ -325,24 +306,4 @@ class VolumeRun {
     if (await runUntil(this.cluster, livenessMs, isDone)) return;
     throw new Violation(`liveness: no ${what}; ${JSON.stringify(this.#status)}`);
   }
-}
-
-function applying(copies: number): CommandBody {
-  const failover = { afterSeconds: failoverMs / 1_000, maxAgeSeconds: 900 };
-  const store = {
-    name: 'store',
-    path: '/srv',
-    command: '/bin/program good',
-    mounts: names.map((volume) => ({ volume })),
-  };
-  const spec = {
-    services: [store],
-    volumes: names.map((name) => ({ name, copies, everySeconds: 2, failover })),
-  };
-  const manifest = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'store' }, spec };
-  return {
-    kind: 'manifest.apply',
-    manifests: parseManifests(JSON.stringify(manifest), 'json'),
-    prune: false,
-  };
 }

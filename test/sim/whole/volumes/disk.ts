@@ -1,0 +1,70 @@
+// The disk on which a simulated node keeps volumes. The data of a volume is a list of rows.
+
+import type { Doubt } from '../../../../agent/volumes/copier/succession.ts';
+import { emptyLineage, type Lineage } from '../../../../src/model/volumes/lineage.ts';
+import type { Generation } from '../../../../src/model/volumes/status-schema.ts';
+
+export interface Data {
+  readonly name: string;
+  readonly rows: readonly number[];
+  /** A byte is wrong, which only a verification finds. */
+  isRotten: boolean;
+}
+
+export interface Directory extends Data {
+  readonly epoch: number;
+  readonly rows: number[];
+  /** The last generation that was made of it. */
+  captured?: Copy;
+  lineage: Lineage;
+  doubt?: Doubt;
+  /** A copy has writes that it lacks. */
+  isBehind?: true;
+  /** Its owner has found that it is rotten. */
+  isKnownRotten?: true;
+}
+
+export interface Copy extends Data {
+  readonly generation: Generation;
+}
+
+export interface Kept extends Data {
+  readonly uid: string;
+}
+
+/** The maps are by uid. */
+export interface VolumeDisk {
+  /** Undefined until it is used. */
+  id: string | undefined;
+  readonly directories: Map<string, Directory>;
+  readonly copies: Map<string, Copy>;
+  readonly staged: Map<string, Data & { readonly operation: string }>;
+  /** The index is the id. */
+  readonly kept: Kept[];
+}
+
+export const emptyDisk = (id: string | undefined): VolumeDisk => ({
+  id,
+  directories: new Map(),
+  copies: new Map(),
+  staged: new Map(),
+  kept: [],
+});
+
+export const directoryOf = ({ name, rows, isRotten }: Data, epoch: number): Directory => ({
+  name,
+  epoch,
+  rows: [...rows],
+  isRotten,
+  lineage: emptyLineage,
+});
+
+/** Whether `data` has all rows of `earlier`. */
+export const continues = (data: Pick<Data, 'rows'>, earlier: Pick<Data, 'rows'>): boolean =>
+  earlier.rows.length <= data.rows.length && earlier.rows.every((row, at) => data.rows[at] === row);
+
+/** All that a user could restore the volume from. */
+export const versionsOn = ({ directories, copies, kept }: VolumeDisk, uid: string): Data[] => [
+  ...[directories.get(uid), copies.get(uid)].flatMap((one) => one ?? []),
+  ...kept.filter((one) => one.uid === uid),
+];
