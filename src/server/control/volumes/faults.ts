@@ -50,11 +50,7 @@ export function diskFailedMs(group: VolumeGroup, facts: VolumeFacts): number | u
 }
 
 /** F2. Whether `node` has a copy that the owner is not known to descend from. */
-export function mayBeAhead(
-  { metadata, status }: Volume,
-  node: string,
-  { states }: VolumeFacts,
-): boolean {
+export function mayBeAhead({ metadata, status }: Volume, node: string, { states }: VolumeFacts): boolean {
   const { node: owner = '', epoch } = status;
   const report = states.current.get(owner);
   const keepsNoLineage = report !== undefined && report.places === undefined;

@@ -4,6 +4,7 @@
 // D2. A former owner gives up its directory only while the new owner serves the volume. Until then, it has no claim to start on.
 // D3. A copy that is given up is removed at once only if nothing suggests that it is the last intact one of its generation.
 // D4. The directory of a volume that starts empty is set aside at once, or its node might take it for the new one.
+// D5. So is that of a former owner while the new one misses the volume. It may be the last version, and a restore needs it in the history.
 
 import type { Volume } from '../../../model/objects.ts';
 import { copyIdOf } from '../../../model/volumes/backups.ts';
@@ -12,7 +13,7 @@ import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
-import { hasCurrentCopy, isCopied, isServed, type VolumeFacts } from './copies.ts';
+import { epochOf, hasCurrentCopy, isCopied, isMissing, isServed, type VolumeFacts } from './copies.ts';
 import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
 import { damageOf } from './notices.ts';
@@ -41,6 +42,11 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
         const fate = fateOf(volume, node, group, facts);
         of(node).discard.push({ ...discardOf(volume), ...(fate !== undefined && { fate }) });
       }
+      // Without an origin, the node keeps even a directory that has left for a move.
+      for (const volume of group.volumes.filter(
+        (one) => !concerned.has(node) && isStranded(one, node, facts),
+      ))
+        of(node).discard.push(epochOf(volume));
     }
   }
   for (const volume of facts.view.table('volume').values()) {
@@ -137,6 +143,14 @@ function fateOf(
     return other !== undefined && compareGenerations(other, copy) === 0;
   };
   return isCopied(volume) && holdersOf(group).some(hasSame) ? 'remove' : undefined;
+}
+
+/** D5. */
+function isStranded(volume: Volume, node: string, { view, states }: VolumeFacts): boolean {
+  const state = states.current.get(node);
+  const isOutdated = (directoryIn(state, volume.metadata)?.epoch ?? Infinity) < volume.status.epoch;
+  const hasCopy = copyIn(state, volume.metadata) !== undefined;
+  return isOutdated && !hasCopy && isMissing(volume, states) && !isUnconfirmed(volume, view.clusterId);
 }
 
 function isUnneeded(

@@ -100,10 +100,16 @@ export function restoreSiteOf(
   return sites.find(({ obstacle }) => obstacle === undefined) ?? sites[0];
 }
 
-/** For a volume that has no copy: the next step towards its backup, or what is lost. */
-export function restoreHint(volume: Volume, site: RestoreSite | undefined, { view }: VolumeFacts): string {
+/** For a volume that has no copy: the next step towards its backup or its kept data, or what is lost. */
+export function restoreHint(volume: Volume, site: RestoreSite | undefined, facts: VolumeFacts): string {
+  const { view, states } = facts;
   const { spec, status } = volume;
-  const { name } = volume.metadata;
+  const { name, uid } = volume.metadata;
+  const keeper = usableNodes(facts).find((node) =>
+    states.current.get(node)?.kept.some((one) => one.uid === uid),
+  );
+  if (keeper !== undefined && status.backup === undefined)
+    return `${keeper} has kept earlier data of ${name}: \`orion volume history ${name}\` lists what can be restored`;
   if (spec.backup === undefined)
     return `${name} has no backup either, so its data is lost unless ${status.node} or a copy returns`;
   // A restored cluster does not know the backups that were made after its own.
