@@ -141,3 +141,16 @@ test('a former holder keeps a copy that was never offered to it, and the owner h
   expect(after(1)).toEqual({ witnesses: [former], discards: 0 });
   expect(after(2)).toEqual({ witnesses: [], discards: 1 });
 });
+
+test('a failover prefers the copy that a rollback has left ahead to one with a higher number', async () => {
+  const world = await atLevel4();
+  const { name, uid, epoch } = epochOf(world.row());
+  const time = new Date(0).toISOString();
+  report(world, 'n2', { copies: [{ name, uid, generation: { epoch, number: 12, time } }] });
+  report(world, 'n3', { copies: [{ name, uid, generation: { epoch, number: 9, time } }] });
+  report(world, 'n1', {
+    directories: [{ name, uid, epoch, lineage: { offered: { n2: 12, n3: 5 }, inherited: 0 } }],
+  });
+  reportFault(world, 'heldBack');
+  expect([world.failOver(), world.row().status.node]).toEqual([undefined, 'n3']);
+});

@@ -25,6 +25,7 @@ const withParents = (path: string): readonly string[] =>
 /** As `systemd-escape --path --suffix=mount`. */
 function mountUnitOf(path: string): string {
   const bytes = Buffer.from(path.replaceAll(/^\/|\/$/g, '')).toString('latin1');
-  const hex = (char: string): string => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;
   return `${bytes.replaceAll(/^\.|[^\w:./]/g, hex).replaceAll('/', '-')}.mount`;
 }
+
+const hex = (char: string): string => `\\x${char.charCodeAt(0).toString(16).padStart(2, '0')}`;

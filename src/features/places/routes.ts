@@ -94,7 +94,9 @@ export function planAcceptance(
   const report = facts.states.current.get(status.node ?? '');
   const volumes = groupIn(facts.view, volume).volumes.flatMap((one) => {
     const directoryEpoch = directoryIn(report, one.metadata)?.epoch;
-    return directoryEpoch !== undefined && isHeldBack(one, facts) ? { ...epochOf(one), directoryEpoch } : [];
+    return directoryEpoch !== undefined && isHeldBack(one, facts)
+      ? Object.assign(epochOf(one), { directoryEpoch })
+      : [];
   });
   const isAsSeen = (seenEpoch ?? status.epoch) === status.epoch;
   if (volumes.length > 0 && isAsSeen) return { kind: 'volume.accept', volumes };

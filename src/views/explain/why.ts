@@ -206,16 +206,18 @@ export function checkNodes(
     else others.push(one);
   }
   const candidates = [...nodes];
-  const hidden = Object.entries({ disk: diskProblem, volumes: placeProblem })
-    .filter(([, problemOf]) => candidates.every((node) => problemOf(node) === undefined))
-    .map(([filter]) => filter);
+  const hidden = new Set(
+    Object.entries({ disk: diskProblem, volumes: placeProblem })
+      .filter(([, problemOf]) => candidates.every((node) => problemOf(node) === undefined))
+      .map(([filter]) => filter),
+  );
   return candidates
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
     .map((node) => {
       const { name } = node.metadata;
       const all = freeCapacityOf(node, ofNode.get(name) ?? []);
       const free = freed?.spec.node === name ? freeWithout(all, freed) : all;
-      const filters = checkFit(service, node, free).filter(({ filter }) => !hidden.includes(filter));
+      const filters = checkFit(service, node, free).filter(({ filter }) => !hidden.has(filter));
       return { node: name, fits: filters.every(({ passed }) => passed), filters };
     });
 }

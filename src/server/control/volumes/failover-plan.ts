@@ -10,6 +10,7 @@ import { isCache } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { type Candidate, candidatesOf, isOwnerOutdated, newerFirst } from './candidates.ts';
 import { epochOf, isCopied, isDown, type VolumeFacts } from './copies.ts';
+import { hasUndoneWrites } from './faults.ts';
 import { groupIn } from './groups.ts';
 import { copyIn } from './states.ts';
 import { laterData } from './survivors.ts';
@@ -92,11 +93,15 @@ function optionsOf(
     candidate,
     ...(newest !== undefined && newerFirst(newest, candidate) < 0 && { newerOn: newest.to }),
   });
+  const isAhead = ({ to }: Option): number => Number(hasUndoneWrites(group, to, facts));
   return candidates
     .map(optionWith)
     .sort(
       (a, b) =>
-        a.rank - b.rank || newerFirst(a.candidate, b.candidate) || Number(b.isHome) - Number(a.isHome),
+        a.rank - b.rank ||
+        isAhead(b) - isAhead(a) ||
+        newerFirst(a.candidate, b.candidate) ||
+        Number(b.isHome) - Number(a.isHome),
     );
 }
 

@@ -12,7 +12,7 @@ import type { VolumeFault, VolumeOrders } from '../../../protocol/agent/volume-o
 import type { VolumeFacts } from './copies.ts';
 import { copyIn, directoryIn } from './states.ts';
 
-export const faultOf = ({ metadata, status }: Volume, { states }: VolumeFacts): VolumeFault | undefined =>
+const faultOf = ({ metadata, status }: Volume, { states }: VolumeFacts): VolumeFault | undefined =>
   states.current
     .get(status.node ?? '')
     ?.faults?.find(({ uid, epoch }) => uid === metadata.uid && epoch === status.epoch);
@@ -58,6 +58,10 @@ export function mayBeAhead({ metadata, status }: Volume, node: string, { states 
   const lineage = directoryIn(report, metadata)?.lineage ?? emptyLineage;
   return isAhead(copyIn(states.last.get(node), metadata), { epoch, follows: offeredTo(lineage, node) });
 }
+
+/** Whether `node` has the copy for which the group is held back. Others may have higher numbers, from after the rollback. */
+export const hasUndoneWrites = ({ volumes }: VolumeGroup, node: string, facts: VolumeFacts): boolean =>
+  volumes.some((volume) => isHeldBack(volume, facts) && mayBeAhead(volume, node, facts));
 
 /** The part of the orders of `node` that lets it check its files. */
 export function checksFor(
