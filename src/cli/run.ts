@@ -21,7 +21,8 @@ export async function run(args: readonly string[], context: Context): Promise<nu
   if (entry !== undefined) return runCommand(entry, args, context);
   const group = commandsOf(first);
   const isOption = second?.startsWith('-') === true && !isHelp(second);
-  const misplaced = first.startsWith('-') || (group.length > 0 && isOption) ? findMisplaced(args) : undefined;
+  const isInterrupted = (group.length > 0 && isOption) || commandsOf(`${first} ${second}`).length > 0;
+  const misplaced = first.startsWith('-') || isInterrupted ? findMisplaced(args) : undefined;
   if (misplaced !== undefined) return refuse(context, await misplacedOption(args, misplaced));
   if (group.length > 0 && (second === undefined || isOption || isHelp(second))) {
     const text = await (await import('./help.ts')).renderGroupHelp(first);
@@ -62,7 +63,7 @@ async function runCommand(entry: CommandEntry, args: readonly string[], context:
  * The error for a line whose command follows an option: names an unknown option, or shows the correct order.
  */
 async function misplacedOption(
-  [first = '', second = '']: readonly string[],
+  args: readonly string[],
   { entry, words }: { readonly entry: CommandEntry; readonly words: readonly string[] },
 ): Promise<string> {
   const { OrionCli } = await import('./orion-cli.ts');
@@ -71,9 +72,11 @@ async function misplacedOption(
   cli.register(await entry.load());
   const invalid = invalidOption(words, cli.options());
   if (invalid !== undefined) return `${invalid}\n\n${cli.usageLine}`;
-  const place = first.startsWith('-')
-    ? `the first argument must be a command, not "${first}".`
-    : `"${second}" is not a command of orion ${first}.`;
+  const at = args.findIndex((word) => word.startsWith('-'));
+  const place =
+    at === 0
+      ? `the first argument must be a command, not "${args[0]}".`
+      : `"${args[at]}" is not a command of orion ${args.slice(0, at).join(' ')}.`;
   return `${place} Options follow the command: orion ${entry.path} ${words.join(' ')}`;
 }
 
