@@ -84,10 +84,14 @@ export class HintWorld {
           places: [{ name: 'default', id: 'new' }],
         });
       }
-      // Agents try again.
+      // Agents try again, and stop replicas even while other volumes are missing.
       for (const one of world.lab.state.assignments.values()) {
         if (one.status.reason === 'VOLUME_MISSING' && world.nodeFault(one) === undefined)
           world.run(world.lab.reporting(one.metadata.name, 'starting'));
+        if (one.spec.desired === 'stopped' && world.control.liveNodes.has(one.spec.node)) {
+          world.processesOf(one.spec.node).delete(one.metadata.name);
+          world.run(world.lab.reporting(one.metadata.name, 'exited', { reason: 'STOPPED' }));
+        }
       }
       await world.pass(1);
     }
@@ -136,6 +140,12 @@ export class HintWorld {
         const index = view.appliedIndex;
         for (let second = 0; second < 20 && this.volumes.some(({ status }) => status.operation); second += 1)
           await this.pass(1);
+        // No time passes while the CLI waits, so it would wait forever.
+        for (const { metadata, status } of this.volumes) {
+          if (status.operation === undefined) continue;
+          const about = { name: metadata.name, id: status.operation.id, fence: world.lab.fence };
+          world.run({ kind: 'volume.abort', ...about, error: 'it did not end' });
+        }
         await drained();
         return { index, result };
       },
