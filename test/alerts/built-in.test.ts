@@ -171,6 +171,15 @@ test('a wrong clock of a node or a peer fires until it is set', async () => {
   expect(await it.after(20, behind(3_000))).toEqual(['resolved clock-skew n2']);
 });
 
+test('a rule from 0.3.0 with the name of a later built-in alert replaces it, and can be deleted', async () => {
+  const it = await AlertWorld.with({}, { name: 'clock-skew', metric: 'node.cpuPercent', above: 99 });
+  it.world.lab.raiseLevel(4);
+  it.peerClocks.set('n3', 120_000);
+  expect(await it.after(100)).toEqual([]);
+  expect(it.world.run({ kind: 'alert.delete', name: 'clock-skew' })).toMatchObject({ kind: 'deleted' });
+  expect(await it.after(100)).toEqual(['firing clock-skew n3']);
+});
+
 test('an old copy fires, and a dead holder only gives node-down', async () => {
   const it = await AlertWorld.with({ services: { db: mounting('data') } });
   const [holder = ''] = it.world.copies();

@@ -3,7 +3,7 @@
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { hasRule, notEvaluated } from '../../model/alerts/incident.ts';
-import { isBuiltIn } from '../../model/alerts/names.ts';
+import { isReserved } from '../../model/alerts/names.ts';
 import type { Rule } from '../../model/alerts/rule-schema.ts';
 import type { CommandResult, ObjectChange } from '../../model/command.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
@@ -44,7 +44,7 @@ export const applyRules: SectionApplier = (overlay, { manifests, prune }) => {
     changes.set(name, { kind: 'Alert', name, action: 'deleted' });
   }
   // Deleted rules count until their resolutions are delivered.
-  if (overlay.all('alert').filter(({ metadata }) => !isBuiltIn(metadata.name)).length > alertLimits.rulesMax)
+  if (overlay.all('alert').filter(({ metadata }) => !isReserved(metadata.name)).length > alertLimits.rulesMax)
     return refused('CONFLICT', `A cluster has at most ${alertLimits.rulesMax} alert rules.`);
   return { kind: 'applied', changes: [...changes.values()] };
 };
@@ -74,7 +74,7 @@ function removeRule(overlay: Overlay, { metadata, status }: Alert): void {
 
 export function deleteRule(overlay: Overlay, command: CommandOf<'alert.delete'>): CommandResult {
   const { name } = command;
-  if (isBuiltIn(name))
+  if (isReserved(name))
     return refused(
       'CONFLICT',
       `The alert "${name}" is built in: silence it with \`orion silence ${name} --for 2h\`.`,

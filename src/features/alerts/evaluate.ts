@@ -61,8 +61,11 @@ export function evaluate(facts: Facts): Evaluation {
       return [];
     }
   };
-  const builtIn = finders.flatMap((find) => attempt(() => find(facts)));
   const alerts = [...facts.view.table('alert').values()];
+  const ruleNames = new Set(alerts.filter(hasRule).map(({ metadata }) => metadata.name));
+  const builtIn = finders
+    .flatMap((find) => attempt(() => find(facts)))
+    .filter(({ alert }) => !ruleNames.has(alert));
   const noData = new Map<string, string>();
   const own = alerts.filter(hasRule).flatMap(({ metadata: { name }, spec }) =>
     attempt(() => {

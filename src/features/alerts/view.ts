@@ -1,6 +1,7 @@
 // The views of alerts and silences.
 
-import { isBuiltIn } from '../../model/alerts/names.ts';
+import { hasRule } from '../../model/alerts/incident.ts';
+import { isBuiltIn, isReserved } from '../../model/alerts/names.ts';
 import { alertSummary, currentIncidents, incidentState, ruleText } from '../../views/explain/alert-text.ts';
 import { ageColumn, nameColumn, ownerColumn } from '../../views/kinds/columns.ts';
 import { heading } from '../../views/kinds/facts.ts';
@@ -31,7 +32,7 @@ const byUrgency = (a: Alert, b: Alert): number =>
 
 const sinceOf = (alert: Alert): string | undefined => currentIncidents(alert)[0]?.since;
 const ruleOf = (alert: Alert): string =>
-  isBuiltIn(alert.metadata.name) ? 'built in' : ruleText(alert) || 'deleted';
+  isBuiltIn(alert.metadata.name) && !hasRule(alert) ? 'built in' : ruleText(alert) || 'deleted';
 
 function severityOf({ spec, status: { incidents } }: Alert): string {
   if (incidents.some(({ severity }) => severity === 'critical')) return 'critical';
@@ -105,7 +106,7 @@ export const alertView: KindView<Alert> = {
     unsilenceAction,
     {
       ...deleteRule,
-      run: (names, world) => (names.some(isBuiltIn) ? undefined : deleteRule.run(names, world)),
+      run: (names, world) => (names.some(isReserved) ? undefined : deleteRule.run(names, world)),
     },
   ],
   problem(alert) {

@@ -10,7 +10,8 @@ export const peerAlertNames = {
   archives: 'peer-files-missing',
 } as const;
 
-export const builtInNames = [
+/** No rule may have one of these names. Apply depends on this list, so it never grows. */
+const reservedNames = [
   'node-down',
   'peer-down',
   'quorum-at-risk',
@@ -21,18 +22,11 @@ export const builtInNames = [
   'run-failed',
   'job-blocked',
   'disk-filling',
-  'disk-unavailable',
-  'volume-held-back',
   'gpu-hot',
   'gpu-full',
   'certificate-expiring',
-  'clock-skew',
   'volume-copy-old',
-  'volume-no-holder',
-  'volume-damaged',
   'backup-old',
-  'backup-target-missing',
-  'backup-check-failed',
   'repository-failing',
   'cluster-away',
   'channel-failing',
@@ -40,7 +34,21 @@ export const builtInNames = [
   ...Object.values(peerAlertNames),
 ] as const;
 
+/** Users may have rules with the later names. Such a rule replaces the built-in alert. */
+export const builtInNames = [
+  ...reservedNames,
+  'disk-unavailable',
+  'volume-held-back',
+  'clock-skew',
+  'volume-no-holder',
+  'volume-damaged',
+  'backup-target-missing',
+  'backup-check-failed',
+] as const;
+
 export type BuiltInName = (typeof builtInNames)[number];
+
+export const isReserved = (name: string): boolean => reservedNames.some((one) => one === name);
 
 export const isBuiltIn = (name: string): name is BuiltInName => builtInNames.some((one) => one === name);
 

@@ -5,7 +5,7 @@ import { alertLimits } from '../../features/alerts/limits.ts';
 import { namedList } from '../manifest/values.ts';
 import { nameSchema } from '../name-schema.ts';
 import { checkAddressSchema, checkUrlSchema } from '../outside-check.ts';
-import { isBuiltIn, type MetricName, metricSubjects } from './names.ts';
+import { isReserved, type MetricName, metricSubjects } from './names.ts';
 
 export const severitySchema = z.enum(['info', 'warning', 'critical']);
 
@@ -68,7 +68,7 @@ function problemsOf(rule: Rule): readonly Problem[] {
 }
 
 const ruleNameSchema = nameSchema
-  .refine((name) => !isBuiltIn(name), 'a built-in alert has this name: choose another')
+  .refine((name) => !isReserved(name), 'a built-in alert has this name: choose another')
   .describe('Name of the alert in the cluster.');
 
 export const rulesSchema = namedList(
