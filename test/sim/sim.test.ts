@@ -1,6 +1,7 @@
 // The simulation as a test: many seeds without a failure, and a failure for every way in which a part can lie.
 
 import { afterAll, describe, expect, test } from 'vitest';
+import { journey } from '../journey.ts';
 import { Counters } from './counters.ts';
 import { mutants } from './mutants.ts';
 import { regressionSeeds } from './regressions.ts';
@@ -16,13 +17,13 @@ describe('seeds that failed once', () => {
   });
 });
 
-describe('cores under faults', () => {
+journey('cores under faults', (step) => {
   const counters = new Counters();
   let ran = 0;
   let steps = 0;
 
   // A few tests rather than one for each seed: a failure names its seed, which `npm run sim -- --seed N` repeats.
-  test.each([0, 1, 2, 3, 4, 5, 6, 7])(
+  step.each([0, 1, 2, 3, 4, 5, 6, 7])(
     'keep every invariant and get well again (eighth %i of 200 seeds)',
     (eighth) => {
       for (const seed of seeds.filter((seed) => seed % 8 === eighth)) {
@@ -36,7 +37,7 @@ describe('cores under faults', () => {
   );
 
   // A run of 500 seeds and more fails when it leaves one at zero (main.ts).
-  test('meet nearly every rare situation already within these seeds', () => {
+  step('meet nearly every rare situation already within these seeds', () => {
     expect(ran).toBe(seeds.length);
     expect(counters.missing().length).toBeLessThan(5);
   });

@@ -1,6 +1,7 @@
 // Whole peers under faults: many seeds without a failure, one seed one run, and a failure for every part that lies.
 
 import { afterAll, describe, expect, test } from 'vitest';
+import { journey } from '../../journey.ts';
 import { soundWholeParts, type WholeParts } from './machine.ts';
 import { wholeMutants } from './mutants.ts';
 import { wholeRegressionSeeds } from './regressions.ts';
@@ -13,12 +14,12 @@ const slices = Array.from({ length: 20 }, (_, i) => i);
 /** Within how many seeds each mutant must be found. */
 const mutantSeedsMax = 40;
 
-describe('whole peers under faults', () => {
+journey('whole peers under faults', (step) => {
   const situations = new Situations();
   let ran = 0;
   let messages = 0;
 
-  test.each(slices)('keep every promise and get well again (slice %i of the seeds)', async (slice) => {
+  step.each(slices)('keep every promise and get well again (slice %i of the seeds)', async (slice) => {
     for (const seed of seeds.filter((_, at) => at % slices.length === slice)) {
       const result = await runWhole(seed);
       expect(result.failure, `seed ${seed}: npm run sim:whole -- --seed ${seed} --verbose`).toBeUndefined();
@@ -28,7 +29,7 @@ describe('whole peers under faults', () => {
     }
   });
 
-  test('meet every frequent situation within these seeds', () => {
+  step('meet every frequent situation within these seeds', () => {
     expect(ran).toBe(seeds.length);
     expect(situations.missing('frequent')).toEqual([]);
   });
