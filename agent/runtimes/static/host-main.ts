@@ -31,10 +31,12 @@ async function serve(site: ServedSite, channel: Socket): Promise<void> {
   channel.end(`exit ${status}\n`);
 }
 
-process.on('message', (site: ServedSite, channel) => {
+process.on('message', (site: ServedSite, handle) => {
+  const channel = handle as Socket | undefined;
   report('received');
-  if (channel === undefined) report('ended'); // The replica exited before its channel was sent.
-  else void serve(site, channel as Socket).then(() => report('ended'));
+  // The replica may have exited before its channel was sent, or while this process was loading.
+  if (channel === undefined || channel.destroyed) report('ended');
+  else void serve(site, channel).then(() => report('ended'));
 });
 
 process.on('uncaughtExceptionMonitor', (error) => {
