@@ -14,7 +14,7 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
-import { type Finding, recordOf } from './gate-record.ts';
+import { type Finding, recordedSeed, recordOf } from './gate-record.ts';
 import { seedsOfRate } from './mutation-gate.ts';
 import { root } from './rebuilt.ts';
 import { type Suspect, suspects } from './suspects.ts';
@@ -23,8 +23,12 @@ const record = join(root, 'test/sim/findings.tsv');
 
 const write = (line: string): boolean => process.stdout.write(`${line}\n`);
 
-async function find({ name, hunt }: Suspect, counts: boolean): Promise<Finding> {
-  const { verdict, failed } = await hunt(counts);
+const readRecord = (): string => (existsSync(record) ? readFileSync(record, 'utf8') : '');
+
+/** A new record gets the lowest seed. Otherwise the recorded one goes first, which saves most of the search. */
+async function find({ name, hunt }: Suspect, records: boolean): Promise<Finding> {
+  const likely = records ? undefined : recordedSeed(readRecord(), name);
+  const { verdict, failed } = await hunt({ counts: records, likely });
   if (verdict.kind === 'missed') return { name, seed: undefined, failed, failure: 'missed' };
   const failure = (verdict.failure.split('\n')[0] ?? '').replace(/^at [0-9.]+ ms: /, '');
   return { name, seed: verdict.seeds, failed, failure };
@@ -55,9 +59,8 @@ async function main({ only = '', without, shard = '1/1', record: records = false
     const of = failed === undefined ? '' : ` (${failed} of ${seedsOfRate})`;
     write(`${String(seed).padStart(6)}${of}  ${name} (${suspect.source})\n        ${failure.slice(0, 200)}`);
     if (!records) continue;
-    const before = existsSync(record) ? readFileSync(record, 'utf8') : '';
     const names = suspects.map((each) => each.name);
-    writeFileSync(record, recordOf(before, [finding], names));
+    writeFileSync(record, recordOf(readRecord(), [finding], names));
   }
   const found = findings.filter(({ seed }) => seed !== undefined).length;
   write(`${found} passed, ${chosen.length - found} failed`);

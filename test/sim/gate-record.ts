@@ -19,6 +19,12 @@ const cell = (text: string): string => text.replaceAll(/\s+/g, ' ').slice(0, 120
 const rowOf = ({ name, seed, failed, failure }: Finding): string =>
   [seed ?? 'missed', failed ?? '', cell(name), cell(failure)].join('\t');
 
+/** The seed that found the bug when `record` was written. */
+export function recordedSeed(record: string, name: string): number | undefined {
+  const row = record.split('\n').find((line) => line.split('\t')[2] === cell(name));
+  return Number.parseInt(row ?? '', 10) || undefined;
+}
+
 /** The file anew: `findings` in the place of what `before` says of the same bugs, in the order of `names`. */
 export function recordOf(before: string, findings: readonly Finding[], names: readonly string[]): string {
   const rows = new Map<string, string>();

@@ -20,12 +20,13 @@ export interface Outcome {
 /** Of so many seeds the record says how many find a bug: whether it is found by a hair. */
 export const seedsOfRate = 100;
 
-/** Runs seed after seed until one fails. */
+/** Runs seed after seed until one fails. `likely` is tried first. */
 export async function hunt(
   run: (seed: number) => Outcome | Promise<Outcome>,
   seeds: number,
+  likely = 1,
 ): Promise<Verdict> {
-  for (let seed = 1; seed <= seeds; seed += 1) {
+  for (const seed of new Set([likely, ...Array.from({ length: seeds }, (_, at) => at + 1)])) {
     const { failure } = await run(seed);
     if (failure === undefined) continue;
     // A patch is not type-checked. If it uses a name that was renamed, it crashes instead of showing its bug.

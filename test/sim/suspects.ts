@@ -23,8 +23,14 @@ export interface Suspect {
   readonly name: string;
   /** Where the bug was found, or which rule it breaks. */
   readonly source: string;
-  /** `counts`: also how many of the first seeds fail. */
-  readonly hunt: (counts: boolean) => Promise<Found>;
+  readonly hunt: (options: HuntOptions) => Promise<Found>;
+}
+
+export interface HuntOptions {
+  /** Also counts how many of the first seeds fail. */
+  readonly counts: boolean;
+  /** The seed to try first. */
+  readonly likely: number | undefined;
 }
 
 interface Found {
@@ -33,14 +39,17 @@ interface Found {
   readonly failed: number | undefined;
 }
 
-async function huntCore(run: (seed: number) => SimResult, counts: boolean): Promise<Found> {
-  const verdict = await hunt(run, seedsMax);
+async function huntCore(run: (seed: number) => SimResult, { counts, likely }: HuntOptions): Promise<Found> {
+  const verdict = await hunt(run, seedsMax, likely);
   return { verdict, failed: counts && verdict.kind === 'found' ? rate(run) : undefined };
 }
 
 /** Runs of whole peers take too long to count many of them. */
-const huntWhole = async (run: (seed: number) => Promise<Outcome>): Promise<Found> => ({
-  verdict: await hunt(run, seedsMax),
+const huntWhole = async (
+  run: (seed: number) => Promise<Outcome>,
+  { likely }: HuntOptions,
+): Promise<Found> => ({
+  verdict: await hunt(run, seedsMax, likely),
   failed: undefined,
 });
 
@@ -50,26 +59,26 @@ export const suspects: readonly Suspect[] = [
   ...mutations.map((mutation) => ({
     name: mutation.name,
     source: mutation.source,
-    hunt: async (counts: boolean) => huntCore(await simulate(mutation), counts),
+    hunt: async (options: HuntOptions) => huntCore(await simulate(mutation), options),
   })),
   ...mutants.map(({ name, parts }) => ({
     name,
     source: lying,
-    hunt: (counts: boolean) => huntCore((seed) => runSeed(seed, { parts }), counts),
+    hunt: (options: HuntOptions) => huntCore((seed) => runSeed(seed, { parts }), options),
   })),
   ...wholeMutations.map((mutation) => ({
     name: `whole: ${mutation.name}`,
     source: mutation.source,
-    hunt: async () => huntWhole(await simulateWhole(mutation)),
+    hunt: async (options: HuntOptions) => huntWhole(await simulateWhole(mutation), options),
   })),
   ...wholeMutants.map(({ name, parts }) => ({
     name: `whole: ${name}`,
     source: lying,
-    hunt: () => huntWhole((seed) => runWhole(seed, { parts })),
+    hunt: (options: HuntOptions) => huntWhole((seed) => runWhole(seed, { parts }), options),
   })),
   ...volumeMutations.map((mutation) => ({
     name: `whole: volumes: ${mutation.name}`,
     source: mutation.source,
-    hunt: async () => huntWhole(await simulateVolumes(mutation)),
+    hunt: async (options: HuntOptions) => huntWhole(await simulateVolumes(mutation), options),
   })),
 ];
