@@ -53,7 +53,7 @@ const outageMsMax = 120_000;
 /** The leader lists the backups before it responds to these requests. */
 const historyMs = 60_000;
 
-/** Methods that wait return the volume. They throw CONFLICT if the work fails, and OUTCOME_UNKNOWN if they cannot get its result. */
+/** Methods that wait return the volume. They throw CONFLICT if the work fails, with its result as the cause, and OUTCOME_UNKNOWN if they cannot get its result. */
 export class VolumeClient {
   readonly #connection: Connection;
   readonly #name: string;
@@ -133,7 +133,8 @@ export class VolumeClient {
       const volume = await this.#poll(work, options);
       const { results = [], tasks = [], operation } = volume.status;
       const result = results.find((one) => one.id === id);
-      if (result?.error !== undefined) throw new OrionError('CONFLICT', `${work} failed: ${result.error}`);
+      if (result?.error !== undefined)
+        throw new OrionError('CONFLICT', `${work} failed: ${result.error}`, { cause: result });
       if (result !== undefined) return volume;
       if (operation?.id !== id && tasks.every((one) => one.id !== id))
         throw new OrionError(

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { volumeMetrics } from '../../src/features/volumes/metrics.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import type { LossResponse } from '../../src/protocol/api/api.ts';
+import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
 import { whyOf } from '../../src/views/explain/why.ts';
 import { CopyWorld } from '../control/copy-world.ts';
 import { followerOf } from './volume-follower.ts';
@@ -29,6 +30,17 @@ test('a repeated request for a copy gets the same id', async () => {
   expect([await ask(copy, '202', { headers }), world.status().tasks]).toMatchObject([{ id }, [{ id }]]);
   await ask(copy, '409 CONFLICT');
   await ask(copy, '404 NOT_FOUND', { path: { name: 'other' } });
+});
+
+test('a verification is ordered from the owner, and runs once at a time', async () => {
+  const world = await CopyWorld.with();
+  const ask = await followerOf(world);
+  const verify = 'post /api/volumes/{name}/verify';
+  world.lab.raiseLevel(4);
+  const { id } = await ask<{ id: string }>(verify, '202');
+  expect(ordersByNode(world.facts).get('n1')?.groups).toMatchObject([{ verifyTasks: [id] }]);
+  await ask(verify, '409 CONFLICT');
+  await ask(verify, '404 NOT_FOUND', { path: { name: 'other' } });
 });
 
 test('a failover is refused until the node is down and the holders have reported, and is applied once', async () => {

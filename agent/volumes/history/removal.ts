@@ -32,14 +32,14 @@ function withAnotherHour(kept: readonly KeptEntry[]): (KeptEntry & { readonly ho
 }
 
 export class KeptRemoval implements VolumeExtension {
-  readonly #host: Pick<VolumeHost, 'layout' | 'onChange'>;
+  readonly #host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>;
   readonly #log: Log;
   readonly #timer = setInterval(
-    () => void this.remove((kept) => expiredOf(withAnotherHour(kept))),
+    () => void this.remove((kept) => expiredOf(withAnotherHour(kept), this.#host.orders().endangered)),
     hourMs,
   ).unref();
 
-  constructor(host: Pick<VolumeHost, 'layout' | 'onChange'>, log: Log) {
+  constructor(host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>, log: Log) {
     this.#host = host;
     this.#log = log;
   }

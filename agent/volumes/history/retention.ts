@@ -29,13 +29,16 @@ export function surplusOfRollouts<One extends Entry>(
   return own.slice(count).filter((one) => one !== spared);
 }
 
-/** `kept`: newest first, which orders those of the same age. */
-export function expiredOf<One extends Aged>(kept: readonly One[]): readonly One[] {
+/** `kept`: newest first, which orders those of the same age. `endangered`: the uids of volumes that are unavailable or damaged. */
+export function expiredOf<One extends Aged>(
+  kept: readonly One[],
+  endangered: readonly string[] = [],
+): readonly One[] {
   const counts = new Map<string, number>();
   return kept
     .toSorted((a, b) => a.hours - b.hours)
     .filter((one) => {
-      const isOld = canExpire(one) && one.hours > keptHours;
+      const isOld = canExpire(one) && one.hours > keptHours && !endangered.includes(one.uid);
       if (one.reason !== 'replaced') return isOld;
       const count = (counts.get(one.uid) ?? 0) + 1;
       counts.set(one.uid, count);

@@ -4,7 +4,8 @@
 // L2. A failover, a move to this node, a deletion and the last copy of a shutdown do not wait for a reader: they end its loan.
 // L3. The leader knows only of whole copies. One that never was whole, as after a failed move, is removed once nothing will complete it.
 //     A damaged one stays until its volume is deleted, because it may be all that is left.
-// L4. A copy that the orders discard becomes kept data if it may be the last of its generation (copier/succession.ts).
+// L4. A copy that the orders discard becomes kept data if it may be the last of its generation (copier/succession.ts). So does
+//     the copy of a node that a restore or an import has made the owner, at once: as a copy, it could not be restored.
 
 import { existsSync } from 'node:fs';
 import type { Duplex } from 'node:stream';
@@ -55,7 +56,7 @@ export class Holding {
     void this.#verifyRegularly();
   }
 
-  configure({ held, discard, awaited }: CopierConfig): void {
+  configure({ owned, held, discard, awaited }: CopierConfig): void {
     const { copies } = this.#options;
     this.#held = held;
     const stored = copies.stored();
@@ -67,7 +68,11 @@ export class Holding {
       if (move !== undefined) this.#endLoans(uid, 'the volume moves to this node');
     }
     for (const copy of stored) {
-      const order = discard.find(({ uid, epoch }) => uid === copy.uid && epoch >= copy.epoch);
+      const order =
+        discard.find(({ uid, epoch }) => uid === copy.uid && epoch >= copy.epoch) ??
+        owned
+          .flatMap(({ volumes }) => volumes)
+          .find(({ uid, epoch }) => uid === copy.uid && epoch > copy.epoch); // L4
       const isAbandoned = !copy.wasWhole && !awaited.includes(copy.uid); // L3
       if (order !== undefined || isAbandoned) void this.#discard(copy, order);
     }

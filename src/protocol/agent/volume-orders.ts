@@ -81,6 +81,8 @@ export const volumeOrdersShape = {
       fate: z.enum(['remove', 'keep']).optional(),
     }),
   ),
+  /** Level 4. The uids of volumes that are unavailable or damaged. Their kept data may be all that is left, and does not expire. */
+  endangered: z.array(z.string()).optional(),
   /** Absent: none. */
   restic: backupOrdersSchema.optional(),
 };

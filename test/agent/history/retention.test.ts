@@ -30,7 +30,7 @@ test('data that may exist nowhere else never expires', () => {
     aged('spare', 8),
     aged('collapse', 7),
   ];
-  expect(expiredOf(kept)).toEqual([aged('spare', 8)]);
+  expect([expiredOf(kept), expiredOf(kept, [volume.uid])]).toEqual([[aged('spare', 8)], []]);
 });
 
 test('the newest rollout is the one that began last, whatever the clock of the node showed', () => {
@@ -48,7 +48,10 @@ test('the week of a collapse is counted across restarts, and no jump of the cloc
   vi.useFakeTimers({ now: new Date('2099-01-01') });
   onTestFinished(() => void vi.useRealTimers());
   const runFor = (hours: number): number => {
-    const removal = new KeptRemoval({ layout, onChange: () => {} }, () => {});
+    const removal = new KeptRemoval(
+      { layout, orders: () => ({ groups: [], discard: [] }), onChange: () => {} },
+      () => {},
+    );
     vi.advanceTimersByTime(hours * 3_600_000);
     removal.close();
     return layout.kept().length;

@@ -1,6 +1,7 @@
 // `orion volume copy|verify|backup|test|move`: work that loses no data, and so needs no confirmation.
 
 import { Option } from 'clipanion';
+import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { bytesOf } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { VolumeCommand } from './volume-command.ts';
@@ -35,7 +36,15 @@ export class VolumeVerifyCommand extends VolumeCommand {
 
   protected override async run(): Promise<void> {
     await this.follow(
-      (options) => this.client().volume(this.name).verify(options),
+      (options) =>
+        this.client()
+          .volume(this.name)
+          .verify(options)
+          .catch((error: unknown) => {
+            // Damage exits with status 1, and a refusal to begin like any conflict.
+            const isResult = isOrionError(error, 'CONFLICT') && error.cause !== undefined;
+            throw isResult ? new OrionError('INVALID', error.message) : error;
+          }),
       ({ spec, status: { node, holders = [] } }) =>
         holders.length === 0 || spec.copies === 0
           ? `can be read on ${node}, and has no copy to compare with`

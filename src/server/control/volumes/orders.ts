@@ -13,13 +13,13 @@ import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
-import { epochOf, hasCurrentCopy, isCopied, isMissing, isServed, type VolumeFacts } from './copies.ts';
+import { epochOf, hasCurrentCopy, isCopied, isDown, isMissing, isServed, type VolumeFacts } from './copies.ts';
 import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
 import { damageOf } from './notices.ts';
 import { copyIn, directoryIn } from './states.ts';
 
-export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard'>;
+export type CopyOrders = Pick<VolumeOrders, 'groups' | 'discard' | 'endangered'>;
 
 /** By node. Nodes without orders are absent. */
 export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders> {
@@ -56,7 +56,23 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
     for (const { node, kind, uid, epoch } of facts.states.named(order.name))
       if (kind === 'directory' && uid === order.uid && epoch <= abandonedEpoch) of(node).discard.push(order); // D4
   }
+  for (const [node, { kept }] of facts.states.current) {
+    const endangered = [
+      ...new Set(kept.filter(({ name }) => isEndangered(name, facts)).map(({ uid }) => uid)),
+    ];
+    if (endangered.length > 0) of(node).endangered = endangered.sort();
+  }
   return orders;
+}
+
+function isEndangered(name: string, { view, states }: VolumeFacts): boolean {
+  const volume = view.table('volume').get(name);
+  if (volume === undefined || view.level < 4) return false;
+  return (
+    isDown(volume.status.node ?? '', view) ||
+    isMissing(volume, states) ||
+    damageOf(volume, states) !== undefined
+  );
 }
 
 /** Volumes that get their first data from a restore or an import. */

@@ -1,18 +1,22 @@
 // Damage in a copy or on the owner is found, and overwrites no intact version.
 
+import { randomBytes } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { SentVolume } from '../../../agent/volumes/copier/sender.ts';
+import type { SentVolume } from '../../agent/volumes/copier/sender.ts';
+import { canMount, mountDisk } from './disks.ts';
 import {
   ageStamps,
   awaitTick,
   canCompare,
   differences,
   newRig,
+  overwrite,
+  Rig,
   rot,
   type TestHolder,
-} from '../../copier/rig.ts';
+} from './rig.ts';
 
 const textOf = (data: string): string => fs.readFileSync(join(data, 'photo'), 'utf8');
 
@@ -131,5 +135,31 @@ describe.skipIf(!canCompare)('damage', () => {
     await rig.push([promoted], [second]);
     expect(second.kept().map(({ cause }) => cause)).toEqual(causes);
     expect(differences(promoted.data, second.dataOf(promoted))).toEqual([]);
+  });
+});
+
+// btrfs notices it, and returns an I/O error.
+describe.each(['ext4', 'btrfs'] as const)('a byte that flips on the device of %s', (type) => {
+  test.skipIf(!canMount(type))('is repaired in a copy, and does not leave the owner', async () => {
+    const disk = mountDisk(type);
+    const [rig, other] = [new Rig(disk.path), newRig()];
+    const [owned, held] = [randomBytes(16_384), randomBytes(16_384)];
+    const [ours, theirs] = [rig.volume('ours', { photo: owned }), other.volume('theirs', { photo: held })];
+    const [here, there] = [await rig.holder(), await other.holder()];
+    onTestFinished(ageStamps());
+    await rig.push([ours], [there]);
+    await other.push([theirs], [here]);
+    await rig.sender.sync(ours);
+    disk.cutPower();
+    const image = join(disk.path, '..', 'image');
+    const bytes = fs.readFileSync(image);
+    for (const content of [owned, held]) overwrite(image, bytes.indexOf(content.subarray(0, 4_096)), 'ROT');
+
+    await other.push([theirs], [here], { purpose: 'verify' });
+    expect(fs.readFileSync(join(here.dataOf(theirs), 'photo')).equals(held)).toBe(true);
+    rig.sender = rig.newSender();
+    await rig.push([ours], [there, await other.holder('new')]);
+    expect(fs.readFileSync(join(there.dataOf(ours), 'photo')).equals(owned)).toBe(true);
+    expect(rig.sender.findingsOf(ours.uid).paths).toEqual(['\0photo']);
   });
 });
