@@ -169,7 +169,7 @@ describe.each(['ext4', 'xfs', 'btrfs'] as const)('on %s', (type) => {
     await rig.push([volume], [holder]);
     overwrite(join(volume.data, 'db'), 0, 'later');
     await rig.push([volume], [holder]);
-    expect(holder.kept().map(({ data }) => differences(before, data))).toEqual([[]]);
+    expect(changes(before, holder.kept()[0]?.data ?? '')).toEqual([]);
     expect(differences(volume.data, holder.dataOf(volume))).toEqual([]);
     expect(free - freeBytes(path)).toBeLessThan(8 * MiB);
   });

@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
+import { stopAgent } from '../../agent/stopping.ts';
 import type { KeptCause } from '../../src/model/volumes/status-schema.ts';
 import { rot } from '../copier/rig.ts';
 import { journey } from '../journey.ts';
@@ -94,7 +95,7 @@ journey('a volume keeps its good version', (step) => {
     rot(copy, 'photo');
     const [peer] = rig.cluster.peers;
     await peer?.kill();
-    await rig.cli('agent', 'stop', '--services', '--data-dir', rig.agent(owner).dataDir);
+    await stopAgent(rig.agent(owner).dataDir, { services: true });
     peer?.start();
     await rig.untilDown(owner);
     await rig.cluster.until('it fails over', () => rig.client.volume('db').failover());

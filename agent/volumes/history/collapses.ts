@@ -8,18 +8,18 @@ const extentText = ({ bytes, files }: Extent): string =>
   `${files} ${files === 1 ? 'file' : 'files'} (${Math.round(bytes / 2 ** 20)} MiB)`;
 
 /** The last one of each volume. `kept`: newest first. */
-export const collapseNotices = (kept: readonly KeptEntry[]): VolumeNotice[] =>
-  kept
-    .filter(({ collapse }) => collapse !== undefined)
-    .filter(({ uid }, at, all) => all.findIndex((one) => one.uid === uid) === at)
-    .flatMap(({ name, uid, id, collapse }) => {
-      if (collapse === undefined) return [];
-      const loss = `it collapsed from ${extentText(collapse.before)} to ${extentText(collapse.after)}`;
-      const hint = `\`orion volume restore ${name} --at ${id}\` brings that back, and \`orion volume forget ${name} ${id}\` deletes it`;
-      return {
-        uid,
-        id,
-        kind: 'collapse',
-        message: `${loss}; the data from before is kept for 7 days: ${hint}`,
-      };
-    });
+export function collapseNotices(kept: readonly KeptEntry[]): VolumeNotice[] {
+  const collapses = kept.filter(({ collapse }) => collapse !== undefined);
+  return collapses.flatMap(({ name, uid, id, collapse }): VolumeNotice[] => {
+    const own = collapses.filter((one) => one.uid === uid);
+    if (collapse === undefined || own[0]?.id !== id) return [];
+    const parts = [
+      `it collapsed from ${extentText(collapse.before)} to ${extentText(collapse.after)}`,
+      `the data from before is kept for 7 days: \`orion volume restore ${name} --at ${id}\` brings it back, and \`orion volume forget ${name} ${id}\` deletes it`,
+      ...(own.length > 1
+        ? [`\`orion volume history ${name}\` also has data from before earlier losses`]
+        : []),
+    ];
+    return [{ uid, id, kind: 'collapse', message: parts.join('; ') }];
+  });
+}
