@@ -7,6 +7,7 @@ import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { Journal } from '../../agent/volumes/copier/journal.ts';
 import { findDamageIn } from '../../agent/volumes/copier/seals.ts';
 import { Work } from '../../agent/volumes/copier/work.ts';
+import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { KiB, MiB } from '../../src/lib/limits.ts';
 import { canMount, freeBytes, mountDisk, mountMemory } from './disks.ts';
@@ -54,7 +55,7 @@ describe.skipIf(!canCompare)('a holder', () => {
     }
     overwrite(join(volume.data, 'db'), 0, 'later');
     await push();
-    const [{ data = '', home = '', ...record } = {}] = holder.kept();
+    const { data, home, ...record } = present(holder.kept()[0], 'it has kept one');
     expect(record).toMatchObject({ cause: 'collapse', collapse: { before: { files: 102 } } });
     expect([differences(before, data), differences(volume.data, holder.dataOf(volume))]).toEqual([[], []]);
     expect([fs.statSync(join(data, '1/1')).ino, await findDamageIn(home, {})]).toEqual([ino, undefined]);

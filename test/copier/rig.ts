@@ -116,7 +116,7 @@ function pipePair(tap: (chunk: Buffer) => Buffer | undefined): [Duplex, Duplex] 
   return ends;
 }
 
-export const openCopies = (directory: string, reserveBytes: number): Promise<Copies> =>
+const openCopies = (directory: string, reserveBytes: number): Promise<Copies> =>
   Copies.open({ directory, keptDirectory: `${directory}.kept`, reserveBytes });
 
 export class TestHolder implements Holder {

@@ -29,15 +29,15 @@ export async function inheritIndex(
   const note = (entry: Entry): void =>
     void (damaged.length < copierLimits.damagedFilesMax && damaged.push(entry));
   const received = new IndexReader(from);
-  const summary = await writeIndex(to, work, (add) =>
-    Tree.with(data, async (tree) => {
-      const addBefore = async (path: string | undefined, areMissing: boolean): Promise<void> => {
-        for (let known = received.takeBefore(path); known !== undefined; known = received.takeBefore(path)) {
-          add(unstamped(known));
-          if (areMissing) note(unstamped(known));
-          if (work.isDue) await work.breathe();
-        }
-      };
+  const summary = await writeIndex(to, work, (add) => {
+    const addBefore = async (path: string | undefined, areMissing: boolean): Promise<void> => {
+      for (let known = received.takeBefore(path); known !== undefined; known = received.takeBefore(path)) {
+        add(unstamped(known));
+        if (areMissing) note(unstamped(known));
+        if (work.isDue) await work.breathe();
+      }
+    };
+    return Tree.with(data, async (tree) => {
       for (const entry of tree.walk(new Set(), work)) {
         if (performance.now() > untilMs) return addBefore(undefined, false);
         if ((received.peek()?.path ?? entry.path) < entry.path) await addBefore(entry.path, true);
@@ -50,7 +50,7 @@ export async function inheritIndex(
         if (work.isDue) await work.breathe();
       }
       return addBefore(undefined, true);
-    }),
-  ).finally(() => received.close());
+    });
+  }).finally(() => received.close());
   return { index: { ...summary, file: to, outset }, damaged };
 }

@@ -14,7 +14,7 @@ const replacedMin = 3;
 /** A user may need many restores to find the right entry, and the data that the first one replaced must outlast them. */
 const keptHours = 7 * 24;
 
-export const canExpire = ({ reason, cause }: Entry): boolean =>
+const canExpire = ({ reason, cause }: Entry): boolean =>
   reason === 'replaced' || cause === 'collapse' || cause === 'spare';
 
 /** All but the newest `count` and the first after `since` (K3 of src/server/state/apply/rollout-keep.ts). */

@@ -463,7 +463,7 @@ export class OrderFollower implements VolumeHost {
         reason,
         time,
         path,
-        ...(isKnown && cause !== undefined && { cause }),
+        cause: isKnown ? cause : undefined,
       })),
       ...(isKnown && notices.length > 0 && { notices }),
       fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),

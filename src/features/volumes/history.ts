@@ -33,7 +33,7 @@ export function entriesOnNodes({ volumes }: Pick<ApiContext, 'volumes'>, { metad
           id,
           uid,
           reason,
-          ...(cause !== undefined && { cause }),
+          cause,
           time,
           path,
           node,

@@ -8,7 +8,7 @@ import { copyLimits } from './limits.ts';
 import type { VolumeStates } from './states.ts';
 
 /** Those of connected nodes. */
-export const noticesOf = ({ metadata }: Volume, states: VolumeStates): readonly VolumeNotice[] =>
+const noticesOf = ({ metadata }: Volume, states: VolumeStates): readonly VolumeNotice[] =>
   [...states.current.values()].flatMap(({ notices = [] }) =>
     notices.filter(({ uid }) => uid === metadata.uid),
   );
