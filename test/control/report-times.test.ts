@@ -1,6 +1,7 @@
 // The ages of copies under wrong clocks of owners, holders and leaders.
 
 import { expect, test } from 'vitest';
+import { presentMs } from '../../src/model/volumes/ages.ts';
 import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import { VolumeStates } from '../../src/server/control/volumes/states.ts';
 import { CopyWorld } from './copy-world.ts';
@@ -108,6 +109,14 @@ test.each(offsets)('kept data that a clock %d ms off has dated takes its place i
     kept: [timeAt(off), timeAt(0)].map((time) => ({ ...entry, time })),
   });
   expect(leader.states.current.get('holder')?.kept.map(({ time }) => time)).toEqual([timeAt(0), timeAt(0)]);
+});
+
+test("a reader with another clock counts the ages from the leader's time", async () => {
+  const world = await CopyWorld.with();
+  world.lab.raiseLevel(4);
+  const { asOf } = world.status();
+  const nowMs = world.lab.time;
+  expect([yearMs, 5_000].map((off) => presentMs(asOf, nowMs + off) - nowMs)).toEqual([0, 5_000]);
 });
 
 const automatic = { volumes: [{ name: 'data', failover: { afterSeconds: 10, maxAgeSeconds: 100 } }] };

@@ -50,6 +50,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
         .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
       return sendJson(reply, 200, {
         entries,
+        ...(context.controlPlane.view.level >= 4 && { asOf: new Date(clock.wallMs()).toISOString() }),
         warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent],
       });
     }),

@@ -2,6 +2,7 @@
 
 import type { Volume } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
+import { presentMs } from '../../model/volumes/ages.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
 import type { CopyMethod } from '../../model/volumes/status-schema.ts';
 import { activityText } from '../../views/explain/volume-text.ts';
@@ -47,7 +48,7 @@ const successColumn = (title: string, field: 'backup' | 'test', from: number): K
   title,
   cell({ spec, status }, { nowMs }) {
     const time = status[field]?.time;
-    if (time !== undefined) return ageOf(time, nowMs);
+    if (time !== undefined) return ageOf(time, presentMs(status.asOf, nowMs));
     return spec.backup === undefined ? '' : 'never';
   },
   leaves: field === 'test' ? 4 : 1,
@@ -145,7 +146,7 @@ export const volumeView: KindView<Volume> = {
     { title: 'SIZE', cell: sizeOf, ui: { align: 'right', sort: ({ status }) => status.sizeBytes ?? -1 } },
     {
       title: 'COPIES',
-      cell: (one, { nowMs }) => copiesOf(one, nowMs),
+      cell: (one, { nowMs }) => copiesOf(one, presentMs(one.status.asOf, nowMs)),
       tone: (one) => risk(one)?.tone,
       ui: { rigid: true },
     },
@@ -173,7 +174,7 @@ export const volumeView: KindView<Volume> = {
     },
   ],
   state: (one) => span(stateOf(one), toneOf(one)),
-  facts: (one, { nowMs }) => facts(one, nowMs),
+  facts: (one, { nowMs }) => facts(one, presentMs(one.status.asOf, nowMs)),
   actions: volumeActions,
   problem: (one, world) => unavailability(one, world) ?? risk(one),
 };

@@ -32,6 +32,7 @@ const historyEntrySchema = z.discriminatedUnion('kind', [
 
 export const volumeHistorySchema = z.strictObject({
   entries: z.array(historyEntrySchema).describe('Newest first.'),
+  asOf: z.iso.datetime().optional().describe("The leader's time, from which the ages of the entries count."),
   warnings: z.array(z.string()).describe('Why entries may be missing.'),
 });
 

@@ -225,6 +225,9 @@ const failoverPlanSchema = z.strictObject({
 
 /** Added to reads by the leader, from the reports of agents. Not in watches. */
 export const liveStatusShape = {
+  asOf: time
+    .optional()
+    .describe("The leader's time at this read, from which the ages of copies and backups count."),
   copies: z
     .array(generationSchema.extend({ node: z.string().describe('The node that has it.') }))
     .optional()

@@ -1,7 +1,7 @@
 // Describes the work on a volume and the effect of a failover, for the CLI and both UIs.
 
 import type { Node, Volume } from '../../model/objects.ts';
-import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
+import { presentMs, secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import type { FailoverBody } from '../../model/volumes/copy-commands.ts';
 import { chooseTarget } from '../../model/volumes/failover-choice.ts';
 import type {
@@ -87,7 +87,7 @@ export const confirmedFailover = ({ node, copy }: FailoverTarget): FailoverBody 
 
 /** The sentences that a user confirms. */
 export function failoverWarning(
-  { metadata: { name }, status: { node, groupedWith = [], failover } }: Volume,
+  { metadata: { name }, status: { node, groupedWith = [], failover, asOf } }: Volume,
   { node: to, copy, newerOn, obstacle }: FailoverTarget,
   { nodeOf, nowMs }: { readonly nodeOf: (name: string) => Node | undefined; readonly nowMs: number },
 ): readonly string[] {
@@ -96,7 +96,7 @@ export function failoverWarning(
   const [first, ...others] = [name, ...groupedWith].filter((one) => !emptied.includes(one));
   const lines = [
     copy &&
-      `volume/${first} continues on ${to}, from a copy that is ${secondsText(secondsSince(copy.time, nowMs))} old.`,
+      `volume/${first} continues on ${to}, from a copy that is ${secondsText(secondsSince(copy.time, presentMs(asOf, nowMs)))} old.`,
     copy && `Writes after ${timeText(copy.time)} are lost.`,
     newerOn &&
       `The copy on ${newerOn} is newer, and is given up. To use it instead, pass --to ${newerOn}, and --force if its services cannot run there.`,

@@ -3,6 +3,7 @@
 import { Option } from 'clipanion';
 import { unreachable } from '../../../lib/assert.ts';
 import { parseMoment, withZone } from '../../../lib/moment.ts';
+import { presentMs } from '../../../model/volumes/ages.ts';
 import type { HistoryEntry } from '../../../model/volumes/history-schema.ts';
 import { chooseEntry } from '../../../model/volumes/history.ts';
 import type { Kept, KeptCause } from '../../../model/volumes/status-schema.ts';
@@ -42,10 +43,10 @@ const describe = (entry: HistoryEntry): string =>
   `the data of ${timeText(entry.time)} (${ageOf(entry.time, Date.now())} old; ${whereOf(entry)}, ${whatOf(entry)})`;
 
 /** Piped output keeps RFC 3339, which is one field for a script. */
-const columnsFor = ({ cells }: TableStyle): readonly Column<HistoryEntry>[] => [
+const columnsFor = ({ cells }: TableStyle, nowMs: number): readonly Column<HistoryEntry>[] => [
   { title: 'ID', cell: ({ id }) => id },
   { title: 'TIME', cell: ({ time }) => (cells === undefined ? time : timeText(time)), leaves: 1 },
-  { title: 'AGE', cell: ({ time }) => ageOf(time, Date.now()) },
+  { title: 'AGE', cell: ({ time }) => ageOf(time, nowMs) },
   { title: 'WHERE', cell: whereOf },
   { title: 'WHAT', cell: whatOf, isCut: true },
   { title: 'PATH', cell: (entry) => (entry.kind === 'kept' ? entry.path : ''), isWide: true },
@@ -65,7 +66,8 @@ export class VolumeHistoryCommand extends VolumeCommand {
     const format = this.outputFormat();
     const history = await this.client().volume(this.name).history();
     await this.show(format, history, {
-      table: ({ entries }, style) => renderTable(columnsFor(style), entries, style),
+      table: ({ entries, asOf }, style) =>
+        renderTable(columnsFor(style, presentMs(asOf, Date.now())), entries, style),
       names: ({ entries }) => entries.map(({ id }) => id),
     });
     for (const warning of history.warnings) this.say(`warning: ${warning}`);

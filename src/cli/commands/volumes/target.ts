@@ -2,8 +2,8 @@
 
 import { Option } from 'clipanion';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { OrionError } from '../../../lib/errors.ts';
 import { checkProblem, failedChecks, hasBackupAt } from '../../../model/volumes/targets.ts';
+import { printable } from '../../../views/text.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -77,9 +77,11 @@ export class TargetCheckCommand extends OutputCommand {
       target = await client.get('backuptargets', this.name);
     }
     const failures = failedChecks(target).map((check) => checkProblem(this.name, check));
-    if (failures.length > 0) throw new OrionError('CONFLICT', failures.join('\n'));
     const checked = target.status.checks?.map(({ repository }) => repository).join(', ') ?? '';
-    const outcome = checked === '' ? 'has no backups to check' : `is intact: ${checked}`;
+    const passed = checked === '' ? 'has no backups to check' : `is intact: ${checked}`;
+    const outcome = failures.length === 0 ? passed : 'has failed its check';
     await this.show(format, target, { table: () => `${name} ${outcome}\n`, names: () => [name] });
+    for (const failure of failures) this.say(printable(failure));
+    if (failures.length > 0) this.exitCode = 1;
   }
 }

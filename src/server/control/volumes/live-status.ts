@@ -52,6 +52,8 @@ export function withLiveStatus(volume: Volume, facts: VolumeFacts): Volume {
     status: {
       ...status,
       copies,
+      ...(facts.view.level >= 4 &&
+        (copies[0] ?? status.backup) !== undefined && { asOf: new Date(states.wallMs()).toISOString() }),
       ...(sizeBytes !== undefined && { sizeBytes }),
       ...(bytesPerDay !== undefined && { bytesPerDay }),
       ...(pause !== undefined && { pause }),
