@@ -106,7 +106,7 @@ test('numbers order the backups, also in the history, and those of 0.3.0 are sor
     { id: 'old agent', time: timeAt(3) },
     { id: 'right again', time: timeAt(4), number: 3 },
     { id: 'behind', time: timeAt(-yearHours), number: 4 },
-  ].map((one) => ({ ...one, kind: 'backup' as const }));
+  ].map((one) => Object.assign(one, { kind: 'backup' as const }));
   const ordered = inHistoryOrder(inOrderOfCreation(backups.toReversed(), startMs + 9 * hourMs));
   expect(ordered.map(({ id }) => id)).toEqual([
     'behind',

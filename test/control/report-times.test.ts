@@ -106,7 +106,7 @@ test.each(offsets)('kept data that a clock %d ms off has dated takes its place i
   leader.states.onContact('holder', startMs + leader.nowMs + off);
   leader.states.onReport('holder', {
     ...empty,
-    kept: [timeAt(off), timeAt(0)].map((time) => ({ ...entry, time })),
+    kept: [timeAt(off), timeAt(0)].map((time) => Object.assign({ time }, entry)),
   });
   expect(leader.states.current.get('holder')?.kept.map(({ time }) => time)).toEqual([timeAt(0), timeAt(0)]);
 });

@@ -63,9 +63,9 @@ export class Copies {
     recheck(this.#shelf);
     return [...this.#shelf.records.values()].flatMap(({ name, uid, whole }) => {
       const uptimeMs = this.#shelf.uptimes.get(uid);
-      return whole === undefined
-        ? []
-        : { name, uid, generation: whole.generation, ...(uptimeMs !== undefined && { uptimeMs }) };
+      if (whole === undefined) return [];
+      const { generation } = whole;
+      return uptimeMs === undefined ? { name, uid, generation } : { name, uid, generation, uptimeMs };
     });
   }
 

@@ -102,7 +102,11 @@ describe.skipIf(!canCompare)('a holder', () => {
     expect(await former.copies.adopt(last, volume.data, rig.newSender())).toBe(true);
     await rig.sender.forget(volume.uid);
     await former.restart();
-    expect(former.copies.list()).toEqual(holder.copies.list());
+    expect(holder.copies.list()).toMatchObject(former.copies.list());
+    expect([former, holder].map(({ copies }) => typeof copies.list()[0]?.uptimeMs)).toEqual([
+      'undefined',
+      'number',
+    ]);
     expect(await former.copies.verify(volume.uid)).toBeUndefined();
 
     await holder.copies.take(volume.uid, ({ data }) => fs.renameSync(data, volume.data));
