@@ -14,7 +14,7 @@ const replacedMin = 3;
 /** A user may need many restores to find the right entry, and the data that the first one replaced must outlast them. */
 const keptHours = 7 * 24;
 
-export const canExpire = ({ reason, cause }: Entry): boolean =>
+const canExpire = ({ reason, cause }: Entry): boolean =>
   reason === 'replaced' || cause === 'collapse' || cause === 'spare';
 
 /** All but the newest `count` and the first after `since` (K3 of src/server/state/apply/rollout-keep.ts). */
@@ -29,13 +29,16 @@ export function surplusOfRollouts<One extends Entry>(
   return own.slice(count).filter((one) => one !== spared);
 }
 
-/** `kept`: newest first, which orders those of the same age. */
-export function expiredOf<One extends Aged>(kept: readonly One[]): readonly One[] {
+/** `kept`: newest first, which orders those of the same age. `endangered`: the uids of volumes that are unavailable or damaged. */
+export function expiredOf<One extends Aged>(
+  kept: readonly One[],
+  endangered: readonly string[] = [],
+): readonly One[] {
   const counts = new Map<string, number>();
   return kept
     .toSorted((a, b) => a.hours - b.hours)
     .filter((one) => {
-      const isOld = canExpire(one) && one.hours > keptHours;
+      const isOld = canExpire(one) && one.hours > keptHours && !endangered.includes(one.uid);
       if (one.reason !== 'replaced') return isOld;
       const count = (counts.get(one.uid) ?? 0) + 1;
       counts.set(one.uid, count);
