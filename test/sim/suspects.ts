@@ -26,7 +26,7 @@ export interface Suspect {
   readonly hunt: (options: HuntOptions) => Promise<Found>;
 }
 
-export interface HuntOptions {
+interface HuntOptions {
   /** Also counts how many of the first seeds fail. */
   readonly counts: boolean;
   /** The seed to try first. */
