@@ -28,7 +28,7 @@ export interface Copy extends Data {
   readonly generation: Generation;
 }
 
-export interface Kept extends Data {
+interface Kept extends Data {
   readonly uid: string;
 }
 

@@ -232,7 +232,7 @@ export class NodeVolumes implements AgentVolumes {
       if (disk?.staged.get(uid)?.operation === id) return result;
       const data = source.kind === 'kept' ? disk?.kept[Number(source.id)] : disk?.copies.get(uid);
       if (disk === undefined || data === undefined || data.isRotten)
-        return { ...result, error: 'its source is damaged or gone' };
+        return Object.assign(result, { error: 'its source is damaged or gone' });
       disk.staged.set(uid, { ...data, operation: id });
       return result;
     });
@@ -258,9 +258,9 @@ export class NodeVolumes implements AgentVolumes {
       faults,
       copies: [...copies].map(([uid, { name, generation }]) => {
         const uptimeMs = this.copier.capturedMs.get(uid);
-        return { name, uid, generation, ...(uptimeMs !== undefined && { uptimeMs }) };
+        return Object.assign({ name, uid, generation }, uptimeMs !== undefined && { uptimeMs });
       }),
-      kept: kept.map(({ name, uid }, id) => ({ name, uid, id: String(id), ...keptFacts })),
+      kept: kept.map(({ name, uid }, id) => Object.assign({ name, uid, id: String(id) }, keptFacts)),
       fences: isFenced ? owned.flatMap(({ fence }) => fence ?? []) : [],
       progress: [],
       warnings: [],

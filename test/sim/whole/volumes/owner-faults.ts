@@ -68,7 +68,7 @@ export class OwnerFaults {
       const directory = isComing(volume) ? undefined : place.readable?.directories.get(uid);
       const isOutdated = directory !== undefined && (directory.epoch < epoch || directory.isBehind);
       const fault = isOutdated ? ({ kind: 'heldBack', message: 'it is outdated' } as const) : place.problem;
-      return fault === undefined ? [] : { name, uid, epoch, ...fault };
+      return fault === undefined ? [] : { name, uid, epoch, kind: fault.kind, message: fault.message };
     });
   }
 }
