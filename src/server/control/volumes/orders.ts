@@ -13,7 +13,15 @@ import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
-import { epochOf, hasCurrentCopy, isCopied, isDown, isMissing, isServed, type VolumeFacts } from './copies.ts';
+import {
+  epochOf,
+  hasCurrentCopy,
+  isCopied,
+  isDown,
+  isMissing,
+  isServed,
+  type VolumeFacts,
+} from './copies.ts';
 import { mayBeAhead } from './faults.ts';
 import { groupsIn } from './groups.ts';
 import { damageOf } from './notices.ts';
