@@ -161,8 +161,10 @@ test('a holder is replaced after a long outage, but not after a reboot', async (
     copies: [{ node: 'n2' }],
     warnings: ['its holder n2 is down'],
   });
-  world.lab.time += 300_000;
+  world.lab.time += 300_000; // Only the date jumps.
   await world.pass(3);
+  expect(world.status().holders).toEqual(['n2']);
+  await world.pass(300);
   world.connect('n2');
   await world.pass(3);
   expect([world.status().holders, world.copies()]).toEqual([['n3'], ['n3']]);
