@@ -191,8 +191,10 @@ test.skipIf(!canMount('ext4'))('power cuts lose no committed row, and leave each
   const machines = await Machines.start();
   const { rig, log } = machines;
   fs.writeFileSync(log, '');
+  const path = rig.cluster.directory;
+  fs.writeFileSync(join(path, 'db.py'), service);
   const spec = {
-    services: [{ name: 'db', command: ['python3', '-c', service, log], mounts: [{ volume: 'db' }] }],
+    services: [{ name: 'db', path, command: ['python3', 'db.py', log], mounts: [{ volume: 'db' }] }],
     volumes: [{ name: 'db', everySeconds: 2 }],
   };
   await rig.apply('db', [], spec);
