@@ -370,7 +370,7 @@ describe.skipIf(!canRun)('--run-as', () => {
       'old/data',
       'old/data/file',
     ]);
-    expect(fs.readdirSync(join(dataDir, 'volumes'))).toEqual(['new', 'old']);
+    expect(fs.readdirSync(join(dataDir, 'volumes'))).toEqual(['.place.json', 'new', 'old']);
   });
 
   test("root's link to a missing disk of volumes stays, and the user's is replaced", () => {

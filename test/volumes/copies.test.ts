@@ -17,6 +17,8 @@ afterAll(() => rig.stop());
 
 const otherThan = (node: string | undefined): string => (node === 'node-1' ? 'node-2' : 'node-1');
 
+const isOfPlace = (path: string): boolean => /\/volumes\/\.(place|sights)\.json$/.test(path);
+
 function filesOn(node: string): string[] {
   return readdirSync(join(rig.agent(node).dataDir, 'volumes'), { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
@@ -76,7 +78,7 @@ journey('a volume is copied, moved, failed over and deleted', (step) => {
     );
     expect(await rig.cli('delete', 'volume', 'notes', '--yes')).toMatchObject({ exitCode: 0 });
     await rig.cluster.until('no file is left', () => {
-      const left = rig.cluster.agents.flatMap(({ id }) => filesOn(id));
+      const left = rig.cluster.agents.flatMap(({ id }) => filesOn(id)).filter((path) => !isOfPlace(path));
       if (left.length > 0) throw new Error(left.join(' '));
       return true;
     });
