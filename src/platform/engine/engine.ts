@@ -144,7 +144,7 @@ export class Engine {
     } catch (error) {
       const isReplaced = isStatus(error, 400) && /version \S+ is too (old|new)/.test(messageOf(error));
       if (isReplaced || error instanceof EngineGone) this.#negotiated = undefined;
-      if (isReplaced && asked.data === undefined) return send();
+      if ((isReplaced && asked.data === undefined) || hasMetExit(asked, error)) return send();
       throw error;
     }
   }
@@ -213,6 +213,13 @@ export class Engine {
     });
   }
 }
+
+/**
+ * Podman 4.3 fails to describe a container whose process is reaped while Podman reads its cgroup. A second request
+ * finds no process, and describes the container as usual.
+ */
+const hasMetExit = ({ method = 'GET' }: EngineRequest, error: unknown): boolean =>
+  method === 'GET' && isStatus(error, 500) && /\/proc\/\d+\/cgroup: no such process/.test(messageOf(error));
 
 function minorOf(version: unknown): number | undefined {
   const minor = /^1\.(\d+)$/.exec(String(version))?.[1];

@@ -138,6 +138,21 @@ test('a hook that is ended while its container starts is stopped once it runs', 
   expect(answer).toEqual({ hasPassed: false, words: 'was ended', output: '' });
 });
 
+test('a container that exits while Podman describes it has its exit code', async () => {
+  let descriptions = 0;
+  const { socket } = await play({
+    '/containers/c/start': saying({}),
+    '/containers/c/logs': (response) => void response.end(),
+    '/containers/c/json': (response) => {
+      if (++descriptions > 1) saying({ State: { Running: false, ExitCode: 0 } })(response);
+      else response.writeHead(500).end('{"message":"read /proc/31988/cgroup: no such process"}');
+    },
+  });
+  const command = { container: 'c', logFile: '/dev/null', onStarted: () => {} };
+  const answer = await runCommandContainer(new Engine(() => socket), command, new AbortController().signal);
+  expect(answer.hasPassed).toBe(true);
+});
+
 test('of a hook whose container cannot be made nothing is left', async () => {
   const { socket } = await play({
     '/containers/json': saying([]),
