@@ -20,7 +20,7 @@ export const volumeMutations: readonly Mutation[] = [
     source: 'D1 of src/server/control/volumes/orders.ts',
     file: 'src/server/control/volumes/orders.ts',
     edits: [
-      { find: 'if (holders.includes(node) && isCopied(volume)) return false;', replace: '' },
+      { find: '(holders.includes(node) && isCopied(volume)) || ', replace: '' },
       { find: '(isReplaced || !isCopied(volume))', replace: 'copy.epoch < status.epoch' },
     ],
   },
@@ -37,8 +37,8 @@ export const volumeMutations: readonly Mutation[] = [
   {
     name: 'a failover takes the oldest copy',
     source: 'A5 of src/server/control/volumes/failover.ts',
-    file: 'src/server/control/volumes/failover.ts',
-    edits: [{ find: 'newerFirst(a, b) ||', replace: 'newerFirst(b, a) ||' }],
+    file: 'src/server/control/volumes/candidates.ts',
+    edits: [{ find: 'sum + Math.sign(', replace: 'sum - Math.sign(' }],
   },
   {
     name: 'an owner that was rolled back overwrites the newer copy',
