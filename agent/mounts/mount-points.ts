@@ -35,7 +35,11 @@ export function findUnmounted(
 
 export const ownMountPoints = (): ReadonlySet<string> => mountPointsIn(ownMountInfo());
 
-/** Those of an ext4 that has turned read-only after an error. Recent kernels still mark these mounts as writable. */
+/** The mount points at or below `directory`, which is without links. */
+export const mountsWithin = (directory: string): string[] =>
+  [...ownMountPoints()].filter((point) => isWithin(point, [directory]));
+
+/** The mount points of an ext4 that has turned read-only after an error. Recent kernels still mark these mounts as writable. */
 export const failedMountPoints = (): ReadonlySet<string> =>
   mountPointsIn(
     ownMountInfo()

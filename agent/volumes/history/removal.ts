@@ -7,6 +7,7 @@ import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import { readWhole, writeWhole } from '../../files.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
 import { unlessUnreadable } from '../directories.ts';
 import type { KeptEntry } from '../layout.ts';
 import type { VolumeExtension, VolumeHost } from '../orders/extension.ts';
@@ -34,10 +35,7 @@ function withAnotherHour(kept: readonly KeptEntry[]): (KeptEntry & { readonly ho
 export class KeptRemoval implements VolumeExtension {
   readonly #host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>;
   readonly #log: Log;
-  readonly #timer = setInterval(
-    () => void this.remove((kept) => expiredOf(withAnotherHour(kept), this.#host.orders().endangered)),
-    hourMs,
-  ).unref();
+  readonly #timer = setInterval(() => void this.remove((kept) => this.#expired(kept)), hourMs).unref();
 
   constructor(host: Pick<VolumeHost, 'layout' | 'orders' | 'onChange'>, log: Log) {
     this.#host = host;
@@ -66,5 +64,11 @@ export class KeptRemoval implements VolumeExtension {
 
   close(): void {
     clearInterval(this.#timer);
+  }
+
+  /** An entry stays while it contains a mount, whose files may be in use elsewhere. */
+  #expired(kept: readonly KeptEntry[]): readonly KeptEntry[] {
+    const expired = expiredOf(withAnotherHour(kept), this.#host.orders().endangered);
+    return expired.filter(({ path }) => mountsWithin(path).length === 0);
   }
 }

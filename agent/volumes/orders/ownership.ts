@@ -5,6 +5,7 @@
 //     volume has that epoch. The copies of a group are promoted together or not at all, since they show one moment.
 // W3. An outdated directory is kept, unless its data is exactly what a move has committed. On a holder, that one becomes the
 //     copy, or stays until there is one. Elsewhere it is removed. Kept data expires only if a user has replaced it while it was served.
+//     A directory that contains a mount is always kept: the new owner may use the same share, which a removal would empty.
 // W4. A directory whose final data has left for a move is marked durably. Nothing starts on it until a leader says that the move has
 //     ended without a commit.
 
@@ -17,6 +18,7 @@ import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Generation, Origin } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { GroupOrder, VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
 import { recordedIndexIn } from '../copier/ledger.ts';
 import { writeSeal } from '../copier/seals.ts';
 import { unlessUnreadable, type VolumeDirectories } from '../directories.ts';
@@ -247,7 +249,8 @@ export class Ownership {
     const { layout, directories, log } = this.#options;
     const { name } = successor;
     const path = directories.pathOf(name);
-    if (marker !== undefined && hasMoved(marker, successor)) {
+    const mounts = mountsWithin(path);
+    if (marker !== undefined && hasMoved(marker, successor) && mounts.length === 0) {
       layout
         .discard(path)
         .catch((error: unknown) => log({ error: messageOf(error) }, 'failed to remove data'));

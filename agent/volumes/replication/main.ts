@@ -2,8 +2,7 @@
 // Arguments: the agent's directory, the node's name, and the stamp of the place. orders/copier-process.ts runs it.
 
 import type { Log } from '../../../src/lib/log.ts';
-import { isWithin } from '../../../src/model/security/privileges.ts';
-import { ownMountPoints } from '../../mounts/mount-points.ts';
+import { mountsWithin } from '../../mounts/mount-points.ts';
 import { NodeTransport } from '../../network/node-transport.ts';
 import { Copies } from '../copier/copies.ts';
 import { Sender } from '../copier/sender.ts';
@@ -105,7 +104,7 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
     adopt: async (copy) => {
       const data = directories.dataOf(copy.name);
       // A mount would move along, and leave a hole in the copy at the next boot.
-      if ([...ownMountPoints()].some((point) => isWithin(point, [data]))) return;
+      if (mountsWithin(data).length > 0) return;
       if (await copies.adopt(copy, data, sender).finally(onChange)) void holding.verify(copy);
     },
     remove: ({ uid }) => holding.remove(uid),
