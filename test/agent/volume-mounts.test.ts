@@ -63,6 +63,13 @@ test.skipIf(!canMountTmpfs)('a moved volume that contains a mount is set aside i
   expect(photosIn(layout)).toEqual(['lake']);
 });
 
+test.skipIf(!canMountTmpfs)('a directory that is a mount point stays, and a warning says what to do', () => {
+  const { ownership, path } = formerOwner('');
+  ownership.review(true);
+  expect(ownership.state().warnings[0]?.message).toContain('unmount it');
+  expect(fs.readdirSync(path).toSorted()).toEqual(['data', 'volume.json']);
+});
+
 test.skipIf(!canMountTmpfs)('kept data does not expire while it contains a mount', () => {
   const { layout, path } = formerOwner('data/library');
   layout.keep(path, keptRecordOf(db, 'spare', generation.time));

@@ -250,6 +250,8 @@ export class Ownership {
     const { name } = successor;
     const path = directories.pathOf(name);
     const mounts = mountsWithin(path);
+    if (mounts.includes(path))
+      throw new Error(`${path} is a mount point, and cannot be set aside: unmount it`);
     if (marker !== undefined && hasMoved(marker, successor) && mounts.length === 0) {
       layout
         .discard(path)
