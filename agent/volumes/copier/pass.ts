@@ -92,7 +92,10 @@ async function readFile(
       const known = isUnread(entry) ? found : hashAt(entry.hashes, block);
       const isRotten = rot !== undefined && !found.equals(known) && isUntouched(file, entry);
       if (found === unreadableHash && !isRotten && !allowsUnreadable)
-        throw Object.assign(new Error(`the disk cannot read ${shown(entry.path)}`), { code: 'EIO' });
+        throw Object.assign(new Error(`the disk cannot read ${shown(entry.path)}`), {
+          code: 'EIO',
+          syscall: 'read',
+        });
       const isWithheld =
         isRotten && !(rot.hasAllHolders() && differs.every((one) => one.lacks(block, known)));
       if (isRotten) rot.onRot({ ...entry }, !isWithheld);
