@@ -1,11 +1,11 @@
 // The identity of a backup target: the id of an empty restic repository below it. So it works for every kind of target, and a share
 // that hangs blocks restic, not the agent. That repository has no data, and so a password that is no secret.
 
-import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { isPath } from '../../../src/model/volumes/targets.ts';
 import type { Repository, Sighting, TargetPlace } from '../../../src/protocol/agent/backup-orders.ts';
+import { ownMountPoints } from '../../mounts/mount-points.ts';
 import { openMs, within } from './deadline.ts';
 import { type Restic, ResticFailure, resticFor } from './restic.ts';
 
@@ -63,12 +63,9 @@ export async function sightTarget(directory: string, place: TargetPlace, create:
 /** The number of components of the mount point that contains `path`. It reads nothing below that, which might hang. */
 function mountDepthOf(path: string): number {
   try {
-    const points = readFileSync('/proc/self/mountinfo', 'utf8')
-      .split('\n')
-      .map((line) => (line.split(' ')[4] ?? '').replaceAll('\\040', ' '));
-    const containing = points.filter((point) => point !== '' && path.startsWith(`${point}/`));
+    const containing = [...ownMountPoints()].filter((point) => point !== '' && path.startsWith(`${point}/`));
     return Math.max(0, ...containing.map((point) => point.split('/').length - 1));
   } catch {
-    return 0; // There is no /proc.
+    return 0; // /proc cannot be read.
   }
 }
