@@ -136,8 +136,8 @@ export class Keeper {
         const id = keptIdOf(record);
         const directory = join(journal.keptDirectory(step.uid), id);
         fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
-        const room = { nextIndex: step.next.file, spareBytes: step.spaceBytes };
-        await salvageOf(peak).rebuild(join(directory, dataName), room);
+        const transfer = { nextIndex: step.next.file, spareBytes: step.spaceBytes };
+        await salvageOf(peak).rebuild(join(directory, dataName), transfer);
         writeSeal(directory, peak);
         writeKeptRecord(directory, record);
         if (record.cause === 'collapse') first ??= { ...peak, file: join(this.#keptDirectory, id, 'index') };

@@ -205,7 +205,7 @@ async function keepWhatItReplaces(
       await shelf.keeper.forget(uid);
       shelf.markDamaged(uid);
     }
-    // It is no copy of the present data. As an entry of the history, a user can delete it to make room.
+    // It is no copy of the present data. As an entry of the history, a user can delete it to free space.
     const isOther = cause === 'superseded' || cause === 'replaced';
     if (isOther && isOrionError(error, 'DISK_FULL') && !access.isPinned(uid))
       await shelf.setAside(keptRecordOf(offer, cause, time));
