@@ -1,6 +1,7 @@
 // Failovers and restores of groups with uncopied volumes, the checks of their targets, and drains, at level 4 and through the CLI.
 
 import { expect, onTestFinished, test } from 'vitest';
+import type { CommandBody } from '../../src/model/command.ts';
 import { like } from '../wording.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -142,6 +143,23 @@ test.each(['manual', failover])(
     ]);
   },
 );
+
+test('a developer can neither empty nor verify the volume of a privileged service', async () => {
+  const it = await running({
+    services: { db: { ...mounting('cache'), container: { privileged: true } } },
+    volumes: [cache],
+  });
+  const { lab } = it.world;
+  const { metadata, status } = it.world.row('cache');
+  const emptied = [{ name: 'cache', uid: metadata.uid, epoch: status.epoch }];
+  const commands: readonly CommandBody[] = [
+    { kind: 'volume.verify', name: 'cache', id: 'one' },
+    { kind: 'volume.failover', to: 'n2', volumes: [], emptied, isOwnerOutdated: true },
+  ];
+  const origin = { actor: 'dev', agent: '', from: '', method: 'POST', path: '/', role: 'developer' } as const;
+  const results = commands.map((one) => lab.entry(one, { ...origin, operation: one.kind }).result);
+  expect(results).toMatchObject([{ code: 'FORBIDDEN' }, { code: 'FORBIDDEN' }]);
+});
 
 test('a failed disk fails over by itself', async () => {
   const it = await running({ volumes: [{ name: 'data', failover }] });

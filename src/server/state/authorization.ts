@@ -187,11 +187,11 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
     const hasOverrides = Object.keys(command.env ?? {}).length + (command.args?.length ?? 0) > 0;
     return hasOverrides ? protectionOf(view, view.table('job').get(command.name)) : undefined;
   }
-  if (command.kind === 'volume.failover' || command.kind === 'volume.accept')
-    return protectionOfVolumes(
-      view,
-      command.volumes.map(({ name }) => name),
-    );
+  if (command.kind === 'volume.failover' || command.kind === 'volume.accept') {
+    const emptied = command.kind === 'volume.failover' ? (command.emptied ?? []) : [];
+    const names = [...command.volumes, ...emptied].map(({ name }) => name);
+    return protectionOfVolumes(view, names);
+  }
   // The client chooses the version, so new content need not change the object.
   if (command.kind === 'secret.put') return reasonForValue(view, 'Secret', command.sealed.name);
   if (!('name' in command)) return undefined;
@@ -199,7 +199,8 @@ function reasonForCommand(view: View, command: CommandBody): string | undefined 
     const names = [command.name, ...(command.operation === 'move' ? [] : Object.keys(command.sources))];
     return protectionOfVolumes(view, names);
   }
-  if (command.kind === 'volume.startTask') return protectionOfVolumes(view, [command.name]);
+  if (command.kind === 'volume.startTask' || command.kind === 'volume.verify')
+    return protectionOfVolumes(view, [command.name]);
   if (command.kind.startsWith('service.')) {
     const { app } = ownerNamed(view, command.name)?.spec ?? {};
     const actsOnApp =
