@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
+import { ownCapabilities } from '../state/lab.ts';
 import { like } from '../wording.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -143,6 +144,20 @@ test.each(['manual', failover])(
     ]);
   },
 );
+
+test('no automatic failover passes over a newer copy that an agent of 0.3.0 would overwrite', async () => {
+  const it = await running({ volumes: [{ name: 'data', copies: 2, failover }] });
+  const { world } = it;
+  world.lagging.add('n3');
+  await it.pass(2);
+  world.kill('n1');
+  world.connect('n2', {
+    runtimes: ['node'],
+    capabilities: ownCapabilities.filter((one) => one !== 'level4'),
+  });
+  await it.pass(16);
+  expect(world.status()).toMatchObject({ node: 'n1', warnings: [like('… n2, which has the newest copy …')] });
+});
 
 test('a developer can neither empty nor verify the volume of a privileged service', async () => {
   const it = await running({

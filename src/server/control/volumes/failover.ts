@@ -18,7 +18,7 @@ import { compareGenerations } from '../../../model/volumes/generations.ts';
 import { holdersOf, type VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { automaticFailoverOf, decidingVolumes } from '../../../model/volumes/policy.ts';
-import { type Candidate, isOwnerOutdated, needsConsent } from './candidates.ts';
+import { type Candidate, isOwnerOutdated, needsConsent, newerFirst } from './candidates.ts';
 import { isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { commandOf, planFailover } from './failover-plan.ts';
 import { diskFailedMs } from './faults.ts';
@@ -94,8 +94,9 @@ export function chooseAutomatically(
   const { candidate } = best;
   if (needsConsent({ ...group, volumes: plan.scope.copied }, candidate))
     return refusal('its newest copy is from before its data was replaced, or from different times'); // A4
-  // Agents before level 4 would overwrite the newer copy.
-  if (best.obstacle !== undefined || (best.newerOn !== undefined && facts.view.level < 4))
+  const wouldBeOverwritten = ({ candidate: other }: (typeof plan.options)[number]): boolean =>
+    other !== undefined && newerFirst(other, candidate) < 0 && !keepsSuperseded(other.to, facts);
+  if (best.obstacle !== undefined || plan.options.some(wouldBeOverwritten))
     return refusal(`${best.newerOn ?? best.to}, which has the newest copy, cannot run its services`); // A5
   if (candidate.volumes.some(({ copy }) => facts.states.times.isAgeUnknown(candidate.to, copy.uid)))
     return refusal(`the copy on ${candidate.to} has a date in the future, so its age is unknown`);
@@ -112,6 +113,10 @@ export function chooseAutomatically(
     `it would lose ${secondsText(lostSeconds)} of writes, and maxAgeSeconds is ${maxAgeSeconds}`,
   );
 }
+
+/** An agent of 0.3.0 overwrites a copy that the volume does not continue, and may still run at level 4. */
+const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
+  view.level >= 4 && view.nodes.get(node)?.status.capabilities?.includes('level4') === true;
 
 function obstacleToAutomatic(
   { node, volumes, users }: VolumeGroup,
