@@ -159,6 +159,14 @@ test('no automatic failover passes over a newer copy that an agent of 0.3.0 woul
   expect(world.status()).toMatchObject({ node: 'n1', warnings: [like('… n2, which has the newest copy …')] });
 });
 
+test('unbind proposes a move only while the owner has the data', async () => {
+  const it = await running({});
+  expect(await orion(it, 'unbind db', 5)).toContain('`orion volume move data NODE`');
+  it.world.wipe('n1');
+  await it.pass(3);
+  expect(await orion(it, 'unbind db', 5)).toMatch(/missing on n1: `orion volume failover data`/);
+});
+
 test('a developer can neither empty nor verify the volume of a privileged service', async () => {
   const it = await running({
     services: { db: { ...mounting('cache'), container: { privileged: true } } },

@@ -1,7 +1,8 @@
 // `orion unbind SERVICE [--to NODE]`: lets a service or job leave the node that has its data.
 
 import { Option } from 'clipanion';
-import { OrionError } from '../../../lib/errors.ts';
+import { messageOf, OrionError } from '../../../lib/errors.ts';
+import type { Job, Service } from '../../../model/objects.ts';
 import type { Binding } from '../../../model/services/data-schema.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -29,9 +30,11 @@ export class UnbindCommand extends OutputCommand {
     const options = { node: this.to, index: indexOf(this.replica) };
     const job = nameOfKind('Job', this.name);
     const client = this.client();
-    const object = await (job === undefined
-      ? client.unbind(nameOfKind('Service', this.name) ?? this.name, options)
-      : client.unbindJob(job, options));
+    const unbound: Promise<Service | Job> =
+      job === undefined
+        ? client.unbind(nameOfKind('Service', this.name) ?? this.name, options)
+        : client.unbindJob(job, options);
+    const object = await unbound.catch((error: unknown) => this.#rethrow(error));
     const name = objectName(object.kind, object.metadata.name);
     const changed = (object.status.bindings ?? []).filter(
       ({ index, node, released }) =>
@@ -51,6 +54,18 @@ export class UnbindCommand extends OutputCommand {
       table: () => lines.join(''),
       names: () => [name],
     });
+  }
+
+  /** The refusal may propose a move, since only the leader's memory shows that a node which is up has lost the volume. */
+  async #rethrow(error: unknown): Promise<never> {
+    const name = /`orion volume move (\S+) NODE`/.exec(messageOf(error))?.[1];
+    if (name === undefined) throw error;
+    const { outage, warnings = [] } = (await this.client().get('volumes', name)).status;
+    if (outage === undefined) throw error;
+    throw new OrionError(
+      'CONFLICT',
+      `"${this.name}" runs only with the volume "${name}", and ${warnings[0] ?? outage}.`,
+    );
   }
 }
 
