@@ -159,6 +159,20 @@ test('no automatic failover passes over a newer copy that an agent of 0.3.0 woul
   expect(world.status()).toMatchObject({ node: 'n1', warnings: [like('… n2, which has the newest copy …')] });
 });
 
+test('a volume returns to its wiped owner if no other node can run the service', async () => {
+  const it = await running({});
+  const { world } = it;
+  for (const node of ['n2', 'n3']) world.connect(node, { runtimes: ['node'] });
+  world.wipe('n1');
+  await it.pass(3);
+  expect(await orion(it, 'volume failover data --yes', 5)).toMatch(
+    /`orion volume failover data --force`.* n1/,
+  );
+  await orion(it, 'volume failover data --yes --force');
+  await orion(it, 'volume move data n1');
+  expect(world.where()).toEqual(['db@n1']);
+});
+
 test('unbind proposes a move only while the owner has the data', async () => {
   const it = await running({});
   expect(await orion(it, 'unbind db', 5)).toContain('`orion volume move data NODE`');

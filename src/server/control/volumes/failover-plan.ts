@@ -17,6 +17,7 @@ import { laterData } from './survivors.ts';
 import {
   type Fitness,
   fitnessOf,
+  type HintContext,
   restoreHint,
   type RestoreSite,
   restoreSiteOf,
@@ -72,11 +73,11 @@ interface Option extends Fitness {
 function optionsOf(
   group: VolumeGroup,
   { copied, isInPlace }: Scope,
-  command: string,
+  context: HintContext,
   facts: VolumeFacts,
 ): readonly Option[] {
   if (isInPlace) return [{ to: group.node, rank: 0, isHome: true }];
-  const optionOn = (to: string): Option => ({ to, ...fitnessOf(group, to, command, facts) });
+  const optionOn = (to: string): Option => ({ to, ...fitnessOf(group, to, context, facts) });
   if (copied.length === 0) {
     const isOwner = ({ to }: Option): number => Number(to === group.node);
     return usableNodes(facts)
@@ -123,7 +124,7 @@ export function planFailover(
   const options = optionsOf(
     group,
     scope,
-    backedUp === undefined ? command : `${command} --empty`,
+    { command: backedUp === undefined ? command : `${command} --empty`, isOwnerGone },
     facts,
   ).filter(({ to }) => !isOwnerGone || to !== group.node);
   const targets = options.map(({ to: node, candidate, newerOn, obstacle }): FailoverTarget => {

@@ -31,8 +31,15 @@ export interface Fitness {
 export const usableNodes = ({ view, states }: VolumeFacts): readonly string[] =>
   [...states.current.keys()].filter((node) => obstacleOnNode(node, rowsOf(view)) === undefined).sort();
 
-/** `command`: the failover, for the hint. */
-export function fitnessOf(group: VolumeGroup, to: string, command: string, facts: VolumeFacts): Fitness {
+/** What the hint for a node that does not fit depends on. */
+export interface HintContext {
+  /** The failover. */
+  readonly command: string;
+  /** Otherwise the owner may take the volumes back afterwards. */
+  readonly isOwnerGone: boolean;
+}
+
+export function fitnessOf(group: VolumeGroup, to: string, context: HintContext, facts: VolumeFacts): Fitness {
   const rows = rowsOf(facts.view);
   const app = usersAsApp(group.volumes, rows);
   const isHome = app.members.some(({ status }) => status.volumes?.some(({ node }) => node === to));
@@ -41,12 +48,17 @@ export function fitnessOf(group: VolumeGroup, to: string, command: string, facts
     const obstacle = stepBeforeFailover(app, to, rows, facts.states.wallMs());
     return obstacle === undefined ? { rank: 0, isHome } : { rank: 1, isHome, obstacle };
   }
-  return { rank: 2, isHome, obstacle: `${misfit}: ${misfitHint(app, group, command, facts)}` };
+  return { rank: 2, isHome, obstacle: `${misfit}: ${misfitHint(app, group, context, facts)}` };
 }
 
-function misfitHint(app: App, { node: owner }: VolumeGroup, command: string, facts: VolumeFacts): string {
+function misfitHint(
+  app: App,
+  { node: owner }: VolumeGroup,
+  { command, isOwnerGone }: HintContext,
+  facts: VolumeFacts,
+): string {
   const other = usableNodes(facts).find(
-    (node) => node !== owner && misfitOfUsers(app, node, rowsOf(facts.view)) === undefined,
+    (node) => (node !== owner || !isOwnerGone) && misfitOfUsers(app, node, rowsOf(facts.view)) === undefined,
   );
   return other === undefined
     ? 'no node can run its services, so add one that can, free capacity, or change their requirements; --force fails over without them'
