@@ -108,6 +108,11 @@ test('a volume with backups but no copies is restored first, or starts empty on 
   }
 });
 
+test('the plan for a lost node proposes the restore that would then be accepted', async () => {
+  const it = await running({ services: { db: mounting('files', 'cache') }, volumes: [files, cache] });
+  expect(await orion(it, 'plan --lose n1', 1)).toContain('`orion volume restore files`');
+});
+
 test('a restore on another node takes the caches of the group along', async () => {
   const it = await running({ services: { db: mounting('files', 'cache') }, volumes: [files, cache] });
   await lose(it);

@@ -172,7 +172,8 @@ function siteOf(
       group,
       preferred: options.flatMap(({ candidate }) => candidate?.to ?? []),
       isOwnerUsable: isUp && hasDisk(group, facts),
-      isOwnerOutdated: !isOwnerGone && isOwnerOutdated(group, facts),
+      // An owner that is only assumed to be gone would hand no volume over either.
+      isOwnerOutdated: isOwnerGone ? !isDown(group.node, facts.view) : isOwnerOutdated(group, facts),
     },
     facts,
   );
