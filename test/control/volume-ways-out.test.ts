@@ -113,6 +113,13 @@ test('the plan for a lost node proposes the restore that would then be accepted'
   expect(await orion(it, 'plan --lose n1', 1)).toContain('`orion volume restore files`');
 });
 
+test('the hint for a backup says if no node can run the service', async () => {
+  const it = await running({ services: { db: mounting('files') }, volumes: [files] });
+  for (const node of ['n2', 'n3']) it.world.connect(node, { runtimes: ['node'] });
+  await lose(it);
+  expect(it.world.status('files').warnings?.[0]).toContain('no node can run its services, so add one');
+});
+
 test('a restore on another node takes the caches of the group along', async () => {
   const it = await running({ services: { db: mounting('files', 'cache') }, volumes: [files, cache] });
   await lose(it);

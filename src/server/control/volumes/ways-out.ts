@@ -27,6 +27,9 @@ export interface Fitness {
   readonly obstacle?: string;
 }
 
+const noFitHint =
+  'no node can run its services, so add one that can, free capacity, or change their requirements';
+
 /** The connected nodes that can take a volume, by name. */
 export const usableNodes = ({ view, states }: VolumeFacts): readonly string[] =>
   [...states.current.keys()].filter((node) => obstacleOnNode(node, rowsOf(view)) === undefined).sort();
@@ -61,7 +64,7 @@ function misfitHint(
     (node) => (node !== owner || !isOwnerGone) && misfitOfUsers(app, node, rowsOf(facts.view)) === undefined,
   );
   return other === undefined
-    ? 'no node can run its services, so add one that can, free capacity, or change their requirements; --force fails over without them'
+    ? `${noFitHint}; --force fails over without them`
     : `\`${command} --force\` fails over without its services, and it can then move to ${other}`;
 }
 
@@ -109,7 +112,10 @@ export function restoreSiteOf(
   const app = usersAsApp([volume], rows);
   const fitting = nodes.filter((node) => misfitOfUsers(app, node, rows) === undefined);
   const sites = (fitting.length > 0 ? fitting : nodes).map(siteOn);
-  return sites.find(({ obstacle }) => obstacle === undefined) ?? sites[0];
+  const site = sites.find(({ obstacle }) => obstacle === undefined) ?? sites[0];
+  return site?.obstacle !== undefined && fitting.length === 0
+    ? { ...site, obstacle: `${site.obstacle}: ${noFitHint}` }
+    : site;
 }
 
 /** For a volume that has no copy: the next step towards its backup or its kept data, or what is lost. */
