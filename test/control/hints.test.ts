@@ -68,12 +68,6 @@ type Story = typeof stories extends fc.Arbitrary<infer Value> ? Value : never;
 const labels = { fit: 'yes' };
 const isRead = (command: string): boolean => /^(why|describe|get|volume history) /.test(command);
 
-/** Without those that have a placeholder. */
-const commandsIn = (text: string): readonly string[] =>
-  [...text.matchAll(/`orion ([^`]+)`/g)]
-    .map(([, command = '']) => command)
-    .filter((command) => !/\b[A-Z]{2,}\b/.test(command));
-
 class User {
   readonly transcript: string[] = [];
   readonly #it: HintWorld;
@@ -135,15 +129,30 @@ class User {
     return { text, isDone: exitCode === 0 };
   }
 
+  /** The commands that can come next, with their placeholders filled in. NODE is a healthy other node, and needs one. */
+  commandsIn(text: string): readonly string[] {
+    const owner = this.#it.world.row('v0').status.node;
+    const node = nodes.find((one) => one !== owner && !this.#faults.has(one));
+    return [...text.matchAll(/(?<!and then )`orion ([^`]+)`/g)]
+      .map(([, command = '']) => command.replace('SERVICE', 'db').replace('NODE', node ?? 'NODE'))
+      .filter((command) => !command.includes('NODE'));
+  }
+
   /** Runs all commands in `text` that only read, and one of the others. False if there is no such command. */
   async follow(text: string, choice: number): Promise<boolean> {
-    const commands = new Set(commandsIn(text));
+    const commands = new Set(this.commandsIn(text));
     for (const command of commands)
-      if (isRead(command)) for (const more of commandsIn((await this.run(command)).text)) commands.add(more);
+      if (isRead(command))
+        for (const more of this.commandsIn((await this.run(command)).text)) commands.add(more);
     const changes = [...commands].filter((command) => !isRead(command));
     const command = changes[choice % changes.length];
-    if (command !== undefined) await this.run(command);
-    return command !== undefined;
+    if (command === undefined) return false;
+    // A known gap: a hint that leaves the node to the user does not check for directories. The refusal then names the first step.
+    const isUnchecked = command.startsWith('volume move') && /`orion volume move \S+ NODE`/.test(text);
+    const outcome = await this.run(command, { mayFail: isUnchecked });
+    if (outcome.isDone || !isUnchecked) return true;
+    expect(outcome.text).toMatch(/also has data in a directory .*`orion unbind /);
+    return this.follow(outcome.text, 0);
   }
 
   /** A service that does not run its current revision. */
@@ -212,7 +221,7 @@ async function tell(story: Story, it: HintWorld, user: User): Promise<void> {
     await it.pass(15); // An automatic failover or a drain needs no command.
     if (
       user.waiting() === name &&
-      !commandsIn((await user.run(`why ${name}`)).text).some((one) => !isRead(one))
+      !user.commandsIn((await user.run(`why ${name}`)).text).some((one) => !isRead(one))
     )
       return user.verifyDeadEnd(text);
   }
