@@ -80,9 +80,9 @@ export const measuredReplicaSchema = z.strictObject({
 });
 export type MeasuredReplica = z.infer<typeof measuredReplicaSchema>;
 
-/** Of the file system with the data directory of an agent, in bytes. */
 export const volumeDisksMax = 64;
 
+/** Of the file system with the data directory of an agent, in bytes. */
 export const diskSchema = z.strictObject({
   used: z.int().min(0),
   size: z.int().min(0),

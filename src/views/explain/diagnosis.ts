@@ -107,11 +107,7 @@ function fromService(service: Service, objects: WhyObjects): Diagnosis {
   const usual = { ...fromState(name, state, why), placement: placementOf(subject, why.nodes) };
   switch (state.word) {
     case 'unplaced':
-      return {
-        ...usual,
-        cause: misfitText(why.nodes) ?? state.why,
-        next: stepToFit(why.nodes),
-      };
+      return { ...usual, cause: misfitText(why.nodes) ?? state.why, next: stepToFit(why.nodes) };
     case 'reverted':
       return { ...usual, where: conditionOf(service, progressingType)?.message.split(':')[0] };
     case 'stopped':
