@@ -61,6 +61,16 @@ test('a leader that has never met the owner knows the age, whatever the three cl
       }
 });
 
+test('the delay of a report does not make a copy look newer than it is', () => {
+  const leader = new Leader();
+  const time = new Date(leader.states.wallMs()).toISOString();
+  const copy = { ...volume, generation: { epoch: 1, number: 1, time }, uptimeMs: 5_000 };
+  const clock = { wallMs: leader.states.wallMs(), uptimeMs: 5_000 };
+  leader.nowMs += 500;
+  leader.states.onReport('holder', { ...empty, clock, copies: [copy] });
+  expect(leader.age).toBe(0.5);
+});
+
 test("a step of the leader's clock changes no age", () => {
   const leader = new Leader();
   leader.report(40, {});

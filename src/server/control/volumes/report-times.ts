@@ -8,6 +8,7 @@
 // T4. Otherwise only the recorded date is left, and the copy counts as old as the most pessimistic clock says. If that is still in
 //     the future, its age is unknown.
 // T5. Agents date kept data by the leader's clock, but a former copy keeps its date. That is moved if a clock is off by days.
+// T6. A measurement is late by the delays of its messages, and would claim writes that the copy lacks. So a date just before it is kept.
 
 import type { Clock } from '../../../lib/clock.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
@@ -104,7 +105,7 @@ export class ReportTimes {
     const copies = state.copies.map(({ uptimeMs: _uptimeMs, ...copy }) => {
       const moment = report.moments.get(copy.uid) ?? this.#recorded(node, copy);
       report.moments.set(copy.uid, moment);
-      return { ...copy, generation: { ...copy.generation, time: timeOf(moment.atMs + this.#baseMs) } };
+      return { ...copy, generation: { ...copy.generation, time: this.#timeOfCopy(copy, moment) } };
     });
     const aheadMs = this.#clearlyAheadMs(node) ?? 0;
     const directories = state.directories.map((one) =>
@@ -124,6 +125,12 @@ export class ReportTimes {
   reset(): void {
     this.#bases.clear();
     this.#reports.clear();
+  }
+
+  /** T6. */
+  #timeOfCopy({ generation: { time } }: Copy, moment: Moment): string {
+    const lateMs = moment.atMs + this.#baseMs - Date.parse(time);
+    return lateMs >= 0 && lateMs < noiseMs ? time : timeOf(moment.atMs + this.#baseMs);
   }
 
   /** T4. */
