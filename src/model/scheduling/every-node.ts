@@ -1,17 +1,9 @@
 // The replicas that a service asks for: `replicas` of them anywhere, or with `everyNode` one on each node that its placement permits.
-// None while it is stopped.
-//
-// N1. A node keeps its index until it is deleted or its labels no longer match, also while it is down.
-// N2. A node that is down, or shuts down, asks for no replica, so that a machine that is off does not hold up a rollout.
-// N3. A node with data of the service gets the index that wrote it, since image volumes belong to an index.
+// None while it is stopped. node-indexes.ts chooses the nodes.
 
-import { present } from '../../lib/assert.ts';
-import type { Assignment, Node, Service } from '../objects.ts';
-import { isLive } from '../services/replica.ts';
-import { meetsPlacement } from './fit.ts';
+import type { Service } from '../objects.ts';
 
 type Asking = Pick<Service, 'spec' | 'status'>;
-type ServiceNode = NonNullable<Service['status']['nodes']>[number];
 
 /** The currently desired replica indexes of `service`, in order. */
 export function indexesOf({ spec, status }: Asking): readonly number[] {
@@ -50,38 +42,3 @@ export function isAskedFor(
 /** The only node on which replica `index` may run. Undefined if the scheduler chooses. */
 export const nodeOfIndex = ({ spec, status }: Asking, index: number): string | undefined =>
   spec.everyNode === true ? status.nodes?.find((one) => one.index === index)?.name : undefined;
-
-/** `status.nodes` of a service with `everyNode`. `nodes` must be sorted by name. */
-export function nodesFor(
-  { metadata, spec, status }: Service,
-  assignments: readonly Assignment[],
-  nodes: Iterable<Node>,
-): ServiceNode[] {
-  const permitted = [...nodes].filter((node) => meetsPlacement(spec, node));
-  const live = assignments.filter((one) => isLive(one) && one.spec.serviceUid === metadata.uid);
-  const indexes = new Map<string, number>();
-  const taken = new Set<number>();
-  const take = (node: string, index: number | undefined): void => {
-    if (index === undefined || taken.has(index) || indexes.has(node)) return;
-    indexes.set(node, index);
-    taken.add(index);
-  };
-  const known = new Map(status.nodes?.map(({ name, index }) => [name, index]));
-  for (const node of permitted) take(node.metadata.name, known.get(node.metadata.name)); // N1
-  // If the service had `replicas` before, running replicas stay where they are.
-  const isPermitted = new Set(permitted.map((node) => node.metadata.name));
-  for (const one of live) if (isPermitted.has(one.spec.node)) take(one.spec.node, one.spec.index);
-  for (const { node, index } of status.bindings ?? []) if (isPermitted.has(node)) take(node, index); // N3
-  for (const one of live) taken.add(one.spec.index);
-  for (const { index } of status.bindings ?? []) taken.add(index);
-  let next = 0;
-  for (const { metadata: node } of permitted) {
-    if (indexes.has(node.name)) continue;
-    while (taken.has(next)) next += 1;
-    take(node.name, next);
-  }
-  return permitted.map(({ metadata: { name }, status: { state, leaving } }) => {
-    const index = present(indexes.get(name), 'every permitted node has an index');
-    return state === 'down' || leaving === true ? { name, index, isDown: true } : { name, index }; // N2
-  });
-}

@@ -2,8 +2,9 @@
 // The entry that changes any of these rows also updates the status, so readers never see them disagree.
 
 import type { Assignment, Node, Service } from '../../model/objects.ts';
-import { askedOf, nodesFor } from '../../model/scheduling/every-node.ts';
+import { askedOf } from '../../model/scheduling/every-node.ts';
 import { allocated } from '../../model/scheduling/fit.ts';
+import { nodesFor } from '../../model/scheduling/node-indexes.ts';
 import { stoppedReason } from '../../model/services/progress.ts';
 import { isCompleted, isLive, isReady } from '../../model/services/replica.ts';
 import { isAsleep, sleepingReason, sleepText } from '../../model/services/sleep.ts';

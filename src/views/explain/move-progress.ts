@@ -2,7 +2,6 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
-import { nodeOfApp } from '../../model/scheduling/app.ts';
 import { resultOf } from '../../model/services/progress.ts';
 import { hasFailed } from '../../model/services/rollout.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
@@ -32,7 +31,7 @@ export function hasAppMoved(
   if (assignments.some(({ metadata }) => metadata.name === assignment)) return false;
   const members = services.filter(({ spec }) => spec.app === app && spec.stopped !== true);
   const failed = members.find(({ status }) => resultOf(status.conditions) === 'failed');
-  if (failed === undefined && nodeOfApp({ members }) === to)
+  if (failed === undefined && members.some(({ status }) => status.appNode?.name === to))
     return members.every(({ status }) =>
       status.conditions.some((one) => one.type === 'Available' && one.status === 'True'),
     );

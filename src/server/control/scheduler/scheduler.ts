@@ -536,7 +536,7 @@ function stateOfBoundNode(
 
 /**
  * The `places` on which replica `index` may run (D11). A service on every node has one per index
- * (src/model/scheduling/every-node.ts).
+ * (src/model/scheduling/node-indexes.ts).
  */
 function permitted(places: readonly Place[], service: Service, index: number): readonly Place[] {
   if (splitData(service, index) !== undefined) return [];
