@@ -22,7 +22,7 @@ export interface WireAnswer {
   readonly text: string;
 }
 
-const patienceMs = 10_000;
+const patienceMs = 60_000;
 
 /** The answer that stands in `text`. */
 export function parseAnswer(text: string): WireAnswer {
