@@ -102,6 +102,7 @@ export default defineConfig({
     // These end a test that hangs. They say nothing about how long one may take, since other work may share the machine.
     testTimeout: 600_000,
     hookTimeout: 600_000,
+    expect: { poll: { timeout: 120_000 } },
     // Real clusters wait for a third of their time, so three files at once keep two cores busy.
     maxWorkers: 3,
     // clipanion's ES module build imports a folder, which only a bundler resolves.

@@ -11,7 +11,7 @@ import { type Bodies, createBodies } from '../../src/server/api/bodies.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 
 /** As long as a test may take: none of them is about time. */
-const patienceMs = (): number => 30_000;
+const patienceMs = (): number => 600_000;
 const here = createBodies();
 let elsewhere: Bodies;
 

@@ -175,7 +175,7 @@ test('a second process under the name of a peer does not end the links of the fi
   const storeId = storeOf('f');
   const second = new TestPeer({ id: 'a', ports, identity: { storeId }, listen: '127.0.0.1:0' });
   await second.start();
-  await vi.waitFor(() => expect(second.transport.stats().refusals).toBeGreaterThan(3), 10_000);
+  await vi.waitFor(() => expect(second.transport.stats().refusals).toBeGreaterThan(3), 60_000);
   expect(b.turns(a)).toEqual(once);
   expect(second.of('refused')[0]?.reason).toContain('stop one of the two processes');
   await a.transport.stop();

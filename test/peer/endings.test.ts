@@ -56,7 +56,7 @@ async function leading(options: Partial<PeerOptions> = {}) {
     }
   };
   await peer.start();
-  await vi.waitFor(() => expect(transport.started?.self().genesis).toBeDefined());
+  await vi.waitFor(() => expect(transport.started?.self().genesis).toBeDefined(), 60_000);
   await pass(raftDefaults.electionMaxMs * 2);
   expect(terms.at(-1)).toBe(2);
   return { peer, log, transport, clock, fatal, terms, pass };

@@ -54,7 +54,7 @@ async function founded(): Promise<{
   const transport = new LoneTransport();
   const peer = await openPeer({ log: new MemoryLogStore(image), clock: new FakeClock(), transport });
   await peer.start();
-  await vi.waitFor(() => expect(transport.started?.self().genesis).toBeDefined());
+  await vi.waitFor(() => expect(transport.started?.self().genesis).toBeDefined(), 60_000);
   const own = present(transport.started, 'it has started').self();
   const other = { ...own, peerId: asPeerId('p2'), storeId: asStoreId('s2') };
   return { image, peer, transport, other };

@@ -110,7 +110,7 @@ test('wishes are answered, with a failure, too', async () => {
   );
   feeds.push(feed);
   const answered = (count: number): Promise<void> =>
-    vi.waitFor(() => expect(inputs).toHaveLength(count), 10_000);
+    vi.waitFor(() => expect(inputs).toHaveLength(count), 60_000);
   feed.query({ now: true, history: { kind: 'Service', name: 'web' } });
   await answered(2);
   expect(inputs).toContainEqual({ kind: 'usage.now', response: { value: demoUsage } });
