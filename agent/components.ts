@@ -209,6 +209,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     directory: directory.path,
     nodeId,
     credentials,
+    members: () => network.members,
     insecure,
     desired,
     pausing,
@@ -245,6 +246,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const files: NamedFiles = new NamedFiles({
     directory: directory.path,
     credentials,
+    members: () => network.members,
     insecure,
     lookup: resolver.lookup,
     assigned: () => supervisor.assigned,
@@ -292,7 +294,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     onChange: () => network.onOtelChange(),
     log,
   });
-  const network = new Network({
+  const network: Network = new Network({
     nodeId,
     directory: directory.path,
     clusterId: () => desired.clusterId,
@@ -305,6 +307,10 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     onAccessLog: (service, lines) => accessLogs.append(service, lines),
     replicas: () => supervisor.serving,
     send: (message) => void (session.capabilities.has('network') && session.send(message)),
+    onMembers: () => {
+      volumeHost.onChange();
+      files.onMembers();
+    },
     onLeaderOverdue: () => session.findNewLeader(),
     fraction: () => prng.fraction(),
     log,

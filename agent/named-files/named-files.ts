@@ -8,6 +8,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import type { NamedFile } from '../../src/model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../src/model/services/named-files.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import type { Members } from '../../src/platform/pki/members.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { FilePlan, FileReport } from '../../src/protocol/agent/named-files.ts';
 import { NodeTransport } from '../network/node-transport.ts';
@@ -24,6 +25,7 @@ interface NamedFilesOptions extends Pick<FetchOptions, 'lookup' | 'log'> {
   /** The agent's data directory. */
   readonly directory: string;
   readonly credentials: Pick<CredentialFile, 'current' | 'onChange'>;
+  readonly members: () => Members | undefined;
   readonly insecure: boolean;
   readonly assigned: () => readonly Assigned[];
   /** False without a leader. */
@@ -70,6 +72,7 @@ export class NamedFiles {
     });
     this.#transport = new NodeTransport({
       firstPort: fileLimits.firstPort,
+      members: options.members,
       onConnection: (socket) => {
         this.#server ??= createFileServer({ store, transferOf: (sha256) => this.transferOf(sha256) });
         this.#server.emit('connection', socket);
@@ -117,6 +120,10 @@ export class NamedFiles {
       (error: unknown) =>
         this.#options.log({ sha256, error: messageOf(error) }, 'failed to copy an uploaded file'),
     );
+  }
+
+  onMembers(): void {
+    this.#transport.onMembers();
   }
 
   onPlan(plan: FilePlan): void {

@@ -8,6 +8,7 @@
 
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
@@ -19,6 +20,7 @@ import { buildOf } from '../../src/platform/build.ts';
 import { boundLog } from '../../src/platform/fs/bound-log.ts';
 import { saveRelayPort } from '../../src/platform/fs/relay-port-file.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import type { Members } from '../../src/platform/pki/members.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
@@ -59,6 +61,7 @@ export interface NetworkOptions {
   readonly send: (
     message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' | 'model.usage' | `address${string}` }>,
   ) => void;
+  readonly onMembers: () => void;
   /** See address/shared-address.ts. */
   readonly onLeaderOverdue?: () => void;
   readonly fraction: () => number;
@@ -84,6 +87,7 @@ export class Network {
   readonly #logTimer: NodeJS.Timeout;
   /** N3: the cluster whose proxy the link connects to. */
   #clusterId: string | undefined;
+  #members: Members | undefined;
   #proxy: NodeProxy = {};
   /** The proxy's build. Undefined without a proxy; null if it reports none. */
   #build: string | null | undefined;
@@ -100,6 +104,7 @@ export class Network {
     const { directory, credentials, users, program = proxyProgram, fraction, log } = options;
     this.#isolation = users.proxy && new Isolation(directory, credentials);
     this.#rows = new KnownRows(directory, log);
+    this.#members = this.#rows.members;
     this.#secrets = new KnownSecrets(directory, log);
     this.#logTimer = setInterval(() => this.#boundLog(), logPollMs);
     this.#link = new ProxyLink({
@@ -137,6 +142,11 @@ export class Network {
     return this.#rows.digest;
   }
 
+  /** As the last leader sent them. */
+  get members(): Members | undefined {
+    return this.#members;
+  }
+
   /** Where programs on this machine reach a service; undefined if its ports are not known here. */
   urlOf(service: string): string | undefined {
     const [port] = this.#rows.service(service)?.ports ?? [];
@@ -171,7 +181,7 @@ export class Network {
 
   onMessage(message: NetworkMessage): void {
     if (message.type === 'network') {
-      if (this.#rows.onMessage(message)) this.#options.names?.update(this.#rows.named);
+      if (this.#rows.onMessage(message)) this.#onRows();
       const { version: told, complete, rows } = message;
       this.#link.send({ type: 'rows', version: told, complete, rows });
       this.#decide();
@@ -181,6 +191,14 @@ export class Network {
       const isNew = this.#secrets.replace(message.secrets, box);
       if (isNew) this.#link.send(this.#secretsMessage());
     }
+  }
+
+  #onRows(): void {
+    this.#options.names?.update(this.#rows.named);
+    const { members } = this.#rows;
+    if (isDeepStrictEqual(members, this.#members)) return;
+    this.#members = members;
+    this.#options.onMembers();
   }
 
   /** N2. Changes within one turn are sent together. */

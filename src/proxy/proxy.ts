@@ -364,8 +364,11 @@ export class Proxy implements Heir {
   #poll(): void {
     for (const node of this.#local.withoutDirectory()) this.#detach(node);
     for (const { socket } of this.#local.attachments) if (socket !== undefined) void this.#links.keep(socket);
+    // Of the nodes that share this proxy, one that was removed must not speak for the others.
+    const { attachments } = this.#local;
+    const members = attachments.filter(({ node }) => this.#table.get('member', node) !== undefined);
     try {
-      this.#security.poll(this.#local.attachments.map(credentialSourceOf));
+      this.#security.poll([...new Set([...members, ...attachments])].map(credentialSourceOf));
     } catch (error) {
       this.#options.log({ error: messageOf(error) }, 'the credentials of an agent cannot be used');
     }

@@ -86,6 +86,8 @@ export const networkRowSchemas = {
     .extend({ ...addressSpecSchema.shape, specId: z.string() }),
   /** A feature that agents turn on only while its row exists, such as {@link namesKey}. */
   feature: z.strictObject({}),
+  /** The SHA-256 of the key of a node's agent, while the row {@link membersKey} exists. */
+  member: z.strictObject({ key: z.string() }),
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
   /**
@@ -165,6 +167,9 @@ export type NetworkKey = `${NetworkKind}/${string}`;
 
 /** The cluster uses `NAME.orion` (service-address.ts). */
 export const namesKey = 'feature/names' satisfies NetworkKey;
+
+/** The `member` rows are complete, and nodes refuse every other key. */
+export const membersKey = 'feature/members' satisfies NetworkKey;
 
 /** By key; null: the row is gone. */
 export type NetworkRows = Readonly<Record<string, NetworkRowOf[NetworkKind] | null>>;

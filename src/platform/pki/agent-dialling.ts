@@ -3,6 +3,7 @@
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Credentials } from './credentials.ts';
 import { presentedBy } from './presented.ts';
+import { validateWith, verdictOf } from './tls.ts';
 import { Trust } from './trust.ts';
 
 export interface DiallingSecurity {
@@ -22,9 +23,9 @@ export function diallingWith({ certificates, privateKey, authorities }: Credenti
       return presented === undefined ? 'it has no certificate' : trust.refusalOfPeer(presented);
     },
     refusalOf: (socket, nodes) => {
-      const presented = presentedBy(socket);
-      if (presented === undefined) return 'it has no certificate';
-      const verdict = trust.verify(presented);
+      validateWith((presented) => trust.verify(presented), socket);
+      const verdict = verdictOf(socket);
+      if (verdict === undefined) return 'it has no certificate';
       if (verdict.kind === 'refused') return verdict.reason;
       const { role, name } = verdict.identity;
       return role === 'agent' && nodes.includes(name)

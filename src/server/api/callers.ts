@@ -4,7 +4,8 @@
 // L2. In a secure cluster, a caller needs a token or a certificate of the cluster, and a role that the route permits.
 // L3. A peer that forwards a user's request names the user. The receiver trusts that name only from peers.
 // L4. Repeated invalid tokens from one address get increasingly delayed responses. Valid tokens are never delayed.
-// L5. A connection is closed when its token becomes invalid, so that no watch outlives a revocation.
+// L5. A connection is closed when its token becomes invalid or its machine is removed, so that no watch, session or download
+//     outlives a revocation.
 // L6. A dashboard session acts as its token until either expires or is revoked.
 
 import type { IncomingMessage } from 'node:http';
@@ -107,6 +108,7 @@ export class Callers {
   /** By remote address. */
   readonly #refusals = new Map<string, { count: number; lastMs: number }>();
   readonly #connections: TokenConnections;
+  readonly #machines: TokenConnections<Socket>;
   #waiting = 0;
 
   constructor(facts: CallerFacts, options: CallersOptions) {
@@ -115,10 +117,12 @@ export class Callers {
     this.#credentials = options.credentials;
     this.#clock = options.clock;
     this.#connections = new TokenConnections((token) => this.#roleOf(token) !== undefined, options.clock);
+    this.#machines = new TokenConnections((socket) => facts.machineOf(socket) !== undefined, options.clock);
   }
 
   close(): void {
     this.#connections.close();
+    this.#machines.close();
   }
 
   /** L1. */
@@ -151,6 +155,7 @@ export class Callers {
     }
     const machine = this.#facts.machineOf(request.socket);
     if (machine === undefined) return undefined;
+    this.#machines.onRequest(request.socket, request.socket); // L5
     return (machine.role === 'peer' ? passedOn(request) : undefined) ?? { kind: 'machine', ...machine };
   }
 
