@@ -421,7 +421,7 @@ export const commands: readonly CommandEntry[] = [
   },
   {
     path: 'node remove',
-    load: async () => (await import('./commands/cluster/node.ts')).NodeRemoveCommand,
+    load: async () => (await import('./commands/cluster/node-remove.ts')).NodeRemoveCommand,
     words: ['node'],
   },
   { path: 'git follow', load: async () => (await import('./commands/git/follow.ts')).GitFollowCommand },

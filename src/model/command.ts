@@ -209,7 +209,7 @@ export type CommandBody =
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
   /** Refused if this session of the dashboard has ended already. */
   | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
-  /** Only a node that is down; its lost assignments go with it. One that has volumes needs `force`. */
+  /** Its lost assignments go with it. A node that has volumes needs `force`, and from level 4 on, so does one that is not down. */
   | ({ readonly kind: 'node.delete'; readonly name: string; readonly force?: true } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
   | ({ readonly kind: 'node.schedule'; readonly name: string; readonly schedulable: boolean } & Preconditions)

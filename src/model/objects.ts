@@ -405,6 +405,10 @@ const nodeSchema = z.strictObject({
         .literal(true)
         .optional()
         .describe('Its machine shuts down: its replicas move, and it takes none until its agent returns.'),
+      removing: z
+        .literal(true)
+        .optional()
+        .describe('It was removed by force, and is deleted once its replicas may be replaced.'),
       returnedAt: timestampSchema.optional().describe('When it last came back after being down.'),
       leftData: leftDataSchema,
       deletedVolumes: deletedVolumesSchema,

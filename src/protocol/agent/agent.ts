@@ -237,7 +237,12 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   /** Only to `tolerant` agents: as in the welcome, when a peer was added or has moved. */
   z.strictObject({ type: z.literal('peers'), peers: z.array(z.string()) }),
   /** This agent cannot be served: another holds its node id, or it speaks another protocol. Closed after it. */
-  z.strictObject({ type: z.literal('refused'), reason: z.string() }),
+  z.strictObject({
+    type: z.literal('refused'),
+    reason: z.string(),
+    /** To agents with `level4`: an admin has removed the node, so the agent stops its replicas and does not reconnect. */
+    isRemoved: z.literal(true).optional(),
+  }),
   z.strictObject({
     type: z.literal('assignments'),
     clusterId: z.string(),

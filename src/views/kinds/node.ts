@@ -228,6 +228,7 @@ function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
   const drain = drainText(node, nowMs);
   return [
     { title: 'State', value: state.text, tone: state.tone },
+    { title: 'Removal', value: status.removing ? 'it is deleted within seconds' : '', tone: 'warn' },
     { title: 'Drain', value: [drain?.left, drain?.deadline].filter(Boolean).join('; ') },
     { title: 'Blocked by', value: drain?.obstacles.join('\n') ?? '', tone: 'bad' },
     { title: 'Deadline', value: timeText(spec.drain?.deadline) },

@@ -146,25 +146,3 @@ export class NodeLabelCommand extends NodeCommand {
     await this.report(this.client().label(this.name, labels), 'labelled');
   }
 }
-
-export class NodeRemoveCommand extends NodeCommand {
-  static override paths = [['node', 'remove']];
-  static override usage = {
-    category: 'Cluster',
-    description: 'Remove a node that is down.',
-    details: 'Drain the node first, then stop its agent. If the agent starts again, the node comes back.',
-    examples: [['Remove a retired node', '$0 node remove pi-2']] as [string, string][],
-  };
-
-  force = Option.Boolean('--force', false, {
-    description: 'Remove it even if it has volumes',
-  });
-
-  protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    await this.client().delete('nodes', this.name, { force: this.force });
-    const name = objectName('node', this.name);
-    const response = { kind: 'Node', name: this.name, action: 'deleted' };
-    await this.show(format, response, { table: () => `${name} removed\n`, names: () => [name] });
-  }
-}

@@ -299,10 +299,13 @@ const nodes: readonly Route[] = [
   {
     ...deletion(
       'Node',
-      { summary: 'Delete a node that is down' },
+      { summary: 'Delete a node, and revoke the credentials of its agent' },
       { access: 'admin', outcome: 'the node was deleted' },
     ),
-    query: [flagParameter('force', 'delete it even if it has volumes')],
+    query: [flagParameter(
+        'force',
+        'delete it even if it has volumes or is not down; one that has replicas or volumes stays with `status.removing` until it is down',
+      )],
   },
   {
     method: 'get',
