@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { ArchiveClient } from '../src/client/archives.ts';
 import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
 import { systemClock } from '../src/lib/clock.ts';
+import { messageOf } from '../src/lib/errors.ts';
 import { Prng } from '../src/lib/prng.ts';
 import { Discovery } from '../src/platform/discovery/discovery.ts';
 import { machineAddresses } from '../src/platform/discovery/machine-addresses.ts';
@@ -34,6 +35,7 @@ import { AccessLogs } from './network/access-logs.ts';
 import { createNames, mayProvideNames, namesLack } from './network/names/setup.ts';
 import { Network } from './network/network.ts';
 import { chooseProxyPorts } from './network/ports.ts';
+import { ProxyCredentials } from './network/proxy-credentials.ts';
 import { Otel } from './otel/otel.ts';
 import { Lease } from './replicas/lease.ts';
 import { PortBook } from './replicas/ports.ts';
@@ -54,6 +56,7 @@ import { Departure } from './session/departure.ts';
 import { DesiredSet } from './session/desired.ts';
 import { Enrolment } from './session/enrolment.ts';
 import { PeerBook } from './session/peers.ts';
+import { retire } from './session/removal.ts';
 import { Session } from './session/session.ts';
 import { Sources } from './sources/sources.ts';
 import { defaultTiming } from './timing.ts';
@@ -89,6 +92,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     log({}, 'the proxy runs as root: create the user orion-proxy, or pass --proxy-as');
   }
   const credentials = new CredentialFile(directory.path);
+  const proxyCredentials = new ProxyCredentials(directory.path, credentials, log);
   const peers = new PeerBook({
     configured: options.peers,
     directory: directory.path,
@@ -299,6 +303,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     directory: directory.path,
     clusterId: () => desired.clusterId,
     credentials,
+    proxyCredentials,
+    onCertificateNeeded: () => renewal.hurry(),
     insecure,
     ports: chooseProxyPorts(options.proxyPorts ?? {}, directory.path, log),
     users,
@@ -383,7 +389,13 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     send: (response) => void session.send(response),
     log,
   });
-  const session = new Session({
+  let retirement: Promise<void> | undefined;
+  const onRemoved = (): void => {
+    retirement ??= retire({ session, renewal, acceptance, supervisor, network, log }).catch((error: unknown) =>
+      log({ error: messageOf(error) }, 'failed to take this node out of service'),
+    );
+  };
+  const session: Session = new Session({
     peers,
     lookup: resolver.lookup,
     security: () => credentials.current,
@@ -488,6 +500,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       backupQueries.onSessionEnd();
       network.address.onSessionEnd();
     },
+    onUnauthenticated: () => renewal.hurry(),
+    onRemoved,
     log,
   });
   const enrolment = new Enrolment({
@@ -502,8 +516,11 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     log,
   });
   const departure = new Departure(session);
-  const renewal = new AgentRenewal({
+  const renewal: AgentRenewal = new AgentRenewal({
     credentials,
+    proxy: proxyCredentials,
+    clusterId: () => desired.clusterId,
+    onRemoved,
     peers: () => peers.urls,
     log,
   });

@@ -5,6 +5,8 @@
 // N2. The agent knows its own replicas sooner than the leader's rows do, so it sends their changes to the proxy at once.
 // N3. Each cluster has its own proxy. An agent that moves to another cluster leaves the old proxy, which would otherwise keep its
 //     ports.
+// N4. From feature level 4 on, a proxy waits for a certificate of its own. Only one that served before that level borrows the agent's
+//     until then, so that an upgrade interrupts no traffic.
 
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
@@ -33,6 +35,7 @@ import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
 import type { ServiceNames } from './names/service-names.ts';
 import type { ProxyPorts } from './ports.ts';
+import type { ProxyCredentials } from './proxy-credentials.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
 import { isOwnDirectory, proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
 
@@ -46,6 +49,9 @@ export interface NetworkOptions {
   /** Undefined before the first leader. */
   readonly clusterId: () => string | undefined;
   readonly credentials: CredentialFile;
+  readonly proxyCredentials: ProxyCredentials;
+  /** N4. */
+  readonly onCertificateNeeded: () => void;
   readonly insecure: boolean;
   readonly ports: ProxyPorts;
   readonly users: Users;
@@ -83,7 +89,9 @@ export class Network {
   readonly #link: ProxyLink;
   /** Undefined: the proxy runs as this agent's user. */
   readonly #isolation: Isolation | undefined;
-  readonly #unsubscribe: () => void;
+  readonly #unsubscribe: readonly (() => void)[];
+  /** N4. */
+  readonly #mayBorrow: boolean;
   readonly #logTimer: NodeJS.Timeout;
   /** N3: the cluster whose proxy the link connects to. */
   #clusterId: string | undefined;
@@ -97,6 +105,8 @@ export class Network {
   #busy: readonly string[] = [];
   #told = '';
   #isSending = false;
+  /** N4. */
+  #isAwaitingCertificate = false;
   #idle: NodeJS.Timeout | undefined;
 
   constructor(options: NetworkOptions) {
@@ -105,6 +115,7 @@ export class Network {
     this.#isolation = users.proxy && new Isolation(directory, credentials);
     this.#rows = new KnownRows(directory, log);
     this.#members = this.#rows.members;
+    this.#mayBorrow = this.#rows.version !== undefined && !options.proxyCredentials.wasIssued;
     this.#secrets = new KnownSecrets(directory, log);
     this.#logTimer = setInterval(() => this.#boundLog(), logPollMs);
     this.#link = new ProxyLink({
@@ -127,7 +138,13 @@ export class Network {
       fraction,
       log,
     });
-    this.#unsubscribe = credentials.onChange(() => this.#link.refresh());
+    this.#unsubscribe = [
+      credentials.onChange(() => this.#link.refresh()),
+      options.proxyCredentials.onChange(() => {
+        this.#link.refresh();
+        if (this.#isAwaitingCertificate) this.#decide();
+      }),
+    ];
     options.names?.update(this.#rows.named); // Before any replica starts.
   }
 
@@ -227,6 +244,7 @@ export class Network {
 
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
+    this.#isAwaitingCertificate = false;
     await Promise.all([this.#leaveProxy(), this.#options.names?.leave()]);
   }
 
@@ -243,7 +261,7 @@ export class Network {
   close(): void {
     clearTimeout(this.#idle);
     clearInterval(this.#logTimer);
-    this.#unsubscribe();
+    for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#link.close();
     this.#rows.close();
     this.#options.names?.close();
@@ -257,14 +275,22 @@ export class Network {
       void this.#leaveProxy(); // N3
       this.#clusterId = clusterId;
     }
+    this.#isAwaitingCertificate = this.#lacksCertificate;
+    if (this.#isAwaitingCertificate) this.#options.onCertificateNeeded();
     if (this.#rows.needProxy) {
       clearTimeout(this.#idle);
       this.#idle = undefined;
-      this.#link.open();
+      if (!this.#isAwaitingCertificate) this.#link.open();
     } else if (this.#rows.version !== undefined) {
       // An earlier agent may have attached this node.
       this.#idle ??= setTimeout(() => void this.#end(), this.#link.isOpen ? idleMs : 0);
     }
+  }
+
+  /** N4. The list of members shows that the cluster is secure and at level 4. */
+  get #lacksCertificate(): boolean {
+    if (this.#rows.version === undefined || this.#members === undefined) return false;
+    return this.#options.proxyCredentials.current === undefined && !this.#mayBorrow && !this.#link.isOpen;
   }
 
   async #end(): Promise<void> {
@@ -306,6 +332,7 @@ export class Network {
 
   #attachment(): ToProxy {
     const { nodeId: node, clusterId, directory, ports, program } = this.#options;
+    const own = this.#options.proxyCredentials.current;
     return {
       type: 'attach',
       node,
@@ -316,7 +343,8 @@ export class Network {
       version: linkVersionOf(buildOf(version)),
       program: program ?? proxyProgram,
       socket: this.#socket(),
-      isolated: this.#isolation?.facts,
+      isolated: this.#isolation?.facts(own),
+      credentials: this.#isolation === undefined ? own : undefined,
       otel: this.#options.otel?.selection,
     };
   }

@@ -1,7 +1,7 @@
 // Direct connections between nodes, for copies of volumes and of named files.
 //
 // N1. In a secure cluster, both sides prove the name of their node with the agent's certificate, whose key must be that of
-//     a current member.
+//     a current member. That of a proxy is refused.
 // N2. Plain text leaves or enters a machine only if its agent was started with --insecure.
 // N3. A node listens only while it has something to serve.
 
@@ -94,7 +94,7 @@ export class NodeTransport {
     const timer = setTimeout(() => socket.destroy(unreachable), connectMs);
     await once(socket, secure ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));
     const refusal =
-      secure && (security.refusalOf(secure, [node]) ?? (this.#members.admit(secure) ? undefined : noMember));
+      secure && (security.refusalOf(secure, [node], ['agent']) ?? (this.#members.admit(secure) ? undefined : noMember));
     if (refusal === undefined) return socket;
     socket.destroy();
     throw new Error(`port ${port} of ${address} is not node ${node}: ${refusal}`);

@@ -11,7 +11,7 @@ import type { Duplex } from 'node:stream';
 import { connect as connectSecurely } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
 import { membersKey, type NetworkRowOf } from '../model/network/network-rows.ts';
-import type { DiallingSecurity } from '../platform/pki/agent-dialling.ts';
+import { type DiallingSecurity, proxyRoles } from '../platform/pki/agent-dialling.ts';
 import { MemberConnections, noMember } from '../platform/pki/members.ts';
 import type { Replica } from './balancer.ts';
 import { connectTo, within } from './connect.ts';
@@ -144,7 +144,7 @@ async function openSecurely(
   keepUnderlying(socket, raw);
   socket.on('error', () => undefined);
   await within(socket, 'secureConnect');
-  const refusal = refusalOf(socket, nodes) ?? (members.admit(socket) ? undefined : noMember);
+  const refusal = refusalOf(socket, nodes, proxyRoles) ?? (members.admit(socket) ? undefined : noMember);
   if (refusal === undefined) return socket;
   socket.destroy();
   throw new Error(`the other proxy is not trusted: ${refusal}`);

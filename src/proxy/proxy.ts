@@ -15,7 +15,7 @@ import { type FromProxy, linkVersionOf, type ToProxy } from '../protocol/agent/p
 import { AccessLog } from './access-log.ts';
 import { Balancer } from './balancer.ts';
 import { Connections } from './connections.ts';
-import { credentialSourceOf } from './credentials.ts';
+import { certificateSourceOf, credentialSourceOf } from './credentials.ts';
 import { DemandTracker } from './demand.ts';
 import { Dialler } from './dialler.ts';
 import type { ListeningSockets } from './dns/listeners.ts';
@@ -368,7 +368,7 @@ export class Proxy implements Heir {
     const { attachments } = this.#local;
     const members = attachments.filter(({ node }) => this.#table.get('member', node) !== undefined);
     try {
-      this.#security.poll([...new Set([...members, ...attachments])].map(credentialSourceOf));
+      this.#security.poll([...new Set([...members, ...attachments])].map(certificateSourceOf));
     } catch (error) {
       this.#options.log({ error: messageOf(error) }, 'the credentials of an agent cannot be used');
     }

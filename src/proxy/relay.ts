@@ -7,6 +7,7 @@
 
 import type { Socket } from 'node:net';
 import type { NetworkRowOf } from '../model/network/network-rows.ts';
+import { proxyRoles } from '../platform/pki/agent-dialling.ts';
 import { Entrance } from '../platform/pki/entrance.ts';
 import { verdictOf } from '../platform/pki/tls.ts';
 import { type DatagramReader, type Datagrams, framedDatagrams } from './datagrams.ts';
@@ -49,9 +50,9 @@ export class Relay {
       if (socket !== raw) keepUnderlying(socket, raw);
       socket.on('error', () => undefined);
       const verdict = verdictOf(socket);
-      const isAgent = verdict?.kind === 'trusted' && verdict.identity.role === 'agent';
+      const isProxy = verdict?.kind === 'trusted' && proxyRoles.some((role) => role === verdict.identity.role);
       const { current, isConverting } = this.#options.security;
-      const isAdmitted = isAgent && this.#options.dialler.members.admit(socket);
+      const isAdmitted = isProxy && this.#options.dialler.members.admit(socket);
       if (current !== undefined && !isConverting && !isAdmitted) socket.destroy(); // R2
       else void this.#connect(socket, raw);
     });

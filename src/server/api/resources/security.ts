@@ -6,6 +6,7 @@ import type { Origin } from '../../../model/command.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import type { MachineRole, SealedSecret } from '../../../model/security/security.ts';
 import {
+  type AgentRenewalBody,
   inviteBodySchema,
   type InviteResponse,
   type JoinBody,
@@ -29,7 +30,7 @@ export interface Registrar {
   invite(role: MachineRole, origin: Origin): Promise<InviteResponse>;
   join(body: JoinBody, origin: Origin): Promise<JoinResponse>;
   /** For the machine at the other end of `socket`. */
-  renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewResponse>;
+  renew(socket: object, addresses: readonly string[], origin: Origin, agent?: AgentRenewalBody): Promise<RenewResponse>;
   /** For the state. Throws CONFLICT unless the cluster is locked. */
   sealSecret(name: string, secret: Uint8Array): SealedSecret;
   rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;
@@ -64,10 +65,10 @@ export function securityRoutes(
   app.post('/api/certificates/renew', async (request, reply) => {
     const origin = keylessOrigin(request);
     queryOf(request, []);
-    const fields = await bodies.fields(bodyTextOf(request), { required: ['addresses'], optional: [] });
-    const { addresses } = parseFields(renewBodySchema, fields);
+    const fields = await bodies.fields(bodyTextOf(request), { required: ['addresses'], optional: ['agent'] });
+    const { addresses, agent } = parseFields(renewBodySchema, fields);
     allowResponse(request, limits.joinMs);
-    return sendJson(reply, 200, await registrar.renew(request.raw.socket, addresses, origin));
+    return sendJson(reply, 200, await registrar.renew(request.raw.socket, addresses, origin, agent));
   });
 
   app.post('/api/security/rotate', async (request, reply) => {
