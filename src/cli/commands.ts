@@ -415,6 +415,16 @@ export const commands: readonly CommandEntry[] = [
     words: ['node', 'other'],
   },
   {
+    path: 'node trust',
+    load: async () => (await import('./commands/cluster/node.ts')).NodeTrustCommand,
+    words: ['node'],
+  },
+  {
+    path: 'node untrust',
+    load: async () => (await import('./commands/cluster/node.ts')).NodeUntrustCommand,
+    words: ['node'],
+  },
+  {
     path: 'node disk accept',
     load: async () => (await import('./commands/cluster/node-disk.ts')).NodeDiskAcceptCommand,
     words: ['node'],

@@ -219,6 +219,7 @@ export type CommandBody =
       readonly name: string;
       readonly deadlineSeconds?: number | undefined;
     } & Preconditions)
+  | ({ readonly kind: 'node.trust'; readonly name: string; readonly trusted: boolean } & Preconditions)
   /** Sets user labels; null removes one. */
   | ({
       readonly kind: 'node.label';
@@ -516,6 +517,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'service.move': 2,
   'service.unbind': 3,
   'node.label': 2,
+  'node.trust': 4,
   'node.evict': 2,
   'node.drained': 2,
   'node.proxy': 2,

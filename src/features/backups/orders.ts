@@ -138,6 +138,12 @@ export function testOrderOf(
 const unsealed = (target: string, node: string): string =>
   `the backup target "${target}" is missing, or its secrets cannot be sent to ${node}: apply it, or set them again`;
 
+/** What a restore test of `volume` starts on `node`. */
+export function testedReplica(view: View, volume: Volume, node: string): Assigned | undefined {
+  const service = testedService(view, volume);
+  return service && replicaOf(view, service, node);
+}
+
 /** The first by name that writes to the volume, else the first that reads it. */
 function testedService(view: View, { metadata, status }: Volume): Service | undefined {
   const users = status.usedBy.flatMap((name) => view.services.get(name) ?? []);

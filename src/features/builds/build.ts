@@ -1,16 +1,18 @@
 // The leader's side of one build: one image for one architecture.
 //
-// B1. The builder is not in the state. Before a leader starts a build, it polls every candidate, and so finds the build that an
+// B1. The state names the builder only so that peers let it download. Before a leader starts a build, it polls every candidate, and so finds the build that an
 //     earlier leader started.
 // B2. Candidates are the nodes that could run a waiting replica, since the builder gets its secrets. The node that built the
 //     service last is preferred for its cache, then an idle one, then that of a replica.
 // B3. Another node takes over if the builder is down, or fails for a reason of its own.
+// B4. An image that a privileged program may use is built on a trusted node, even one outside its placement.
 
 import { isOrionError } from '../../lib/errors.ts';
 import { asService, jobNameOf } from '../../model/jobs/jobs.ts';
-import type { Assignment, Node } from '../../model/objects.ts';
+import type { Assignment, Job, Node, Service } from '../../model/objects.ts';
 import { meetsPlacement } from '../../model/scheduling/fit.ts';
 import { diskProblem, isSchedulable } from '../../model/scheduling/node.ts';
+import { mayEntrust, restrictsNodes, trustHint } from '../../model/security/node-trust.ts';
 import { mayUseLayerCache } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import type { StoredImage } from '../../model/services/stored-image.ts';
@@ -23,6 +25,7 @@ import type {
   BuildState,
 } from '../../protocol/agent/builds.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
+import { protectionOf } from '../../server/state/authorization.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BuildCommand } from './schema.ts';
 
@@ -51,6 +54,8 @@ export class Build {
   /** The nodes on which it was started, in order. */
   readonly #starts: string[] = [];
   #builder: string | undefined;
+  /** B4: the last one that was sent. */
+  #obstacle: string | undefined;
 
   constructor(host: BuildHost, target: Target) {
     this.#host = host;
@@ -62,7 +67,14 @@ export class Build {
     const node = this.#builder;
     if (node === undefined) return this.#choose(waiting);
     const state = await this.#poll(node, waiting);
-    if (state?.kind === 'running') return false;
+    if (this.#needsTrust(waiting) && !mayEntrust(this.#host.view, node)) {
+      await this.drop();
+      return false;
+    }
+    if (state?.kind === 'running') {
+      await this.#record(node, waiting);
+      return false;
+    }
     const isDown = (this.#host.view.nodes.get(node)?.status.state ?? 'down') === 'down';
     if (state === undefined && !isDown) return false;
     if (state?.kind === 'built') return this.#complete(node, state.image);
@@ -82,15 +94,21 @@ export class Build {
 
   async #choose(waiting: Waiting): Promise<boolean> {
     const { view, ask, withSecrets } = this.#host;
-    const candidates = [...view.nodes.values()]
-      .filter((node) => this.#isCandidate(node, waiting))
+    const needsTrust = this.#needsTrust(waiting);
+    const able = [...view.nodes.values()]
+      .filter((node) => this.#isCandidate(node, waiting, { isAnywhere: needsTrust }))
       .map(({ metadata }) => metadata.name);
+    const candidates = able.filter((node) => !needsTrust || mayEntrust(view, node));
     if (this.#starts.length >= startsMax || (candidates.length === 0 && this.#faults.size > 0)) {
       const [node, message] = [...this.#faults][0] ?? [
         '',
         `the build was interrupted on ${this.#starts.join(', ')}: check the memory of these nodes`,
       ];
       return this.#fail(node, message);
+    }
+    if (candidates.length === 0 && able.length > 0) {
+      this.#reportUntrusted(waiting, able);
+      return false;
     }
     const polled = await Promise.all(
       candidates.map(async (node) => ({ node, state: await this.#poll(node, waiting) })),
@@ -102,6 +120,7 @@ export class Build {
       (a, b) => b.cachedAtMs - a.cachedAtMs || a.queued - b.queued || hasReplica(b.node) - hasReplica(a.node),
     );
     if (best === undefined || idle.length < candidates.length) return false;
+    await this.#record(best.node, waiting);
     this.#builder = best.node;
     this.#starts.push(best.node);
     const assigned = withSecrets(best.node, forBuilder(waiting[0]));
@@ -109,6 +128,31 @@ export class Build {
     const report = await ask(best.node, this.#target.image, { kind: 'start', assigned, pushed });
     this.#relay(waiting, report?.output ?? '');
     return false;
+  }
+
+  /** B4. Programs with equal inputs share an image, so the inputs count as well as the programs that wait now. */
+  #needsTrust(waiting: Waiting): boolean {
+    const { view } = this.#host;
+    if (!restrictsNodes(view)) return false;
+    const services = new Set(waiting.map(({ spec }) => spec.service));
+    return (
+      !mayUseLayerCache(waiting[0].spec.workload) ||
+      [...services].some((service) => protectionOf(view, ownerOf(view, service)) !== undefined)
+    );
+  }
+
+  #reportUntrusted(waiting: Waiting, able: readonly string[]): void {
+    const obstacle = `that needs a trusted node, and none with a container engine for ${this.#target.arch} is available; ${trustHint(able)}`;
+    const output = obstacle === this.#obstacle ? '' : `[orion] the image is not built: ${obstacle}\n`;
+    this.#obstacle = obstacle;
+    for (const { metadata, spec } of waiting)
+      this.#host.send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output, obstacle });
+  }
+
+  /** B1. */
+  async #record(node: string, waiting: Waiting): Promise<void> {
+    if (restrictsNodes(this.#host.view) && waiting.some(({ spec }) => spec.builder !== node))
+      await this.#host.propose({ kind: 'build.assign', ...this.#target, node });
   }
 
   /** A developer's image must not become part of a privileged container. */
@@ -124,7 +168,7 @@ export class Build {
   }
 
   /** B2. */
-  #isCandidate(node: Node, waiting: Waiting): boolean {
+  #isCandidate(node: Node, waiting: Waiting, { isAnywhere }: { readonly isAnywhere: boolean }): boolean {
     const { view } = this.#host;
     const { metadata, status } = node;
     if (status.state !== 'ready' || status.arch !== this.#target.arch || this.#faults.has(metadata.name))
@@ -133,11 +177,11 @@ export class Build {
       return false;
     return waiting.some(({ spec }) => {
       if (spec.node === metadata.name) return true;
-      const job = view.table('job').get(jobNameOf(spec.service) ?? '');
-      const owner = job === undefined ? view.services.get(spec.service) : asService(job);
+      const row = ownerOf(view, spec.service);
+      const owner = row?.kind === 'Job' ? asService(row) : row;
       return (
         owner !== undefined &&
-        meetsPlacement(owner.spec, node) &&
+        (isAnywhere || meetsPlacement(owner.spec, node)) &&
         isSchedulable(node, owner) &&
         diskProblem(node) === undefined
       );
@@ -160,6 +204,11 @@ export class Build {
     const newest = reachable.toSorted(
       (a, b) => a.spec.revision - b.spec.revision || b.spec.index - a.spec.index,
     );
+    if (this.#obstacle !== undefined) {
+      this.#obstacle = undefined;
+      for (const { metadata, spec } of reachable)
+        send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output: '' });
+    }
     for (const { metadata, spec } of new Map(newest.map((one) => [one.spec.service, one])).values())
       send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output });
   }
@@ -189,6 +238,9 @@ export class Build {
     return true;
   }
 }
+
+const ownerOf = (view: View, service: string): Service | Job | undefined =>
+  view.table('job').get(jobNameOf(service) ?? '') ?? view.services.get(service);
 
 /** The replica without the variables, files and secrets that only its program needs. */
 function forBuilder({ metadata, spec: { service, index, revision, workload } }: Assignment): Assigned {

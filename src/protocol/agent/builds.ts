@@ -53,6 +53,8 @@ export const buildProgressSchema = z.strictObject({
   type: z.literal('build.progress'),
   assignmentId: z.string(),
   output: z.string(),
+  /** Instead: why no build can start, for the replica's status. Agents before 0.4.0 ignore it. */
+  obstacle: z.string().optional(),
 });
 
 export type BuildOrder = z.infer<typeof orderSchema>;

@@ -1,4 +1,4 @@
-// Node maintenance: cordon, drain, labels, and the plan for the loss of a node.
+// Node maintenance: cordon, drain, labels, trust, and the plan for the loss of a node.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
@@ -48,16 +48,18 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     return sendJson(reply, 200, response);
   });
 
-  for (const [verb, schedulable] of [
-    ['cordon', false],
-    ['uncordon', true],
+  for (const [verb, command] of [
+    ['cordon', { kind: 'node.schedule', schedulable: false }],
+    ['uncordon', { kind: 'node.schedule', schedulable: true }],
+    ['trust', { kind: 'node.trust', trusted: true }],
+    ['untrust', { kind: 'node.trust', trusted: false }],
   ] as const) {
     app.post<Named>(`/api/nodes/:name/${verb}`, async (request, reply) => {
       const target = targetOf(request);
       await context.bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
       return sendWritten(
         reply,
-        await submit(context, request, { kind: 'node.schedule', schedulable, ...target }),
+        await submit(context, request, { ...command, ...target }),
       );
     });
   }

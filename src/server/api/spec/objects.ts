@@ -347,6 +347,17 @@ const nodes: readonly Route[] = [
       'It accepts no new replicas until it is uncordoned. Its Drained condition shows the progress.',
     body: { schema: 'DrainBody', required: false },
   }),
+  maintaining('trust', {
+    summary: 'Trust a node',
+    description:
+      'It may then fetch and plan followed repositories that have credentials or the role admin, and build images of privileged services.',
+    body: { schema: 'CordonBody', required: false },
+  }),
+  maintaining('untrust', {
+    summary: 'Stop trusting a node',
+    description: 'This also overrides the default for a voter.',
+    body: { schema: 'CordonBody', required: false },
+  }),
   maintaining('labels', {
     summary: 'Set and remove labels of a node',
     description:

@@ -34,6 +34,7 @@ import { recordEvent } from './event.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { expelMachine } from './security.ts';
 import { withdrawn } from './succession.ts';
+import { defaultTrustOf } from './trust.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function registerNode(overlay: Overlay, command: CommandOf<'node.register'>): CommandResult {
@@ -53,6 +54,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   const allLabels = { ...labels, ...spec.labels };
   const wasLost = existing !== undefined && (existing.status.state === 'down' || isUnreachable(existing));
   const returnedAt = wasLost ? overlay.time : existing?.status.returnedAt;
+  const defaultTrust = existing === undefined ? defaultTrustOf(overlay, name) : existing.status.defaultTrust;
   const node: Node = {
     kind: 'Node',
     metadata: existing
@@ -72,6 +74,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(overlay.level >= 3 && facts?.git !== undefined && { git: facts.git }),
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),
+      ...(defaultTrust !== undefined && { defaultTrust }),
       ...(overlay.level >= 3 && returnedAt !== undefined && { returnedAt }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
       ...(existing?.status.places !== undefined && { places: existing.status.places }),
