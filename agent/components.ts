@@ -391,8 +391,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   });
   let retirement: Promise<void> | undefined;
   const onRemoved = (): void => {
-    retirement ??= retire({ session, renewal, acceptance, supervisor, network, log }).catch((error: unknown) =>
-      log({ error: messageOf(error) }, 'failed to take this node out of service'),
+    retirement ??= retire({ session, renewal, acceptance, supervisor, network, log }).catch(
+      (error: unknown) => log({ error: messageOf(error) }, 'failed to take this node out of service'),
     );
   };
   const session: Session = new Session({

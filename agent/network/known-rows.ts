@@ -9,7 +9,12 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import { membersKey, namesKey, type NetworkRowOf, type NetworkRows } from '../../src/model/network/network-rows.ts';
+import {
+  membersKey,
+  namesKey,
+  type NetworkRowOf,
+  type NetworkRows,
+} from '../../src/model/network/network-rows.ts';
 import { addressName } from '../../src/model/network/shared-address.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
 import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';

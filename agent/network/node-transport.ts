@@ -94,7 +94,8 @@ export class NodeTransport {
     const timer = setTimeout(() => socket.destroy(unreachable), connectMs);
     await once(socket, secure ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));
     const refusal =
-      secure && (security.refusalOf(secure, [node], ['agent']) ?? (this.#members.admit(secure) ? undefined : noMember));
+      secure &&
+      (security.refusalOf(secure, [node], ['agent']) ?? (this.#members.admit(secure) ? undefined : noMember));
     if (refusal === undefined) return socket;
     socket.destroy();
     throw new Error(`port ${port} of ${address} is not node ${node}: ${refusal}`);

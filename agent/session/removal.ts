@@ -17,7 +17,14 @@ interface Parts {
   readonly log: Log;
 }
 
-export async function retire({ session, renewal, acceptance, supervisor, network, log }: Parts): Promise<void> {
+export async function retire({
+  session,
+  renewal,
+  acceptance,
+  supervisor,
+  network,
+  log,
+}: Parts): Promise<void> {
   log({}, 'this node was removed from the cluster: its replicas stop, and its data stays');
   renewal.stop();
   acceptance.onRemoved();

@@ -50,7 +50,8 @@ export class Relay {
       if (socket !== raw) keepUnderlying(socket, raw);
       socket.on('error', () => undefined);
       const verdict = verdictOf(socket);
-      const isProxy = verdict?.kind === 'trusted' && proxyRoles.some((role) => role === verdict.identity.role);
+      const isProxy =
+        verdict?.kind === 'trusted' && proxyRoles.some((role) => role === verdict.identity.role);
       const { current, isConverting } = this.#options.security;
       const isAdmitted = isProxy && this.#options.dialler.members.admit(socket);
       if (current !== undefined && !isConverting && !isAdmitted) socket.destroy(); // R2

@@ -32,17 +32,18 @@ export async function askCluster(
   if (machine.role === 'agent') return undefined;
   try {
     const client = clientOfPeer(machine, directory);
-    const [stats, { status }, nodes, services, jobs, settings, targets, repositories, shared] = await Promise.all([
-      client.stats(),
-      client.get('nodes', machine.name),
-      client.listAll('nodes'),
-      client.listAll('services'),
-      client.listAll('jobs'),
-      client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
-      client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
-      client.listAll('repositories').catch(() => undefined),
-      client.get('addresses', addressName).catch(() => undefined),
-    ]);
+    const [stats, { status }, nodes, services, jobs, settings, targets, repositories, shared] =
+      await Promise.all([
+        client.stats(),
+        client.get('nodes', machine.name),
+        client.listAll('nodes'),
+        client.listAll('services'),
+        client.listAll('jobs'),
+        client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
+        client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
+        client.listAll('repositories').catch(() => undefined),
+        client.get('addresses', addressName).catch(() => undefined),
+      ]);
     const peer = stats.cluster.peers.find(({ id }) => id === machine.name);
     const node = stats.nodes[machine.name];
     return {

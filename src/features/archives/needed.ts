@@ -23,7 +23,9 @@ export function archivesNeededBy(view: View, node: string): ReadonlySet<string> 
 const ofReplica = ({
   workload,
   storedImage,
-}: Pick<Assigned, 'workload'> & { readonly storedImage?: StoredImage | undefined }): readonly ArchiveName[] => [
+}: Pick<Assigned, 'workload'> & {
+  readonly storedImage?: StoredImage | undefined;
+}): readonly ArchiveName[] => [
   ...(workload.source === undefined ? [] : [workload.source]),
   ...(storedImage === undefined ? [] : blobsOf(storedImage)),
 ];

@@ -49,7 +49,10 @@ export function archiveRoutes(app: FastifyInstance, { archives, clients, control
     if (!accessOf(request)(digest)) {
       await controlPlane.readBarrier();
       if (!accessOf(request)(digest))
-        throw new OrionError('FORBIDDEN', 'No replica, build, restore test or upgrade of this node needs this archive.');
+        throw new OrionError(
+          'FORBIDDEN',
+          'No replica, build, restore test or upgrade of this node needs this archive.',
+        );
     }
     reply.header('content-type', 'application/x-tar');
     return sendArchive({ archives, clients }, reply, digest, offset);

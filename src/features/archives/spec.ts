@@ -42,7 +42,7 @@ export const archiveSpec: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'Download an archive',
-    description: 
+    description:
       'A tar file. Returns 503 while this peer is copying it from another peer. An agent gets only one that its node needs.',
     query: [size('offset', 'start offset in uncompressed bytes; default: 0')],
     responses: { 200: { description: 'the tar file from that offset', content } },

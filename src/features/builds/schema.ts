@@ -13,8 +13,8 @@ interface OfBuild {
 }
 
 export type BuildCommand = Fenced &
+  /** Lets the builder download the source and the base images. */
   (
-    /** Lets the builder download the source and the base images. */
     | (OfBuild & { readonly kind: 'build.assign' })
     | (OfBuild & { readonly kind: 'build.complete'; readonly stored: StoredImage })
     | (OfBuild & { readonly kind: 'build.fail'; readonly message: string })
@@ -23,5 +23,10 @@ export type BuildCommand = Fenced &
   );
 
 export const buildModel = {
-  commands: commandSet<BuildCommand>({ 'build.assign': 4, 'build.complete': 3, 'build.fail': 3, 'build.prune': 3 }),
+  commands: commandSet<BuildCommand>({
+    'build.assign': 4,
+    'build.complete': 3,
+    'build.fail': 3,
+    'build.prune': 3,
+  }),
 } satisfies FeatureModel;

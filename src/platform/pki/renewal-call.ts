@@ -2,7 +2,11 @@
 
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError } from '../../lib/errors.ts';
-import { type AgentRenewalBody, type RenewResponse, renewResponseSchema } from '../../protocol/api/machines.ts';
+import {
+  type AgentRenewalBody,
+  type RenewResponse,
+  renewResponseSchema,
+} from '../../protocol/api/machines.ts';
 import { problemError } from '../../protocol/api/problem.ts';
 import { type CredentialFile, type Credentials, withTrust } from './credentials.ts';
 import { callPeer } from './peer-call.ts';

@@ -8,7 +8,9 @@ type MemberView = Pick<View, 'level' | 'security'>;
 
 export const memberKeys = ({ security }: MemberView): readonly NetworkKey[] => [
   membersKey,
-  ...security.credentials().flatMap(({ role, name }) => (role === 'agent' ? (`member/${name}` as const) : [])),
+  ...security
+    .credentials()
+    .flatMap(({ role, name }) => (role === 'agent' ? (`member/${name}` as const) : [])),
 ];
 
 export function memberRow(node: string, view: MemberView): NetworkRowOf['member'] | undefined {

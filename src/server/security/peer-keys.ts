@@ -6,9 +6,15 @@
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 
-export function isStranger(peer: Pick<ControlPlane, 'view' | 'notReady'>, name: string, key: string): boolean {
+export function isStranger(
+  peer: Pick<ControlPlane, 'view' | 'notReady'>,
+  name: string,
+  key: string,
+): boolean {
   const { view } = peer;
   return (
-    restrictsNodes(view) && view.security.credential('peer', name)?.key !== key && peer.notReady().length === 0
+    restrictsNodes(view) &&
+    view.security.credential('peer', name)?.key !== key &&
+    peer.notReady().length === 0
   );
 }

@@ -162,7 +162,12 @@ export class Registrar {
   }
 
   /** For the machine at the other end of `socket`. Throws FORBIDDEN or REMOVED for one that does not belong to the cluster. */
-  async renew(socket: object, addresses: readonly string[], origin: Origin, agent?: AgentRenewalBody): Promise<RenewResponse> {
+  async renew(
+    socket: object,
+    addresses: readonly string[],
+    origin: Origin,
+    agent?: AgentRenewalBody,
+  ): Promise<RenewResponse> {
     const signer = this.#signer();
     const leaf = socket instanceof TLSSocket ? presentedBy(socket)?.leaf : undefined;
     const key = leaf && keyHashOf(leaf.publicKey);

@@ -60,7 +60,9 @@ export class NodeRemoveCommand extends OutputCommand {
     if (mode !== 'locked')
       this.say('This cluster is insecure, so the machine can come back: `orion cluster lock` secures it.');
     if (machines.some(({ role, name }) => role === 'peer' && name === this.name))
-      this.say(`Its peer still has all keys of the cluster: \`orion cluster remove ${this.name}\` removes it.`);
+      this.say(
+        `Its peer still has all keys of the cluster: \`orion cluster remove ${this.name}\` removes it.`,
+      );
     const isListed = async (): Promise<boolean> => {
       try {
         return (await client.get('nodes', this.name)).metadata.uid === metadata.uid;
@@ -76,7 +78,11 @@ export class NodeRemoveCommand extends OutputCommand {
   }
 }
 
-function lossOf({ metadata: { name }, status }: Volume, node: string, nodes: readonly Node[]): string | undefined {
+function lossOf(
+  { metadata: { name }, status }: Volume,
+  node: string,
+  nodes: readonly Node[],
+): string | undefined {
   if (status.phase !== 'ready') return undefined;
   const copies = (status.copies ?? []).map((copy) => copy.node);
   if (status.node !== node) {

@@ -57,10 +57,7 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     app.post<Named>(`/api/nodes/:name/${verb}`, async (request, reply) => {
       const target = targetOf(request);
       await context.bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
-      return sendWritten(
-        reply,
-        await submit(context, request, { ...command, ...target }),
-      );
+      return sendWritten(reply, await submit(context, request, { ...command, ...target }));
     });
   }
 

@@ -30,7 +30,12 @@ export interface Registrar {
   invite(role: MachineRole, origin: Origin): Promise<InviteResponse>;
   join(body: JoinBody, origin: Origin): Promise<JoinResponse>;
   /** For the machine at the other end of `socket`. */
-  renew(socket: object, addresses: readonly string[], origin: Origin, agent?: AgentRenewalBody): Promise<RenewResponse>;
+  renew(
+    socket: object,
+    addresses: readonly string[],
+    origin: Origin,
+    agent?: AgentRenewalBody,
+  ): Promise<RenewResponse>;
   /** For the state. Throws CONFLICT unless the cluster is locked. */
   sealSecret(name: string, secret: Uint8Array): SealedSecret;
   rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;

@@ -302,10 +302,12 @@ const nodes: readonly Route[] = [
       { summary: 'Delete a node, and revoke the credentials of its agent' },
       { access: 'admin', outcome: 'the node was deleted' },
     ),
-    query: [flagParameter(
+    query: [
+      flagParameter(
         'force',
         'delete it even if it has volumes or is not down; one that has replicas or volumes stays with `status.removing` until it is down',
-      )],
+      ),
+    ],
   },
   {
     method: 'get',

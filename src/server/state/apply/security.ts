@@ -113,9 +113,13 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
     const isReplaced = before !== undefined && before.key !== machine.key;
     if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
     const isNamesake =
-      overlay.level >= 4 && invite.role === 'agent' && security.credential('peer', machine.name) !== undefined;
+      overlay.level >= 4 &&
+      invite.role === 'agent' &&
+      security.credential('peer', machine.name) !== undefined;
     security.put({ ...credentialOf(overlay, machine, before), ...(isNamesake && { isNamesake }) });
-    reviewTrust(overlay, machine.name, { hasNewKey: machine.role === 'agent' && before?.key !== machine.key });
+    reviewTrust(overlay, machine.name, {
+      hasNewKey: machine.role === 'agent' && before?.key !== machine.key,
+    });
   }
   sealFor(
     overlay,

@@ -22,7 +22,8 @@ export function defaultTrustOf(
 export function reviewTrust(overlay: Overlay, name: string, { hasNewKey = false } = {}): void {
   const node = overlay.level >= 4 ? overlay.get('node', name) : undefined;
   if (node === undefined) return;
-  const spec = hasNewKey && node.spec.trusted === true ? withField(node.spec, 'trusted', undefined) : node.spec;
+  const spec =
+    hasNewKey && node.spec.trusted === true ? withField(node.spec, 'trusted', undefined) : node.spec;
   putDefault(overlay, { ...node, spec }, !hasNewKey && node.status.defaultTrust === 'inherited');
 }
 
