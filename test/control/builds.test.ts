@@ -7,7 +7,8 @@ import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import type { BuildState } from '../../src/protocol/agent/builds.ts';
-import { Lab, ownCapabilities } from '../state/lab.ts';
+import { applying as applyingSpecs, Lab, ownCapabilities } from '../state/lab.ts';
+import { asDeveloper, secure } from '../state/roles.ts';
 
 const blob = { digest: `sha256:${'1'.repeat(64)}`, bytes: 1 };
 const built = (arch: string): BuildState => ({ kind: 'built', image: { arch, config: blob, layers: [] } });
@@ -100,6 +101,46 @@ test('each architecture is built once for all services, where the cache is', asy
   ]);
   lab.run(applying({ container: { privileged: true } }));
   expect(lab.assignment(lab.place('web', 3, 'a')).spec.storedImage).toBeUndefined();
+});
+
+test('a service that shares a volume with a privileged one runs nothing that a developer supplied', async () => {
+  const { lab, builds, bases, settle } = cluster();
+  secure(4, 'locked', lab);
+  const pushing = (reference: string, byDeveloper?: true): CommandBody => ({
+    kind: 'image.push',
+    reference,
+    variant: {
+      arch: 'x64',
+      config: { ...blob, bytes: byDeveloper ? 2 : 1 },
+      layers: [],
+      ...(byDeveloper && { byDeveloper }),
+    },
+  });
+  lab.run(pushing('trusted:1'));
+  lab.run(pushing('untrusted:1', true));
+  const mounts = [{ volume: 'config', target: '/config' }];
+  lab.run(applying({ replicas: 1, mounts }));
+  const vpn = { runtime: 'container', image: 'vpn' } as const;
+  lab.run(applyingSpecs('ops', { vpn: { ...vpn, container: { capAdd: ['NET_ADMIN'] }, volumes: mounts } }));
+  const finish = async (): Promise<void> => {
+    const [builder = ''] = await settle();
+    builds.set(builder, built('x64'));
+    await settle();
+  };
+  // The unprivileged service has the same source, and its build is first.
+  lab.place('worker', 0, 'a');
+  await finish();
+  const id = lab.place('web', 0, 'a');
+  expect(lab.assignment(id).spec.storedImage).toBeUndefined();
+  await finish();
+  expect(lab.assignment(id).spec.storedImage).toMatchObject({ arch: 'x64' });
+  expect(bases).toEqual([['trusted:1', 'untrusted:1'], ['trusted:1']]);
+  const commands = [
+    pushing('trusted:1', true),
+    { kind: 'image.delete', name: 'trusted-1' } as const,
+    pushing('other:1', true),
+  ];
+  expect(commands.map((one) => asDeveloper(lab, one))).toEqual(['FORBIDDEN', 'FORBIDDEN', 'OK']);
 });
 
 test('a fault of a node moves the build, and only a new replica repeats a failed one', async () => {

@@ -174,9 +174,10 @@ function replicaOf(view: View, { metadata: { name }, spec, status }: Service, no
 /** Sealing gives another text each time, but orders are sent whenever their text changes. */
 export function stableDelivery(view: Pick<View, 'security'>, deliver: Deliver | undefined): Deliver {
   const sealed = new Map<string, DeliveredSecret>();
-  return (node, name) => {
+  return (node, use) => {
+    const { secret: name } = use;
     const key = `${view.security.credential('agent', node)?.box} ${name} ${view.security.secret(name)?.version}`;
-    const secret = sealed.get(key) ?? deliver?.(node, name);
+    const secret = sealed.get(key) ?? deliver?.(node, use);
     if (sealed.size >= sealedMax) sealed.clear();
     if (secret !== undefined) sealed.set(key, secret);
     return secret;

@@ -9,6 +9,7 @@ import { putVariant } from '../../server/state/apply/stored-images.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import type { BuildCommand } from './schema.ts';
 
 export const buildState = {
@@ -16,9 +17,13 @@ export const buildState = {
 } satisfies FeatureState<BuildCommand>;
 
 function complete(overlay: Overlay, command: CommandOf<'build.complete'>): CommandResult {
-  const { image, node, arch, stored } = command;
-  const replicas = waiting(overlay, command);
-  putVariant(overlay, { name: image }, { ...stored, builtOn: node });
+  const { image, node, arch, stored, byDeveloper } = command;
+  const privileges = new Privileges(overlay);
+  // A privileged replica that began to wait during the build gets another one.
+  const replicas = waiting(overlay, command).filter(
+    ({ spec }) => byDeveloper !== true || privileges.of(privileges.ownerNamed(spec.service)) === undefined,
+  );
+  putVariant(overlay, { name: image }, { ...stored, builtOn: node, ...(byDeveloper && { byDeveloper }) });
   for (const replica of replicas) {
     const { buildFailure: _failure, ...spec } = replica.spec;
     overlay.put('assignment', { ...replica, spec: { ...spec, storedImage: stored } });

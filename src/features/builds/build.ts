@@ -5,6 +5,8 @@
 // B2. Candidates are the nodes that could run a waiting replica, since the builder gets its secrets. The node that built the
 //     service last is preferred for its cache, then an idle one, then that of a replica.
 // B3. Another node takes over if the builder is down, or fails for a reason of its own.
+// B4. The image of a privileged service or job has no base image that a developer pushed, and no cached layer. Any other build is
+//     marked, also one that an earlier leader started, and is repeated once a privileged replica needs it.
 
 import { isOrionError } from '../../lib/errors.ts';
 import { asService, jobNameOf } from '../../model/jobs/jobs.ts';
@@ -23,6 +25,7 @@ import type {
   BuildState,
 } from '../../protocol/agent/builds.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BuildCommand } from './schema.ts';
 
@@ -51,6 +54,8 @@ export class Build {
   /** The nodes on which it was started, in order. */
   readonly #starts: string[] = [];
   #builder: string | undefined;
+  /** B4. The node on which this leader started it for a privileged replica. */
+  #privilegedOn: string | undefined;
 
   constructor(host: BuildHost, target: Target) {
     this.#host = host;
@@ -65,7 +70,7 @@ export class Build {
     if (state?.kind === 'running') return false;
     const isDown = (this.#host.view.nodes.get(node)?.status.state ?? 'down') === 'down';
     if (state === undefined && !isDown) return false;
-    if (state?.kind === 'built') return this.#complete(node, state.image);
+    if (state?.kind === 'built') return this.#complete(node, state.image, waiting);
     if (state?.kind === 'failed' && !state.isFaultOfNode) return this.#fail(node, state.message);
     if (state?.kind === 'failed') this.#faults.set(node, state.message);
     else this.#relay(waiting, `[orion] the build on ${node} was interrupted\n`);
@@ -105,21 +110,29 @@ export class Build {
     this.#builder = best.node;
     this.#starts.push(best.node);
     const assigned = withSecrets(best.node, forBuilder(waiting[0]));
-    const pushed = this.#pushedBases(assigned);
-    const report = await ask(best.node, this.#target.image, { kind: 'start', assigned, pushed });
+    const privileges = Privileges.in(view);
+    const isPrivileged =
+      !mayUseLayerCache(assigned.workload) ||
+      waiting.some(({ spec }) => privileges.of(privileges.ownerNamed(spec.service)) !== undefined);
+    this.#privilegedOn = isPrivileged ? best.node : undefined;
+    const isUnderstood = view.nodes.get(best.node)?.status.capabilities?.includes('level4') === true;
+    const report = await ask(best.node, this.#target.image, {
+      kind: 'start',
+      assigned,
+      pushed: this.#pushedBases(isPrivileged),
+      ...(isPrivileged && isUnderstood && { isPrivileged }),
+    });
     this.#relay(waiting, report?.output ?? '');
     return false;
   }
 
-  /** A developer's image must not become part of a privileged container. */
-  #pushedBases({ workload }: Assigned): BuildStart['pushed'] {
+  /** B4. */
+  #pushedBases(isPrivileged: boolean): BuildStart['pushed'] {
     return [...this.#host.view.table('image').values()].flatMap(({ spec: { reference, variants } }) => {
       const variant = variants.find(({ arch }) => arch === this.#target.arch);
       if (reference === undefined || variant === undefined) return [];
       const { arch, config, layers, byDeveloper } = variant;
-      return byDeveloper && !mayUseLayerCache(workload)
-        ? []
-        : [{ reference, image: { arch, config, layers } }];
+      return byDeveloper && isPrivileged ? [] : [{ reference, image: { arch, config, layers } }];
     });
   }
 
@@ -164,7 +177,7 @@ export class Build {
       send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output });
   }
 
-  async #complete(node: string, stored: StoredImage): Promise<true> {
+  async #complete(node: string, stored: StoredImage, [{ spec }]: Waiting): Promise<true> {
     const { arch } = this.#target;
     if (stored.arch !== arch)
       return this.#fail(
@@ -180,7 +193,19 @@ export class Build {
         'the peers did not keep all layers of the image: delete unused services or images',
       );
     }
-    await this.#host.propose({ kind: 'build.complete', ...this.#target, node, stored });
+    const { view } = this.#host;
+    const isMarked =
+      view.level >= 4 &&
+      Privileges.in(view).isEnforced &&
+      this.#privilegedOn !== node &&
+      mayUseLayerCache(spec.workload); // B4
+    await this.#host.propose({
+      kind: 'build.complete',
+      ...this.#target,
+      node,
+      stored,
+      ...(isMarked && { byDeveloper: true }),
+    });
     return true;
   }
 

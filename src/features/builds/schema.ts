@@ -14,7 +14,12 @@ interface Ended {
 
 export type BuildCommand = Fenced &
   (
-    | (Ended & { readonly kind: 'build.complete'; readonly stored: StoredImage })
+    | (Ended & {
+        readonly kind: 'build.complete';
+        readonly stored: StoredImage;
+        /** From level 4 on: it may contain images or cached layers of developers. */
+        readonly byDeveloper?: true;
+      })
     | (Ended & { readonly kind: 'build.fail'; readonly message: string })
     /** Deletes the built images that nothing names. */
     | { readonly kind: 'build.prune' }

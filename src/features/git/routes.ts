@@ -14,7 +14,7 @@ import { deleteRoute } from '../../server/api/resources/deleting.ts';
 import { absent } from '../../server/api/resources/reading.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { submit } from '../../server/api/submit.ts';
-import { secretProtection } from '../../server/state/admin-secrets.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import { gitLimits } from './limits.ts';
 import { planBodySchema, repositoryBodySchema } from './schema.ts';
 
@@ -100,7 +100,7 @@ function planRoute(app: FastifyInstance, context: ApiContext): void {
     const protection =
       restrictedRoleOf(request.raw) &&
       body.credentials &&
-      secretProtection(controlPlane.view, body.credentials);
+      Privileges.in(controlPlane.view).protectionOfSecret(body.credentials);
     if (protection) throw new OrionError('FORBIDDEN', protection);
     allowResponse(request, responseMs);
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply, responseMs);

@@ -16,6 +16,7 @@ import { jobLimits } from '../../lib/limits.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { payloadOf } from '../../model/jobs/payload.ts';
 import { findHook } from '../../model/jobs/triggers.ts';
+import { webhookUse } from '../../model/security/secret-uses.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
@@ -103,7 +104,7 @@ function operationFor(view: View, identity: string): string {
 
 function secretText({ controlPlane: { view }, openSecret }: ApiContext, name: string): string {
   if (view.security.secret(name) === undefined) return view.settings.get(name)?.spec.data ?? '';
-  const text = openSecret?.(name);
+  const text = openSecret?.(webhookUse(name));
   if (text === undefined)
     throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet.');
   return text;

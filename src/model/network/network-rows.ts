@@ -92,7 +92,7 @@ export const networkRowSchemas = {
    * A domain for whose route hosts the nodes' DNS servers are authoritative (provider `local`, src/features/dns-records/schema.ts).
    */
   zone: z.strictObject({ ttl: z.int() }),
-  /** Its private key is in the secret {@link certificateSecret}. */
+  /** Its private key is in the secret `certificateSecret` of own-secrets.ts. */
   certificate: z.strictObject({
     /** The names that it is served for, possibly with a `*.` prefix. */
     hosts: z.array(z.string()),
@@ -168,9 +168,6 @@ export const namesKey = 'feature/names' satisfies NetworkKey;
 
 /** By key; null: the row is gone. */
 export type NetworkRows = Readonly<Record<string, NetworkRowOf[NetworkKind] | null>>;
-
-/** The name of the secret that holds a certificate's private key. It cannot collide with a user's secret. */
-export const certificateSecret = (certificate: string): string => `certificate/${certificate}`;
 
 /** Both parts of a key. Undefined for a kind from a later version. */
 export function parseNetworkKey(

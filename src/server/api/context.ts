@@ -12,6 +12,7 @@ import type { Log } from '../../lib/log.ts';
 import type { CommandResult } from '../../model/command.ts';
 import type { Assignment, Channel, OrionObject, Repository } from '../../model/objects.ts';
 import type { Role } from '../../model/security/roles.ts';
+import type { SecretUse } from '../../model/security/secret-uses.ts';
 import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { LogSource } from '../../protocol/agent/logs.ts';
@@ -69,7 +70,7 @@ export interface ApiContext {
   /** Mutual authentication with other peers. Default: none. */
   readonly securityToPeers?: () => Security | undefined;
   /** The text of a secret; undefined if this peer cannot open it. Default: it opens none. */
-  readonly openSecret?: (name: string) => string | undefined;
+  readonly openSecret?: (use: SecretUse) => string | undefined;
   /** Sends a test message, and resolves to the reason if that fails. */
   readonly testChannel?: (channel: Channel) => Promise<string | undefined>;
   /** Loads it. Only on the leader. */

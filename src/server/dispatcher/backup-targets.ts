@@ -6,6 +6,7 @@ import type { TargetReport } from '../../features/backups/schema.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';
+import { backupUse } from '../../model/security/secret-uses.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { hasBackupAt, identityRepository, isPath, targetProblem } from '../../model/volumes/targets.ts';
@@ -221,7 +222,7 @@ export class BackupTargets {
   async #sight(target: BackupTarget, node: string, create: boolean): Promise<Sighting> {
     const { sessionOf, deliver } = this.#options;
     const name = target.spec.credentials;
-    const secret = name === undefined ? undefined : deliver?.(node, name);
+    const secret = name === undefined ? undefined : deliver?.(node, backupUse(name));
     if (name !== undefined && secret === undefined)
       return { error: `the secret "${name}" cannot be sent`, mountDepth: 0 };
     const place = {

@@ -1,6 +1,7 @@
 // Asks agents to run git for followed repositories. Calls never reject: every problem is a result of the kind `failed`.
 
 import type { GitRemote } from '../../model/git-remote.ts';
+import { repositoryUse } from '../../model/security/secret-uses.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import {
   type CommitStatus,
@@ -83,7 +84,8 @@ export class GitCalls {
     const { sessionOf, deliver } = this.#options;
     const session = sessionOf(node);
     if (session?.capabilities.has('git') !== true) return { kind: 'failed', message: noResponse };
-    const secret = credentials === undefined ? undefined : deliver?.(node, credentials, unstored);
+    const use = repositoryUse({ credentials });
+    const secret = use && deliver?.(node, use, unstored);
     if (credentials !== undefined && secret === undefined) {
       const message = `the secret "${credentials}" is not available: set it with \`orion secret set ${credentials}\``;
       return { kind: 'failed', message };
