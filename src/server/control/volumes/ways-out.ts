@@ -27,12 +27,22 @@ export interface Fitness {
   readonly obstacle?: string;
 }
 
+const noFitHint =
+  'no node can run its services, so add one that can, free capacity, or change their requirements';
+
 /** The connected nodes that can take a volume, by name. */
 export const usableNodes = ({ view, states }: VolumeFacts): readonly string[] =>
   [...states.current.keys()].filter((node) => obstacleOnNode(node, rowsOf(view)) === undefined).sort();
 
-/** `command`: the failover, for the hint. */
-export function fitnessOf(group: VolumeGroup, to: string, command: string, facts: VolumeFacts): Fitness {
+/** What the hint for a node that does not fit depends on. */
+export interface HintContext {
+  /** The failover. */
+  readonly command: string;
+  /** Otherwise the owner may take the volumes back afterwards. */
+  readonly isOwnerGone: boolean;
+}
+
+export function fitnessOf(group: VolumeGroup, to: string, context: HintContext, facts: VolumeFacts): Fitness {
   const rows = rowsOf(facts.view);
   const app = usersAsApp(group.volumes, rows);
   const isHome = app.members.some(({ status }) => status.volumes?.some(({ node }) => node === to));
@@ -41,15 +51,20 @@ export function fitnessOf(group: VolumeGroup, to: string, command: string, facts
     const obstacle = stepBeforeFailover(app, to, rows, facts.states.wallMs());
     return obstacle === undefined ? { rank: 0, isHome } : { rank: 1, isHome, obstacle };
   }
-  return { rank: 2, isHome, obstacle: `${misfit}: ${misfitHint(app, group, command, facts)}` };
+  return { rank: 2, isHome, obstacle: `${misfit}: ${misfitHint(app, group, context, facts)}` };
 }
 
-function misfitHint(app: App, { node: owner }: VolumeGroup, command: string, facts: VolumeFacts): string {
+function misfitHint(
+  app: App,
+  { node: owner }: VolumeGroup,
+  { command, isOwnerGone }: HintContext,
+  facts: VolumeFacts,
+): string {
   const other = usableNodes(facts).find(
-    (node) => node !== owner && misfitOfUsers(app, node, rowsOf(facts.view)) === undefined,
+    (node) => (node !== owner || !isOwnerGone) && misfitOfUsers(app, node, rowsOf(facts.view)) === undefined,
   );
   return other === undefined
-    ? 'no node can run its services, so add one that can, free capacity, or change their requirements; --force fails over without them'
+    ? `${noFitHint}; --force fails over without them`
     : `\`${command} --force\` fails over without its services, and it can then move to ${other}`;
 }
 
@@ -97,7 +112,10 @@ export function restoreSiteOf(
   const app = usersAsApp([volume], rows);
   const fitting = nodes.filter((node) => misfitOfUsers(app, node, rows) === undefined);
   const sites = (fitting.length > 0 ? fitting : nodes).map(siteOn);
-  return sites.find(({ obstacle }) => obstacle === undefined) ?? sites[0];
+  const site = sites.find(({ obstacle }) => obstacle === undefined) ?? sites[0];
+  return site?.obstacle !== undefined && fitting.length === 0
+    ? { ...site, obstacle: `${site.obstacle}: ${noFitHint}` }
+    : site;
 }
 
 /** For a volume that has no copy: the next step towards its backup or its kept data, or what is lost. */
