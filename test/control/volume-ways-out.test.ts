@@ -1,6 +1,8 @@
 // Failovers and restores of groups with uncopied volumes, the checks of their targets, and drains, at level 4 and through the CLI.
 
 import { expect, onTestFinished, test } from 'vitest';
+import type { CommandBody } from '../../src/model/command.ts';
+import { ownCapabilities } from '../state/lab.ts';
 import { like } from '../wording.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -106,6 +108,18 @@ test('a volume with backups but no copies is restored first, or starts empty on 
   }
 });
 
+test('the plan for a lost node proposes the restore that would then be accepted', async () => {
+  const it = await running({ services: { db: mounting('files', 'cache') }, volumes: [files, cache] });
+  expect(await orion(it, 'plan --lose n1', 1)).toContain('`orion volume restore files`');
+});
+
+test('the hint for a backup says if no node can run the service', async () => {
+  const it = await running({ services: { db: mounting('files') }, volumes: [files] });
+  for (const node of ['n2', 'n3']) it.world.connect(node, { runtimes: ['node'] });
+  await lose(it);
+  expect(it.world.status('files').warnings?.[0]).toContain('no node can run its services, so add one');
+});
+
 test('a restore on another node takes the caches of the group along', async () => {
   const it = await running({ services: { db: mounting('files', 'cache') }, volumes: [files, cache] });
   await lose(it);
@@ -142,6 +156,59 @@ test.each(['manual', failover])(
     ]);
   },
 );
+
+test('no automatic failover passes over a newer copy that an agent of 0.3.0 would overwrite', async () => {
+  const it = await running({ volumes: [{ name: 'data', copies: 2, failover }] });
+  const { world } = it;
+  world.lagging.add('n3');
+  await it.pass(2);
+  world.kill('n1');
+  world.connect('n2', {
+    runtimes: ['node'],
+    capabilities: ownCapabilities.filter((one) => one !== 'level4'),
+  });
+  await it.pass(16);
+  expect(world.status()).toMatchObject({ node: 'n1', warnings: [like('… n2, which has the newest copy …')] });
+});
+
+test('a volume returns to its wiped owner if no other node can run the service', async () => {
+  const it = await running({});
+  const { world } = it;
+  for (const node of ['n2', 'n3']) world.connect(node, { runtimes: ['node'] });
+  world.wipe('n1');
+  await it.pass(3);
+  expect(await orion(it, 'volume failover data --yes', 5)).toMatch(
+    /`orion volume failover data --force`.* n1/,
+  );
+  await orion(it, 'volume failover data --yes --force');
+  await orion(it, 'volume move data n1');
+  expect(world.where()).toEqual(['db@n1']);
+});
+
+test('unbind proposes a move only while the owner has the data', async () => {
+  const it = await running({});
+  expect(await orion(it, 'unbind db', 5)).toContain('`orion volume move data NODE`');
+  it.world.wipe('n1');
+  await it.pass(3);
+  expect(await orion(it, 'unbind db', 5)).toMatch(/missing on n1: `orion volume failover data`/);
+});
+
+test('a developer can neither empty nor verify the volume of a privileged service', async () => {
+  const it = await running({
+    services: { db: { ...mounting('cache'), container: { privileged: true } } },
+    volumes: [cache],
+  });
+  const { lab } = it.world;
+  const { metadata, status } = it.world.row('cache');
+  const emptied = [{ name: 'cache', uid: metadata.uid, epoch: status.epoch }];
+  const commands: readonly CommandBody[] = [
+    { kind: 'volume.verify', name: 'cache', id: 'one' },
+    { kind: 'volume.failover', to: 'n2', volumes: [], emptied, isOwnerOutdated: true },
+  ];
+  const origin = { actor: 'dev', agent: '', from: '', method: 'POST', path: '/', role: 'developer' } as const;
+  const results = commands.map((one) => lab.entry(one, { ...origin, operation: one.kind }).result);
+  expect(results).toMatchObject([{ code: 'FORBIDDEN' }, { code: 'FORBIDDEN' }]);
+});
 
 test('a failed disk fails over by itself', async () => {
   const it = await running({ volumes: [{ name: 'data', failover }] });

@@ -5,11 +5,13 @@
 // B2. Candidates are the nodes that could run a waiting replica, since the builder gets its secrets. The node that built the
 //     service last is preferred for its cache, then an idle one, then that of a replica.
 // B3. Another node takes over if the builder is down, or fails for a reason of its own.
-// B4. An image that a privileged program may use is built on a trusted node, even one outside its placement.
+// B4. The image of a privileged service or job has no base image that a developer pushed, and no cached layer. Any other build is
+//     marked, also one that an earlier leader started, and is repeated once a privileged replica needs it.
+// B5. Such an image is built on a trusted node, even one outside the placement.
 
 import { isOrionError } from '../../lib/errors.ts';
 import { asService, jobNameOf } from '../../model/jobs/jobs.ts';
-import type { Assignment, Job, Node, Service } from '../../model/objects.ts';
+import type { Assignment, Node } from '../../model/objects.ts';
 import { meetsPlacement } from '../../model/scheduling/fit.ts';
 import { diskProblem, isSchedulable } from '../../model/scheduling/node.ts';
 import { mayEntrust, restrictsNodes, trustHint } from '../../model/security/node-trust.ts';
@@ -25,7 +27,7 @@ import type {
   BuildState,
 } from '../../protocol/agent/builds.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
-import { protectionOf } from '../../server/state/authorization.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BuildCommand } from './schema.ts';
 
@@ -54,8 +56,10 @@ export class Build {
   /** The nodes on which it was started, in order. */
   readonly #starts: string[] = [];
   #builder: string | undefined;
-  /** B4: the last one that was sent. */
+  /** B5: the last one that was sent. */
   #obstacle: string | undefined;
+  /** B4. The node on which this leader started it for a privileged replica. */
+  #privilegedOn: string | undefined;
 
   constructor(host: BuildHost, target: Target) {
     this.#host = host;
@@ -67,8 +71,8 @@ export class Build {
     const node = this.#builder;
     if (node === undefined) return this.#choose(waiting);
     const state = await this.#poll(node, waiting);
-    if (this.#needsTrust(waiting) && !mayEntrust(this.#host.view, node)) {
-      await this.drop();
+    if (!mayEntrust(this.#host.view, node) && this.#isPrivileged(waiting)) {
+      await this.drop(); // B5
       return false;
     }
     if (state?.kind === 'running') {
@@ -77,7 +81,7 @@ export class Build {
     }
     const isDown = (this.#host.view.nodes.get(node)?.status.state ?? 'down') === 'down';
     if (state === undefined && !isDown) return false;
-    if (state?.kind === 'built') return this.#complete(node, state.image);
+    if (state?.kind === 'built') return this.#complete(node, state.image, waiting);
     if (state?.kind === 'failed' && !state.isFaultOfNode) return this.#fail(node, state.message);
     if (state?.kind === 'failed') this.#faults.set(node, state.message);
     else this.#relay(waiting, `[orion] the build on ${node} was interrupted\n`);
@@ -94,7 +98,8 @@ export class Build {
 
   async #choose(waiting: Waiting): Promise<boolean> {
     const { view, ask, withSecrets } = this.#host;
-    const needsTrust = this.#needsTrust(waiting);
+    const isPrivileged = this.#isPrivileged(waiting);
+    const needsTrust = isPrivileged && restrictsNodes(view);
     const able = [...view.nodes.values()]
       .filter((node) => this.#isCandidate(node, waiting, { isAnywhere: needsTrust }))
       .map(({ metadata }) => metadata.name);
@@ -124,23 +129,28 @@ export class Build {
     this.#builder = best.node;
     this.#starts.push(best.node);
     const assigned = withSecrets(best.node, forBuilder(waiting[0]));
-    const pushed = this.#pushedBases(assigned);
-    const report = await ask(best.node, this.#target.image, { kind: 'start', assigned, pushed });
+    this.#privilegedOn = isPrivileged ? best.node : undefined;
+    const isUnderstood = view.nodes.get(best.node)?.status.capabilities?.includes('level4') === true;
+    const report = await ask(best.node, this.#target.image, {
+      kind: 'start',
+      assigned,
+      pushed: this.#pushedBases(isPrivileged),
+      ...(isPrivileged && isUnderstood && { isPrivileged }),
+    });
     this.#relay(waiting, report?.output ?? '');
     return false;
   }
 
   /** B4. Programs with equal inputs share an image, so the inputs count as well as the programs that wait now. */
-  #needsTrust(waiting: Waiting): boolean {
-    const { view } = this.#host;
-    if (!restrictsNodes(view)) return false;
-    const services = new Set(waiting.map(({ spec }) => spec.service));
+  #isPrivileged(waiting: Waiting): boolean {
+    const privileges = Privileges.in(this.#host.view);
     return (
       !mayUseLayerCache(waiting[0].spec.workload) ||
-      [...services].some((service) => protectionOf(view, ownerOf(view, service)) !== undefined)
+      waiting.some(({ spec }) => privileges.of(privileges.ownerNamed(spec.service)) !== undefined)
     );
   }
 
+  /** B5. */
   #reportUntrusted(waiting: Waiting, able: readonly string[]): void {
     const obstacle = `that needs a trusted node, and none with a container engine for ${this.#target.arch} is available; ${trustHint(able)}`;
     const output = obstacle === this.#obstacle ? '' : `[orion] the image is not built: ${obstacle}\n`;
@@ -155,15 +165,13 @@ export class Build {
       await this.#host.propose({ kind: 'build.assign', ...this.#target, node });
   }
 
-  /** A developer's image must not become part of a privileged container. */
-  #pushedBases({ workload }: Assigned): BuildStart['pushed'] {
+  /** B4. */
+  #pushedBases(isPrivileged: boolean): BuildStart['pushed'] {
     return [...this.#host.view.table('image').values()].flatMap(({ spec: { reference, variants } }) => {
       const variant = variants.find(({ arch }) => arch === this.#target.arch);
       if (reference === undefined || variant === undefined) return [];
       const { arch, config, layers, byDeveloper } = variant;
-      return byDeveloper && !mayUseLayerCache(workload)
-        ? []
-        : [{ reference, image: { arch, config, layers } }];
+      return byDeveloper && isPrivileged ? [] : [{ reference, image: { arch, config, layers } }];
     });
   }
 
@@ -177,8 +185,8 @@ export class Build {
       return false;
     return waiting.some(({ spec }) => {
       if (spec.node === metadata.name) return true;
-      const row = ownerOf(view, spec.service);
-      const owner = row?.kind === 'Job' ? asService(row) : row;
+      const job = view.table('job').get(jobNameOf(spec.service) ?? '');
+      const owner = job === undefined ? view.services.get(spec.service) : asService(job);
       return (
         owner !== undefined &&
         (isAnywhere || meetsPlacement(owner.spec, node)) &&
@@ -213,7 +221,7 @@ export class Build {
       send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output });
   }
 
-  async #complete(node: string, stored: StoredImage): Promise<true> {
+  async #complete(node: string, stored: StoredImage, [{ spec }]: Waiting): Promise<true> {
     const { arch } = this.#target;
     if (stored.arch !== arch)
       return this.#fail(
@@ -229,7 +237,19 @@ export class Build {
         'the peers did not keep all layers of the image: delete unused services or images',
       );
     }
-    await this.#host.propose({ kind: 'build.complete', ...this.#target, node, stored });
+    const { view } = this.#host;
+    const isMarked =
+      view.level >= 4 &&
+      Privileges.in(view).isEnforced &&
+      this.#privilegedOn !== node &&
+      mayUseLayerCache(spec.workload); // B4
+    await this.#host.propose({
+      kind: 'build.complete',
+      ...this.#target,
+      node,
+      stored,
+      ...(isMarked && { byDeveloper: true }),
+    });
     return true;
   }
 
@@ -238,9 +258,6 @@ export class Build {
     return true;
   }
 }
-
-const ownerOf = (view: View, service: string): Service | Job | undefined =>
-  view.table('job').get(jobNameOf(service) ?? '') ?? view.services.get(service);
 
 /** The replica without the variables, files and secrets that only its program needs. */
 function forBuilder({ metadata, spec: { service, index, revision, workload } }: Assignment): Assigned {

@@ -13,11 +13,16 @@ interface OfBuild {
 }
 
 export type BuildCommand = Fenced &
-  /** Lets the builder download the source and the base images. */
   (
-    | (OfBuild & { readonly kind: 'build.assign' })
-    | (OfBuild & { readonly kind: 'build.complete'; readonly stored: StoredImage })
+    | (OfBuild & {
+        readonly kind: 'build.complete';
+        readonly stored: StoredImage;
+        /** From level 4 on: it may contain images or cached layers of developers. */
+        readonly byDeveloper?: true;
+      })
     | (OfBuild & { readonly kind: 'build.fail'; readonly message: string })
+    /** Lets the builder download the source and the base images. */
+    | (OfBuild & { readonly kind: 'build.assign' })
     /** Deletes the built images that nothing names. */
     | { readonly kind: 'build.prune' }
   );

@@ -2,6 +2,7 @@
 
 import type { GitRemote } from '../../model/git-remote.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
+import { repositoryUse } from '../../model/security/secret-uses.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import {
   type CommitStatus,
@@ -97,7 +98,8 @@ export class GitCalls {
     if (isBarred()) return untrusted;
     const session = sessionOf(node);
     if (session?.capabilities.has('git') !== true) return { kind: 'failed', message: noResponse };
-    const secret = credentials === undefined ? undefined : deliver?.(node, credentials, unstored);
+    const use = repositoryUse({ credentials });
+    const secret = use && deliver?.(node, use, unstored);
     if (credentials !== undefined && secret === undefined) {
       const message = `the secret "${credentials}" is not available: set it with \`orion secret set ${credentials}\``;
       return { kind: 'failed', message };
