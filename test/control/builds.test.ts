@@ -121,7 +121,7 @@ test('a service that shares a volume with a privileged one runs nothing that a d
   const mounts = [{ volume: 'config', target: '/config' }];
   lab.run(applying({ replicas: 1, mounts }));
   const vpn = { runtime: 'container', image: 'vpn' } as const;
-  lab.run(applyingSpecs('ops', { vpn: { ...vpn, container: { capAdd: ['NET_ADMIN'] }, volumes: mounts } }));
+  lab.run(applyingSpecs('shop', { vpn: { ...vpn, container: { capAdd: ['NET_ADMIN'] }, volumes: mounts } }));
   const finish = async (): Promise<void> => {
     const [builder = ''] = await settle();
     builds.set(builder, built('x64'));

@@ -74,6 +74,7 @@ export const secretsOf = (spec: SecretFields): ReadonlySet<string> =>
 export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly Issue[] {
   const issues: Issue[] = programUses(spec)
     .filter(({ secret }) => factsOf(secret) === undefined)
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
     .map(({ secret, path }) => ({
       path,
       message: `there is no secret "${secret}": set it first, with \`orion secret set ${secret} -f FILE\``,
