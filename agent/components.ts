@@ -61,6 +61,7 @@ import { Tunnels } from './tunnels/tunnels.ts';
 import type { Upgrader } from './upgrades/upgrader.ts';
 import { UsageMeter } from './usage/meter.ts';
 import { openMemoryDirectory } from './users/memory-directory.ts';
+import { devicesLack } from './users/no-devices.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
 import { Backups } from './volumes/backups/backups.ts';
@@ -110,7 +111,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const memory = user && openMemoryDirectory(agentId, user);
   const lease = new Lease(agentId, timing.lease, log, memory);
   const cgroups = new Cgroups(agentId);
-  const lacks = lacksOf(cgroups, log);
+  const lacks = lacksOf(cgroups, users, log);
   const names = createNames({
     directory: directory.path,
     agentId,
@@ -544,8 +545,16 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
 }
 
 /** The features that this agent cannot offer. Undefined: none. */
-function lacksOf({ isUsable }: Cgroups, log: AgentOptions['log']): readonly string[] | undefined {
-  if (process.getuid?.() === 0) return mayProvideNames() ? undefined : [namesLack];
+function lacksOf(
+  { isUsable }: Cgroups,
+  { workloads }: Users,
+  log: AgentOptions['log'],
+): readonly string[] | undefined {
+  if (process.getuid?.() === 0) {
+    const hasDevices = workloads !== undefined && workloads.confinement === undefined;
+    const ofRoot = [...(hasDevices ? [devicesLack] : []), ...(mayProvideNames() ? [] : [namesLack])];
+    return ofRoot.length === 0 ? undefined : ofRoot;
+  }
   const lacks = [...lacksWithoutRoot(isUsable), namesLack];
   log({ lacks }, 'the agent is not root');
   return lacks;
