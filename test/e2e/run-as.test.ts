@@ -199,6 +199,13 @@ describe.skipIf(!canRun)('--run-as', () => {
     expect((await logged(dataDir, 'a', 'end\n')).match(/^\d \d$/gm)).toEqual(['1 0', '1 0']);
   });
 
+  test('a setuid program gives the user nothing', () => {
+    const program = join(directoryOfNobody(), 'id');
+    fs.copyFileSync('/usr/bin/id', program);
+    fs.chmodSync(program, 0o4755);
+    expect(runAsNobody(program, '-u').stdout).toBe(`${nobody().uid}\n`);
+  });
+
   test('mounts get nodev only for the user, and keep their other options', () => {
     const point = join(temporaryDirectory(), 'a 1%s');
     const show = 'findmnt -no VFS-OPTIONS "$0" | tail -1';
