@@ -50,7 +50,7 @@ export async function contentOf(
   const { notes, ...changed } = changedValues(host, target, values);
   return {
     manifests,
-    ...candidatesFor({ controlPlane: host.peer, registrar: host.registrar }, manifests),
+    ...candidatesFor({ view: host.peer.view, registrar: host.registrar }, manifests),
     ...changed,
     notes: boundedMessage([...notes, ...(preview?.notes ?? []), ...plan.notes].join('\n'))
       .split('\n')

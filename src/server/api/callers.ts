@@ -60,6 +60,8 @@ export const everyone: CallerFacts = {
 };
 
 const anonymous: Caller = { kind: 'person', name: 'anonymous', role: 'admin' };
+/** The caller of a public route in a secure cluster. */
+const stranger: Caller = { kind: 'person', name: 'anonymous', role: 'readonly' };
 /** A property, since an entry in a WeakMap for each request keeps the garbage collector busy. */
 const callerKey = Symbol('caller');
 type Admitted = IncomingMessage & { [callerKey]?: Caller };
@@ -128,7 +130,8 @@ export class Callers {
 
   /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot verify yet, the errors of a read. */
   async admit(request: IncomingMessage, access: Access): Promise<void> {
-    if (access === 'public' || !this.isLocked) return;
+    if (!this.isLocked) return;
+    if (access === 'public') return admitAs(request, stranger, access);
     const credential = this.#credentials.find(request);
     const caller = await (credential === undefined
       ? this.#identify(request)

@@ -33,16 +33,16 @@ function logRoute(
   context: ApiContext,
   { collection, prefix }: { readonly collection: string; readonly prefix: string },
 ): void {
-  const { controlPlane, logs } = context;
+  const { controlPlane, viewOf, logs } = context;
 
   app.get<{ Params: { name: string } }>(`/api/${collection}/:name/logs`, async (request, reply) => {
     const logRequest = logRequestOf(request, `${prefix}${request.params.name}`);
     const isHead = request.method === 'HEAD'; // Whether there would be lines any peer knows.
     if (!isHead && controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();
-    assertExists(controlPlane.view, logRequest);
+    assertExists(viewOf(request.raw), logRequest);
     const isReadonly = callerOf(request.raw).role === 'readonly';
-    const isHidden = (): boolean => isReadonly && mayContainSecrets(controlPlane.view, logRequest);
+    const isHidden = (): boolean => isReadonly && mayContainSecrets(viewOf(request.raw), logRequest);
     if (isHidden()) throw hidden();
     const asJson = wantsJson(request.headers.accept);
     const type = asJson ? ndjson : plain;

@@ -26,17 +26,20 @@ async function leaderView(
 }
 
 export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, planner, turns } = context;
+  const { planner, turns } = context;
 
   app.get<{ Params: { name: string } }>('/api/nodes/:name/loss', async (request, reply) => {
-    const view = await viewFor(request, reply, controlPlane);
+    const view = await viewFor(request, reply, context);
     const { name } = request.params;
     const node = view.nodes.get(name);
     if (node === undefined) throw absent('nodes', name);
     if (needsLeader(context, request, 'volume')) return passOn(context, request, reply);
     const cluster = await leaderView(context, request);
     const quorum = cluster && quorumWithout(node, [...view.nodes.values()], cluster);
-    const { volumes, failovers } = planVolumeLoss(name, { view, states: context.volumes });
+    const { volumes, failovers } = planVolumeLoss(name, {
+      view: context.unredactedView,
+      states: context.volumes,
+    });
     const placement = await turns.run(planner.loss(name, failovers));
     const response: LossResponse = {
       placement,

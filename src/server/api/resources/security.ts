@@ -37,7 +37,7 @@ export interface Registrar {
 
 export function securityRoutes(
   app: FastifyInstance,
-  { registrar, bodies, controlPlane, access }: ApiContext,
+  { registrar, bodies, viewOf, access }: ApiContext,
 ): void {
   app.get('/api/security', async (request, reply) => {
     queryOf(request, []);
@@ -78,7 +78,7 @@ export function securityRoutes(
     allowResponse(request, limits.rotateMs);
     return sparing(request.raw.socket, async () => {
       const response = await registrar.rotate(asked, origin);
-      const own = controlPlane.view.table('token').get(callerOf(request.raw).name);
+      const own = viewOf(request.raw).table('token').get(callerOf(request.raw).name);
       const token = asked.finish && own !== undefined ? await access.tokenSigner()?.(own) : undefined;
       return sendJson(reply, 200, { ...response, ...(token !== undefined && { token }) });
     });

@@ -5,6 +5,7 @@ import { collectionOf, objectKinds, type ObjectKind } from '../../../model/kinds
 import { logLevels } from '../../../protocol/agent/log-level.ts';
 import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
 import { apiLimits } from '../limits.ts';
+import { readerOf } from '../resources/visible.ts';
 import { deletion } from './object-writes.ts';
 import {
   at,
@@ -56,9 +57,6 @@ export const selectingLines: readonly Parameter[] = [
   },
 ];
 
-const readersOf = (kind: ObjectKind): Route['access'] =>
-  kind === 'Token' ? 'admin' : kind === 'Secret' ? 'developer' : 'readonly';
-
 /** A list of them, and one of them. */
 function reads(kind: ObjectKind): readonly Route[] {
   const collection = collectionOf(kind);
@@ -68,7 +66,7 @@ function reads(kind: ObjectKind): readonly Route[] {
     {
       method: 'get',
       path,
-      access: readersOf(kind),
+      access: readerOf(kind),
       tag: collection,
       summary: `List ${collection}`,
       query: [consistency, at, labelSelector, fieldSelector, ...paging],
@@ -82,7 +80,7 @@ function reads(kind: ObjectKind): readonly Route[] {
     {
       method: 'get',
       path: `${path}/{name}`,
-      access: readersOf(kind),
+      access: readerOf(kind),
       tag: collection,
       summary: `Read one of the ${collection}`,
       query: [consistency, at],
