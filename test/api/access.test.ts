@@ -4,7 +4,7 @@ import type { FastifyInstance } from 'fastify';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import type { Token } from '../../src/model/objects.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
@@ -222,6 +222,18 @@ test('repeated guesses from one address wait longer and longer, and valid caller
   expect(isAnswered).toBe(false);
   clock.advance(200);
   expect((await guess).statusCode).toBe(401);
+});
+
+test.each([
+  ['/api/services', 4_000],
+  ['/api/cluster', 200],
+])('a refusal at %s waits at most %i ms', async (path, waitMs) => {
+  const after = vi.spyOn(clock, 'after').mockImplementation((_ms, done) => {
+    setImmediate(done);
+    return () => {};
+  });
+  for (let count = 0; count < 20; count += 1) await read(path, 'Bearer x');
+  expect(after.mock.lastCall?.[0]).toBe(waitMs);
 });
 
 function forgetFirstSecret(): void {
