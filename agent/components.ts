@@ -7,6 +7,7 @@ import { ArchiveClient } from '../src/client/archives.ts';
 import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
 import { systemClock } from '../src/lib/clock.ts';
 import { Prng } from '../src/lib/prng.ts';
+import { hasSecrets } from '../src/model/security/secret-output.ts';
 import { Discovery } from '../src/platform/discovery/discovery.ts';
 import { machineAddresses } from '../src/platform/discovery/machine-addresses.ts';
 import { probeMachine } from '../src/platform/net/machine-probe.ts';
@@ -325,6 +326,10 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     logs,
     accessLogOf: (service) => accessLogs.of(service),
     indexOf: (assignmentId) => supervisor.indexOf(assignmentId),
+    isSecretFree: (assignmentId) => {
+      const place = supervisor.placeOf(assignmentId);
+      return place !== undefined && !hasSecrets(place.assigned.workload);
+    },
     send: (chunk) => session.send(chunk),
     runsOf: (service, replica) => supervisor.runsOf(service, replica),
     canSend: () => session.canSend,

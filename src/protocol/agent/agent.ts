@@ -315,6 +315,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     /** Lines that may be sent before the next credit. */
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
+    /** Only to agents with `level4`: a note replaces a log that may contain secrets. */
+    withoutSecrets: z.literal(true).optional(),
   }),
   /** To agents with `previousLogs`: what earlier runs and replaced replicas of a service wrote on this node; handled like `logs.open`. */
   z.strictObject({
@@ -327,6 +329,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     tail: z.int().min(0),
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
+    withoutSecrets: z.literal(true).optional(),
   }),
   /** To agents with `network`: the access log of a service on this node; handled like `logs.open`. */
   z.strictObject({

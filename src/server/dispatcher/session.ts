@@ -149,7 +149,7 @@ export class Session {
   ) {
     this.term = of.term;
     this.capabilities = of.capabilities;
-    this.logs = new LogStreams((message) => this.send(message), of.capabilities.has('logQueries'));
+    this.logs = new LogStreams((message) => this.send(message), of.capabilities);
     this.build = of.build;
     this.address = of.address;
     this.node = of.node;
