@@ -22,12 +22,15 @@ const archiveContentRoute = '/api/archives/:digest/content';
 
 type WithDigest = { Params: { digest: string } };
 
-export function archiveRoutes(app: FastifyInstance, { archives, clients, controlPlane }: ApiContext): void {
+export function archiveRoutes(
+  app: FastifyInstance,
+  { archives, clients, controlPlane, unredactedView }: ApiContext,
+): void {
   /** A2. */
   const accessOf = (request: FastifyRequest): ((digest: string) => boolean) => {
     const { role, name } = callerOf(request.raw);
-    if (role !== 'agent' || !restrictsNodes(controlPlane.view)) return () => true;
-    const needed = archivesNeededBy(controlPlane.view, name);
+    if (role !== 'agent' || !restrictsNodes(unredactedView)) return () => true;
+    const needed = archivesNeededBy(unredactedView, name);
     return (digest) => needed.has(digest);
   };
 
