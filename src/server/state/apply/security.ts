@@ -51,7 +51,7 @@ export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security
     recoveryKey,
   });
   for (const machine of machines) security.put(credentialOf(overlay, machine));
-  for (const { name } of machines) reviewTrust(overlay, name);
+  inheritTrust(overlay);
   if (invite !== undefined) putInvite(overlay, invite);
   return done;
 }
