@@ -9,8 +9,17 @@ import type { OperationRow, RevisionRow } from '../../../model/records.ts';
 import type { Change, QueuesView, SecurityView, TableView, View } from '../../state/view.ts';
 import { hiddenText, redact, seesAll, type Viewer } from './visible.ts';
 
-export const redactedView = (view: View, viewer: Viewer): View =>
-  viewer.role === 'admin' && !viewer.isHub ? view : new RedactedView(view, viewer);
+/** By viewer. Some readers cache what they derive from a view by its identity. */
+const known = new WeakMap<View, Map<string, View>>();
+
+export function redactedView(view: View, viewer: Viewer): View {
+  if (viewer.role === 'admin' && !viewer.isHub) return view;
+  const views = known.get(view) ?? new Map<string, View>();
+  const key = `${viewer.role} ${viewer.isHub}`;
+  const redacted = views.get(key) ?? new RedactedView(view, viewer);
+  known.set(view, views.set(key, redacted));
+  return redacted;
+}
 
 const kindsByTable = new Map(objectKinds.map((kind) => [kinds[kind].table, kind]));
 
