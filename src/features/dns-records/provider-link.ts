@@ -59,12 +59,7 @@ export class ProviderLink {
       const response = await nodeHttp.stream({ target: url }, { method, ...request, signal: limited });
       const { status, headers } = response;
       const text = await this.#textOf(response.body);
-      const token = /^Bearer (.+)/.exec(request.headers?.['authorization'] ?? '')?.[1];
-      return {
-        status,
-        headers,
-        text: status < 300 || token === undefined ? text : text.replaceAll(token, '***'),
-      }; // L4
+      return { status, headers, text: status < 300 ? text : withoutCredentials(text, url, request) };
     } catch (error) {
       if (isOrionError(error)) throw error;
       const why = limited.aborted && !signal.aborted ? 'it does not answer in time' : messageOf(error);
@@ -130,6 +125,14 @@ export class ProviderLink {
     }
     return Buffer.concat(chunks).toString();
   }
+}
+
+/** L4. A request without a path goes to the URL of a webhook, whose path may be a credential. */
+function withoutCredentials(text: string, url: string, { path, headers }: LinkRequest): string {
+  const [, token = ''] = /^Bearer (.+)/.exec(headers?.['authorization'] ?? '') ?? [];
+  const { pathname, search } = new URL(url);
+  const parts = [token, ...(path === '' ? [pathname.slice(1), search] : [])].filter((part) => part !== '');
+  return parts.reduce((rest, part) => rest.replaceAll(part, '***'), text);
 }
 
 /** Caps the provider's error message. */
