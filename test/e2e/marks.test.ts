@@ -50,14 +50,11 @@ async function callersOf(scene: Scene, member: Site, hub: Site): Promise<readonl
   for (const role of tokenRoles) {
     for (const site of role === 'model' ? [member] : [hub, member]) {
       const { token } = await clientOf(site).createToken({ name: role, role });
-      const [who, path] = site === hub ? [`${role} via hub`, '/clusters/cabin'] : [`${role} token`, ''];
+      const [suffix, path] = site === hub ? [' via hub', '/clusters/cabin'] : ['', ''];
+      const who = role === 'model' ? 'model key' : role + suffix;
       scene.mark(`the token of ${who}`, undefined, [], token.slice(token.lastIndexOf('.') + 1));
-      callers.push({
-        who: role === 'model' ? 'model key' : who.replace(' token', ''),
-        base: apiOf(site) + path,
-        security: { authorities: [site.ca] },
-        token,
-      });
+      const security = { authorities: [site.ca] };
+      callers.push({ who, base: apiOf(site) + path, security, token, ...(role !== 'model' && { role }) });
     }
   }
   return callers;

@@ -302,23 +302,21 @@ export class Scene {
     });
     await this.#admin.silence({ alert: 'gpu-hot', forSeconds: 3_600 });
     await this.#admin.startBackup();
-    await this.#cluster.until('both alerts are explained', async () => {
-      const { items } = await this.#admin.listAll('alerts');
-      return (
-        items.filter(({ status }) => status.incidents[0]?.explanation).length === 2 &&
-        mocks.hasGot('channel', 'An explanation.')
-      );
-    });
-    await this.#cluster.until('the cluster has recorded each refusal', async () => {
+    await this.#cluster.until('the cluster has recorded each response', async () => {
       const events = (await this.#admin.listAll('events')).items.map(({ spec }) => spec);
-      const refusals = {
+      const recorded = {
+        explanations: (
+          await Promise.all([main, 'again'].map((name) => this.#admin.get('alerts', name)))
+        ).every(({ status }) => status.incidents[0]?.explanation !== undefined),
+        delivery: mocks.hasGot('channel', 'An explanation.'),
         dns: events.some(({ reason }) => reason === 'DnsProblem'),
         otlp: events.some(({ reason }) => reason === 'ExportFailed'),
         channel: (await this.#admin.get('channels', main)).status.failure !== undefined,
         git: (await this.#admin.get('repositories', 'app')).status.poll?.error !== undefined,
         plugin: (await this.#admin.get('plugins', main)).status.message?.includes('refused') === true,
       };
-      if (Object.values(refusals).includes(false)) throw new Error(JSON.stringify(refusals));
+      if (Object.values(recorded).includes(false))
+        throw new Error(JSON.stringify([recorded, events.filter(({ type }) => type === 'Warning')]));
       return true;
     });
     this.bodies['RepositoryBody'] = [{ ...repository, forge: 'none' }];

@@ -4,6 +4,7 @@ import { Agent, ClientRequest, type IncomingMessage } from 'node:http';
 import type { Duplex, Readable } from 'node:stream';
 import { addressOfUrl } from '../../../src/lib/address.ts';
 import type { Security } from '../../../src/lib/endpoint.ts';
+import { includes, type Role, roles } from '../../../src/model/security/roles.ts';
 import { connectSecurely } from '../../../src/platform/pki/dialling.ts';
 import { openApiDocument, type Operation } from '../../../src/server/api/spec/openapi.ts';
 import { until } from '../until.ts';
@@ -15,6 +16,8 @@ export interface Caller {
   readonly base: string;
   readonly security: Security;
   readonly token?: string;
+  /** Absent for a caller without a role in the API. */
+  readonly role?: Role;
 }
 
 export interface Response extends Receipt {
@@ -192,7 +195,10 @@ export async function sweep(options: SweepOptions): Promise<readonly Response[]>
       // Refusals of a caller without credentials are delayed. test/api/access.test.ts checks them for each route.
       const isAnonymous = caller.token === undefined && caller.security.privateKey === undefined;
       if (isAnonymous && entry.operation['x-orion-access'] !== 'public') continue;
-      for (const call of calls)
+      // The object does not matter to a caller without the role.
+      const needed = roles.find((role) => role === entry.operation['x-orion-access']);
+      const lacksRole = needed !== undefined && (caller.role === undefined || !includes(caller.role, needed));
+      for (const call of lacksRole ? calls.filter(({ path }) => path === calls[0]?.path).slice(0, 2) : calls)
         responses.push(
           await until(`${caller.who} has a response to ${call.path}`, () =>
             send(caller, agent, call, options.lastChange),
