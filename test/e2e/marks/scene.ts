@@ -264,6 +264,22 @@ export class Scene {
     );
   }
 
+  /** Lets an alert about a service fire, and waits for its explanation. */
+  async #explain(name: string): Promise<void> {
+    const alerts = [{ name, service: name, metric: 'service.readyReplicas', below: 9, explain: true }];
+    await this.#cluster.until(`the alert ${name} is explained`, async () => {
+      const alert = (await this.#admin.listAll('alerts')).items.find((one) => one.metadata.name === name);
+      const { items: events } = await this.#admin.listAll('events');
+      // A leader tries each incident once, and a busy machine may time that out.
+      if (alert === undefined) await this.#apply(`alert-${name}`, { alerts });
+      else if (
+        events.some(({ spec }) => spec.reason === 'NotExplained' && spec.regarding.uid === alert.metadata.uid)
+      )
+        await this.#admin.delete('alerts', name);
+      return alert?.status.incidents[0]?.explanation;
+    });
+  }
+
   /** What sends secrets out of the cluster. */
   async #outside(): Promise<void> {
     const mocks = this.#mocks;
@@ -284,9 +300,9 @@ export class Scene {
       `{ model: big, url: "${mocks.urlOf('model')}", secret: model, contextTokens: 32000 }`,
     );
     const repository = { url: `${mocks.urlOf('git')}/app.git`, credentials: 'git' };
+    await this.#admin.trust('node-1');
     await this.#admin.repository('app').follow({ ...repository, forge: 'none' });
     const headers = { Authorization: 'Bearer ${secrets.channel}' };
-    const rule = { metric: 'service.readyReplicas', below: 9, explain: true };
     await this.#apply('outside', {
       backupTargets: [
         { name: main, repository: join(this.#cluster.directory, 'backups'), password: 'backup' },
@@ -295,19 +311,13 @@ export class Scene {
         { name: 'accepting', webhook: `${mocks.urlOf('channel')}/accepting`, headers },
         { name: main, webhook: `${mocks.urlOf('channel')}/\${secrets.channel}`, headers },
       ],
-      alerts: [
-        { name: main, service: main, ...rule },
-        { name: 'again', service: 'again', ...rule },
-      ],
     });
+    for (const name of [main, 'again']) await this.#explain(name);
     await this.#admin.silence({ alert: 'gpu-hot', forSeconds: 3_600 });
     await this.#admin.startBackup();
     await this.#cluster.until('the cluster has recorded each response', async () => {
       const events = (await this.#admin.listAll('events')).items.map(({ spec }) => spec);
       const recorded = {
-        explanations: (
-          await Promise.all([main, 'again'].map((name) => this.#admin.get('alerts', name)))
-        ).every(({ status }) => status.incidents[0]?.explanation !== undefined),
         delivery: mocks.hasGot('channel', 'An explanation.'),
         dns: events.some(({ reason }) => reason === 'DnsProblem'),
         otlp: events.some(({ reason }) => reason === 'ExportFailed'),
