@@ -15,7 +15,7 @@ const everything = (view: View): readonly string[] =>
     [...view.assignments.values()],
     view.assignmentsOfService('hello'),
     view.assignmentsOfNode('n1'),
-    tableNames.flatMap((name) => [...view.table(name).values()]),
+    tableNames.map((name) => Array.from(view.table(name).values())),
     [...view.changesSince(view.windowStart)],
     view.objectAt('setting', 'db', view.appliedIndex),
     [...view.valuesAt('assignment', view.appliedIndex)],

@@ -43,13 +43,17 @@ export async function keysOf(
   return [
     ...rows.flatMap((row) => (row.kind === 'SealedSecret' ? named(row.name, open(row)) : [])),
     ...named('the key of the CA', present(openSigner(current, security), 'the cluster has a CA').privateKey),
-    ...generations.flatMap(({ secret, keys }) => [
-      ['the cluster secret', secret] as const,
-      ['the sealing key', keys.sealing] as const,
-      ['the session key', keys.session] as const,
-      ['the box key', Buffer.from(keys.box.privateKey, 'base64url')] as const,
-      ...named('the token key', keys.token.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString()),
-    ]),
+    ...generations.flatMap(({ secret, keys }) =>
+      named(
+        'the token key',
+        keys.token.privateKey.export({ type: 'pkcs8', format: 'pem' }).toString(),
+      ).concat([
+        ['the cluster secret', secret],
+        ['the sealing key', keys.sealing],
+        ['the session key', keys.session],
+        ['the box key', Buffer.from(keys.box.privateKey, 'base64url')],
+      ]),
+    ),
     ...[...cluster.peers, ...cluster.agents].flatMap(({ id, dataDir }) => {
       const { privateKey, box } = credentialsIn(dataDir);
       return named(`the key of ${id}`, privateKey).concat([
