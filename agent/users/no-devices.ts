@@ -4,6 +4,7 @@
 // D1. Every file system gets `nodev`, not only those of volumes: all process services share a user, and can reach each other's data.
 // D2. The node's own mounts do not change. Its later mounts and unmounts still reach the namespace, with their own options.
 // D3. A program does not start if a local file system keeps its devices. One with a server may hang, and gets two seconds.
+// D4. Each mount delays a start by some milliseconds. So those of containers are skipped, which are in directories that only root can enter.
 
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
@@ -14,6 +15,7 @@ printf '%s\n' "$mounts" | {
   while read -r type options point; do
     case $point/ in /dev/* | /proc/* | /sys/*) continue ;; *\\*) point=$(printf %b "$point") ;; esac
     case $type,$options, in *,nodev,* | autofs,* | nsfs,*) continue ;; esac
+    case $type:$point in overlay:*/merged | overlay*:*/rootfs/* | *:/run/orion-mounts/*) continue ;; esac
     set -- mount -n -i -c --options-source=mtab -o remount,bind,nodev "$point"
     case $type in
     nfs* | cifs | smb3 | ceph | 9p | fuse*) timeout -s KILL 2 "$@" 2> /dev/null || : ;;
