@@ -121,7 +121,7 @@ describe.skipIf(obstacle !== undefined)(
           CONTAINER_HOST: `unix://${engine().socket}`,
         }),
       ).rejects.toMatchObject({ code: 'NOT_FOUND' });
-      engine().build('short:1', 'ENV BUILD=own');
+      engine().build('localhost/short:1', 'ENV BUILD=own');
       expect([await runAs('short:1'), await runAs(`sha256:${id}`)]).toEqual(['own', 'other']);
     });
 
