@@ -56,6 +56,6 @@ export const volumeMutations: readonly Mutation[] = [
     name: 'the age of a copy is computed from the date of its owner',
     source: 'T1 of src/server/control/volumes/report-times.ts',
     file: 'src/server/control/volumes/report-times.ts',
-    edits: [{ find: 'timeOf(moment.atMs + this.#baseMs)', replace: 'copy.generation.time' }],
+    edits: [{ find: 'timeOf(moment.atMs + this.#baseMs)', replace: 'time' }],
   },
 ];
