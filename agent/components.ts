@@ -6,7 +6,9 @@ import { join } from 'node:path';
 import { ArchiveClient } from '../src/client/archives.ts';
 import { addressOfUrl, isLoopback } from '../src/lib/address.ts';
 import { systemClock } from '../src/lib/clock.ts';
+import { messageOf } from '../src/lib/errors.ts';
 import { Prng } from '../src/lib/prng.ts';
+import { hasSecrets } from '../src/model/security/secret-output.ts';
 import { Discovery } from '../src/platform/discovery/discovery.ts';
 import { machineAddresses } from '../src/platform/discovery/machine-addresses.ts';
 import { probeMachine } from '../src/platform/net/machine-probe.ts';
@@ -34,6 +36,7 @@ import { AccessLogs } from './network/access-logs.ts';
 import { createNames, mayProvideNames, namesLack } from './network/names/setup.ts';
 import { Network } from './network/network.ts';
 import { chooseProxyPorts } from './network/ports.ts';
+import { ProxyCredentials } from './network/proxy-credentials.ts';
 import { Otel } from './otel/otel.ts';
 import { Lease } from './replicas/lease.ts';
 import { PortBook } from './replicas/ports.ts';
@@ -54,6 +57,7 @@ import { Departure } from './session/departure.ts';
 import { DesiredSet } from './session/desired.ts';
 import { Enrolment } from './session/enrolment.ts';
 import { PeerBook } from './session/peers.ts';
+import { retire } from './session/removal.ts';
 import { Session } from './session/session.ts';
 import { Sources } from './sources/sources.ts';
 import { defaultTiming } from './timing.ts';
@@ -61,6 +65,7 @@ import { Tunnels } from './tunnels/tunnels.ts';
 import type { Upgrader } from './upgrades/upgrader.ts';
 import { UsageMeter } from './usage/meter.ts';
 import { openMemoryDirectory } from './users/memory-directory.ts';
+import { devicesLack } from './users/no-devices.ts';
 import { withEnvironment } from './users/split-directory.ts';
 import { lacksWithoutRoot, type Users } from './users/users.ts';
 import { Backups } from './volumes/backups/backups.ts';
@@ -89,6 +94,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     log({}, 'the proxy runs as root: create the user orion-proxy, or pass --proxy-as');
   }
   const credentials = new CredentialFile(directory.path);
+  const proxyCredentials = new ProxyCredentials(directory.path, credentials, log);
   const peers = new PeerBook({
     configured: options.peers,
     directory: directory.path,
@@ -110,7 +116,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const memory = user && openMemoryDirectory(agentId, user);
   const lease = new Lease(agentId, timing.lease, log, memory);
   const cgroups = new Cgroups(agentId);
-  const lacks = lacksOf(cgroups, log);
+  const lacks = lacksOf(cgroups, users, log);
   const names = createNames({
     directory: directory.path,
     agentId,
@@ -209,6 +215,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     directory: directory.path,
     nodeId,
     credentials,
+    members: () => network.members,
     insecure,
     desired,
     pausing,
@@ -245,6 +252,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const files: NamedFiles = new NamedFiles({
     directory: directory.path,
     credentials,
+    members: () => network.members,
     insecure,
     lookup: resolver.lookup,
     assigned: () => supervisor.assigned,
@@ -292,11 +300,13 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     onChange: () => network.onOtelChange(),
     log,
   });
-  const network = new Network({
+  const network: Network = new Network({
     nodeId,
     directory: directory.path,
     clusterId: () => desired.clusterId,
     credentials,
+    proxyCredentials,
+    onCertificateNeeded: () => renewal.hurry(),
     insecure,
     ports: chooseProxyPorts(options.proxyPorts ?? {}, directory.path, log),
     users,
@@ -305,6 +315,10 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     onAccessLog: (service, lines) => accessLogs.append(service, lines),
     replicas: () => supervisor.serving,
     send: (message) => void (session.capabilities.has('network') && session.send(message)),
+    onMembers: () => {
+      volumeHost.onChange();
+      files.onMembers();
+    },
     onLeaderOverdue: () => session.findNewLeader(),
     fraction: () => prng.fraction(),
     log,
@@ -324,6 +338,10 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     logs,
     accessLogOf: (service) => accessLogs.of(service),
     indexOf: (assignmentId) => supervisor.indexOf(assignmentId),
+    isSecretFree: (assignmentId) => {
+      const place = supervisor.placeOf(assignmentId);
+      return place !== undefined && !hasSecrets(place.assigned.workload);
+    },
     send: (chunk) => session.send(chunk),
     runsOf: (service, replica) => supervisor.runsOf(service, replica),
     canSend: () => session.canSend,
@@ -377,7 +395,13 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     send: (response) => void session.send(response),
     log,
   });
-  const session = new Session({
+  let retirement: Promise<void> | undefined;
+  const onRemoved = (): void => {
+    retirement ??= retire({ session, renewal, acceptance, supervisor, network, log }).catch(
+      (error: unknown) => log({ error: messageOf(error) }, 'failed to take this node out of service'),
+    );
+  };
+  const session: Session = new Session({
     peers,
     lookup: resolver.lookup,
     security: () => credentials.current,
@@ -482,6 +506,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
       backupQueries.onSessionEnd();
       network.address.onSessionEnd();
     },
+    onUnauthenticated: () => renewal.hurry(),
+    onRemoved,
     log,
   });
   const enrolment = new Enrolment({
@@ -496,8 +522,11 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     log,
   });
   const departure = new Departure(session);
-  const renewal = new AgentRenewal({
+  const renewal: AgentRenewal = new AgentRenewal({
     credentials,
+    proxy: proxyCredentials,
+    clusterId: () => desired.clusterId,
+    onRemoved,
     peers: () => peers.urls,
     log,
   });
@@ -544,8 +573,16 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
 }
 
 /** The features that this agent cannot offer. Undefined: none. */
-function lacksOf({ isUsable }: Cgroups, log: AgentOptions['log']): readonly string[] | undefined {
-  if (process.getuid?.() === 0) return mayProvideNames() ? undefined : [namesLack];
+function lacksOf(
+  { isUsable }: Cgroups,
+  { workloads }: Users,
+  log: AgentOptions['log'],
+): readonly string[] | undefined {
+  if (process.getuid?.() === 0) {
+    const hasDevices = workloads !== undefined && workloads.confinement === undefined;
+    const ofRoot = [...(hasDevices ? [devicesLack] : []), ...(mayProvideNames() ? [] : [namesLack])];
+    return ofRoot.length === 0 ? undefined : ofRoot;
+  }
   const lacks = [...lacksWithoutRoot(isUsable), namesLack];
   log({ lacks }, 'the agent is not root');
   return lacks;

@@ -6,7 +6,7 @@ import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { systemClock } from '../src/lib/clock.ts';
 import { Prng } from '../src/lib/prng.ts';
-import { certificateSecret } from '../src/model/network/network-rows.ts';
+import { certificateSecret } from '../src/model/security/own-secrets.ts';
 import { Balancer } from '../src/proxy/balancer.ts';
 import { Dialler } from '../src/proxy/dialler.ts';
 import { HttpFront } from '../src/proxy/http/front.ts';

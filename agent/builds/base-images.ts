@@ -2,29 +2,30 @@
 
 import { text } from 'node:stream/consumers';
 import { pushedImageName } from '../../src/model/services/image-name.ts';
+import { engineNameOf } from '../../src/model/services/stored-image.ts';
 import { SavedImage } from '../../src/platform/engine/saved-image.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { nameImage } from '../images/fetch-image.ts';
 import { Images, notServed, type Waiting } from '../runtimes/containers/images.ts';
 import type { ImageBuild } from './image-build.ts';
 import { invalid } from './instructions.ts';
 import { buildLimits } from './limits.ts';
-import { type Base, isSafeTrigger, withRegistry } from './recipe.ts';
+import { type Base, isSafeTrigger } from './recipe.ts';
 
 /** As for the `image` of a service, a pushed image comes first, then a local build, then a registry. */
 export async function obtainBase(name: string, build: ImageBuild): Promise<Base> {
   const { engine, archives, secrets, cache } = build;
   const images = new Images(engine, secrets, cache.owned, archives);
-  const base =
-    (await fetchPushed(name, images, build)) ??
-    (await findLocal(name, images)) ??
-    (await pullBase(withRegistry(name), images, build));
-  if (
-    !cache.isVerified(base.id) &&
-    (await engine.isPodman()) &&
-    !triggersIn(await configOf(base.id, build)).every(isSafeTrigger)
-  )
+  const base = (await fetchPushed(name, images, build)) ?? (await pullBase(name, images, build));
+  if (!(await triggersOf(base, images, build)).every(isSafeTrigger))
     throw invalid(name, 'its ONBUILD instructions use mounts or other images, which builds may not');
   return base;
+}
+
+/** Those that no earlier build has verified. Docker would pull an image that a trigger names, also one at `localhost`. */
+async function triggersOf({ id }: Base, images: Images, build: ImageBuild): Promise<readonly string[]> {
+  if (!(await build.engine.isPodman())) return (await images.find(id))?.Config?.OnBuild ?? [];
+  return build.cache.isVerified(id) ? [] : triggersIn(await configOf(id, build));
 }
 
 async function fetchPushed(image: string, images: Images, build: ImageBuild): Promise<Base | undefined> {
@@ -33,16 +34,10 @@ async function fetchPushed(image: string, images: Images, build: ImageBuild): Pr
   const assigned = { ...build.assigned, storedImage, workload: { ...build.assigned.workload, image } };
   const failure = await images.obtain(waitingAs(assigned, build), undefined);
   if (failure !== undefined) throw new Error(failure);
-  const { Id, RepoTags } = await images.resolve(assigned, undefined);
-  return { id: Id, name: RepoTags?.[0] ?? Id };
-}
-
-/** `podman build -t base` names its result `localhost/base`. */
-async function findLocal(written: string, images: Images): Promise<Base | undefined> {
-  if (withRegistry(written) === written) return undefined;
-  const name = `localhost/${written}`;
-  const facts = await images.find(name);
-  return facts && { id: facts.Id, name };
+  const { Id } = await images.resolve(assigned, undefined);
+  // The engine may have had it under another tag, which a pull could move before the build reads it.
+  if (!(await build.engine.isPodman())) await nameImage(build.engine, Id, storedImage);
+  return { id: Id, name: engineNameOf(storedImage) };
 }
 
 /** The credentials name no registry, so only one that refuses an anonymous pull gets them. */
@@ -62,9 +57,9 @@ async function pullBase(image: string, images: Images, build: ImageBuild): Promi
   let failure = await obtain();
   if (credentials !== undefined && (isRefused || notServed.test(failure ?? '')))
     failure = await obtain(credentials);
-  const id = (await images.find(image))?.Id;
-  if (id === undefined) throw new Error(failure ?? `this node does not have the image ${image}`);
-  return { id, name: image };
+  const found = await images.locate(image);
+  if (found === undefined) throw new Error(failure ?? `this node does not have the image ${image}`);
+  return { id: found.facts.Id, name: found.reference };
 }
 
 const waitingAs = (assigned: Assigned, { signal, onLine }: ImageBuild): Waiting => ({

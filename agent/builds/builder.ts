@@ -96,7 +96,7 @@ export class Builder {
       );
   }
 
-  async #run(build: Build, { assigned, pushed }: BuildStart): Promise<void> {
+  async #run(build: Build, { assigned, pushed, isPrivileged }: BuildStart): Promise<void> {
     if (build.cancel.signal.aborted) return;
     const { directory, nodeId } = this.#options;
     const startMs = performance.now();
@@ -115,7 +115,7 @@ export class Builder {
         problem: new Error('its disk is full'),
       };
       const image = await withinFreeSpace(bounds, (signal) =>
-        buildImage({ ...this.#options, cache: this.#cache, assigned, pushed, onLine, signal }),
+        buildImage({ ...this.#options, cache: this.#cache, assigned, pushed, isPrivileged, onLine, signal }),
       );
       write(build, `[orion] built the image in ${((performance.now() - startMs) / 1_000).toFixed(1)} s`);
       build.state = { kind: 'built', image };

@@ -9,11 +9,14 @@ import { failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import type { Builder, BuilderOptions } from './builder.ts';
 
 const pollMs = 50;
+const awaited = 'its image to be built';
 
 export class Builds {
   readonly #options: BuilderOptions;
   readonly #logs: Pick<Logs, 'get'>;
   readonly #waiting = new Map<string, Launch>();
+  /** What each replica has last reported to be in the way of its build. */
+  readonly #obstacles = new WeakMap<Launch, string | undefined>();
   #builder: Promise<Builder> | undefined;
 
   /** The leader adds the image, or the failure of its build, to the assignment. */
@@ -21,7 +24,7 @@ export class Builds {
     name: 'build',
     run: async (launch) => {
       if (launch.latest().workload.dockerfile === undefined) return undefined;
-      await launch.waitFor('its image to be built', this.#wait(launch));
+      await launch.waitFor(awaited, this.#wait(launch));
       launch.replica = { ...launch.replica, assigned: launch.latest() };
       const { storedImage, buildFailure } = launch.latest();
       return storedImage === undefined ? failureIf('BUILD_FAILED', buildFailure) : undefined;
@@ -44,8 +47,12 @@ export class Builds {
     }
   }
 
-  onProgress({ assignmentId, output }: BuildProgress): void {
-    this.#waiting.get(assignmentId)?.onProgress();
+  onProgress({ assignmentId, output, obstacle }: BuildProgress): void {
+    const launch = this.#waiting.get(assignmentId);
+    if (launch !== undefined && obstacle !== this.#obstacles.get(launch)) {
+      this.#obstacles.set(launch, obstacle);
+      launch.onProgress(obstacle === undefined ? awaited : `${awaited}: ${obstacle}`);
+    } else if (obstacle === undefined) launch?.onProgress();
     const file = this.#logs.get(assignmentId);
     try {
       if (file !== undefined && output !== '') appendFileSync(file.path, output, { mode: 0o600 });

@@ -1,16 +1,14 @@
 // The build context: a source archive, validated and written again for the engine. The agent unpacks nothing.
 //
-// C1. The engine unpacks it as root. So it gets only files, directories and links that stay inside, with headers written here.
+// C1. The engine unpacks it as root. So it gets only what passes the filter (entry-filter.ts), with headers written here.
 // C2. Files have the time of the build. With the fixed time of archives, compilers and HTTP caches would miss changes.
 
 import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { ByteReader } from '../../src/platform/tar/byte-reader.ts';
 import { contextFilter, dockerIgnoreFiles } from '../../src/platform/tar/docker-ignore.ts';
-import { linkFault } from '../../src/platform/tar/link-target.ts';
+import { EntryFilter } from '../../src/platform/tar/entry-filter.ts';
 import { blockBytes, encodeHeader, paddedBytes, type TarEntry } from '../../src/platform/tar/tar-header.ts';
-import { namesIn, nextEntry } from '../../src/platform/tar/unpacking.ts';
 import { sourceLimits } from '../sources/limits.ts';
 import { invalid } from './instructions.ts';
 import { buildLimits } from './limits.ts';
@@ -36,18 +34,12 @@ export class BuildContext {
     this.#archive = archive;
   }
 
-  /** Throws INVALID or MALFORMED. */
+  /** Throws INVALID, MALFORMED or TOO_LARGE. */
   static async open(archive: string): Promise<BuildContext> {
     const context = new BuildContext(archive);
-    const reader = new ByteReader(createReadStream(archive), Infinity);
-    try {
-      for (let entry = await nextEntry(reader); entry !== undefined; entry = await nextEntry(reader)) {
-        context.#add({ ...entry, path: namesIn(entry.path).join('/'), offset: reader.bytesRead });
-        for (let left = paddedBytes(entry.bytes); left > 0;) left -= (await reader.next(left)).length;
-      }
-    } finally {
-      await reader.close();
-    }
+    const { entriesMax } = sourceLimits;
+    const filter = new EntryFilter(createReadStream(archive), { bytesMax: Infinity, entriesMax });
+    for await (const entry of filter.entries()) context.#add({ ...entry, offset: filter.bytesRead });
     return context;
   }
 
@@ -71,10 +63,10 @@ export class BuildContext {
       if (isReserved(path) || !isKept(path, false)) continue;
       for (let at = path; at !== '.'; at = posix.dirname(at)) kept.add(at);
     }
-    const seconds = Math.floor(Date.now() / 1_000); // C2
+    const stamp = { uid: 0, gid: 0, seconds: Math.floor(Date.now() / 1_000) }; // C2
     for (const entry of this.#entries.values()) {
       if (!kept.has(entry.path)) continue;
-      yield encodeHeader({ ...entry, mode: entry.mode & 0o777 }, seconds);
+      yield encodeHeader(entry, stamp);
       yield* this.#contentOf(entry);
       yield paddingOf(entry.bytes);
     }
@@ -86,15 +78,13 @@ export class BuildContext {
     yield Buffer.alloc(2 * blockBytes);
   }
 
-  /** C1. */
+  /** The ignore file may leave out the target of a hard link. */
   #add(entry: Located): void {
-    const { path, kind, target = '' } = entry;
+    const { path, kind } = entry;
     const known = this.#entries.get(path);
-    if (path === '' || path === '.' || (known?.kind === 'folder' && kind === 'folder')) return;
+    if (path === '.' || (known?.kind === 'folder' && kind === 'folder')) return;
     if (known !== undefined) throw invalid(path, 'the source has two entries of this name');
     if (kind === 'hardLink') throw invalid(path, 'it is a hard link: pack the source with copies');
-    const fault = kind === 'link' ? linkFault(path, target) : undefined;
-    if (fault !== undefined) throw invalid(path, fault);
     if (this.#entries.size >= sourceLimits.entriesMax) throw invalid(path, 'the source has too many files');
     this.#add({ path: posix.dirname(path), kind: 'folder', mode: 0o755, bytes: 0, offset: 0 });
     this.#entries.set(path, entry);

@@ -64,7 +64,7 @@ async function buildFrom(archive: string, build: ImageBuild): Promise<string> {
   await fetchArchive(source, archive, build);
   const content = await (await BuildContext.open(archive)).textOf(dockerfile.file);
   if (content === undefined) throw invalid(dockerfile.file, 'the source has no such file');
-  const usesCache = mayUseLayerCache(workload);
+  const usesCache = mayUseLayerCache(workload) && build.isPrivileged !== true;
   const cacheScope = usesCache ? service : `privileged/${service}`;
   const input = { dockerfile, cacheScope, sourceDigest: source.digest, engine: await engine.kind() };
   const obtained = new Map<string, Base>();

@@ -8,6 +8,7 @@
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Dockerfile } from '../../src/model/services/dockerfile-schema.ts';
 import { type EngineKind, isPodmanBefore } from '../../src/platform/engine/engine.ts';
+import { withRegistry } from '../../src/platform/engine/image-references.ts';
 import { type Instruction, invalid, parseDockerfile, wordsOf, writeDockerfile } from './instructions.ts';
 
 /** A base image in the engine. */
@@ -47,12 +48,6 @@ const platformArgs = ['BUILD', 'TARGET'].flatMap((side): [string, string][] => [
 
 const mountOptions =
   /^(type|id|target|dst|destination|source|src|from|ro|readonly|rw|readwrite|required|sharing|mode|uid|gid|env|size)$/;
-const transports = /^(atomic|containers-storage|dir|docker(-\w+)?|oci(-\w+)?|ostree|sif|tarball):/;
-
-export const withRegistry = (name: string): string =>
-  /^(localhost|[^/]*[.:][^/]*)\//.test(name)
-    ? name
-    : `docker.io/${name.includes('/') ? '' : 'library/'}${name}`;
 
 /** R3. */
 export const isSafeTrigger = (trigger: string): boolean =>
@@ -195,10 +190,7 @@ class Rewriter {
     const isIndex = /^\d+$/.test(name) && Number(name) < this.stages.length;
     if (name === 'scratch' || isIndex || this.stages.includes(name.toLowerCase())) return name.toLowerCase();
     const full = withRegistry(name);
-    if (
-      transports.test(full) ||
-      !/^[\w.-]+(:\d+)?(\/\w[\w.-]*)+(:[\w.-]+)?(@sha256:[\da-f]{64})?$/.test(full)
-    )
+    if (full === undefined)
       throw invalid(place, `"${name}" is neither an earlier stage nor the name of an image`);
     this.bases.add(name);
     const base = this.#input.obtained?.get(name);

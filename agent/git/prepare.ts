@@ -2,13 +2,15 @@
 //
 // P1. The planner may run code of the repository, such as a PM2 file. It gets a new sandbox, without credentials or network.
 // P2. The agent reads the planner's files after its processes have ended, and only if they are regular files.
+// P3. A planner that fails or dies has failed its commit, unless the node is known to be at fault. Otherwise a commit that exhausts
+//     memory would do so on node after node, with each poll.
 
 import { createReadStream } from 'node:fs';
 import { lstat, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import { isOrionError, OrionError } from '../../src/lib/errors.ts';
-import { type CommitPlan, commitPlanSchema } from '../../src/model/commit-plan.ts';
+import { type CommitPlan, commitPlanSchema, machineFaultStatus } from '../../src/model/commit-plan.ts';
 import type { Commit } from '../../src/model/commit.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import type { GitCall, Preparation } from '../../src/protocol/agent/git.ts';
@@ -17,6 +19,9 @@ import { withDeadline } from './deadline.ts';
 import { gitLimits } from './limits.ts';
 import { askRemote, type CallContext, type RemoteResult } from './remote.ts';
 import { withWorkDirectory } from './work-directory.ts';
+
+/** P3. The others are those of mount(8), and of a shell that cannot start the planner. */
+const nodeFaultStatuses: ReadonlySet<number> = new Set([machineFaultStatus, 32, 126, 127]);
 
 export async function prepareCommit(
   call: Extract<GitCall, { type: 'git.prepare' }>,
@@ -30,6 +35,12 @@ export async function prepareCommit(
       ({ commit } = fetched);
       await runPlanner(work, { ...call.preparation, commit }, { ...context, signal });
       const plan = await readPlan(work);
+      const prepared = { kind: 'prepared', commit, plan } as const;
+      if (Buffer.byteLength(JSON.stringify(prepared)) > gitLimits.resultBytesMax)
+        throw new OrionError(
+          'TOO_LARGE',
+          `the plan of the commit has more than ${gitLimits.resultBytesMax} bytes`,
+        );
       for (const { digest, bytes } of plan.archives) {
         const file = await plannedFile(work, `${digest.replace('sha256:', '')}.tar`, bytes);
         await context.archives.upload({
@@ -39,7 +50,7 @@ export async function prepareCommit(
           signal,
         });
       }
-      return { kind: 'prepared', commit, plan };
+      return prepared;
     });
   } catch (error) {
     if (!isOrionError(error, 'INVALID', 'TOO_LARGE')) throw error;
@@ -63,9 +74,10 @@ async function runPlanner(
     sandbox.run({ argv, input, directory: work, hasNetwork: false, signal: bounded }),
   );
   if (status === 0) return;
-  const isCommitAtFault = status === 1 && !/\b(ENOSPC|ENOMEM|EAGAIN|EIO)\b/.test(stderr);
-  if (isCommitAtFault) throw new OrionError('INVALID', stderr.trim());
-  throw new Error(`cannot evaluate the commit: ${stderr.trim() || 'the process was killed'}`);
+  if (status !== null && nodeFaultStatuses.has(status))
+    throw new Error(`cannot evaluate the commit: ${stderr.trim()}`);
+  const death = `the process that evaluates the commit died; it may use ${plannerHeapMiB} MiB of memory`;
+  throw new OrionError('INVALID', status === 1 ? stderr.trim() : death); // P3
 }
 
 async function readPlan(work: string): Promise<CommitPlan> {

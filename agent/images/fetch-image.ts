@@ -82,9 +82,15 @@ async function pull(image: StoredImage, repository: string, options: FetchOption
     ? `/v4.0.0/libpod/images/pull?reference=${pulled}&tlsVerify=false`
     : `/images/create?fromImage=${pulled}`;
   await run({ path }, options);
-  const { name, version } = parseImageName(engineNameOf(image));
-  await engine.ask({ method: 'POST', path: `/images/${pulled}/tag?repo=${name}&tag=${version}` });
+  await nameImage(engine, `${repository}:latest`, image);
   await engine.ask({ method: 'DELETE', path: `/images/${pulled}?noprune=1` });
+}
+
+/** Gives the name `engineNameOf(image)` to what the engine has under the exact `reference`. */
+export async function nameImage(engine: Engine, reference: string, image: StoredImage): Promise<void> {
+  const { name, version } = parseImageName(engineNameOf(image));
+  const path = `/images/${encodeURIComponent(reference)}/tag?repo=${name}&tag=${version}`;
+  await engine.ask({ method: 'POST', path });
 }
 
 async function run(request: EngineRequest, { engine, signal, onProgress }: FetchOptions): Promise<void> {

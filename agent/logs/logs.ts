@@ -72,14 +72,14 @@ export class Logs {
   }
 
   /** Moves the log of a removed replica to the previous logs, or to those of runs. */
-  retire(of: LogOwner): void {
+  retire(of: LogOwner, hadSecrets: boolean): void {
     const file = this.#files.get(of.assignmentId);
     if (file === undefined) return;
     this.poll(of.assignmentId);
     this.#options.onRetire?.(of);
     this.#files.delete(of.assignmentId);
-    if (jobNameOf(of.service) === undefined) this.previous.keep(file, of, Date.now());
-    else this.runs.keep(file, of.assignmentId);
+    if (jobNameOf(of.service) === undefined) this.previous.keep(file, of, Date.now(), hadSecrets);
+    else this.runs.keep(file, of.assignmentId, hadSecrets);
   }
 
   /** Removes the logs of deleted runs. A failed removal is retried in the next session. */

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { limits } from '../../src/lib/limits.ts';
 import { makeDirectory } from '../files.ts';
 import { LogFile } from './file.ts';
+import { keepLog, secretFreeSuffix } from './secret-free.ts';
 
 export interface PreviousLog {
   readonly index: number;
@@ -44,10 +45,11 @@ export class PreviousLogs {
     file: LogFile,
     of: { readonly assignmentId: string; readonly service: string; readonly index: number },
     nowMs: number,
+    hadSecrets: boolean,
   ): void {
     makeDirectory(this.#directory);
     const name = `${nowMs}.${of.service}.${of.index}.${encodeURIComponent(of.assignmentId)}.log`;
-    file.moveTo(join(this.#directory, name));
+    keepLog(file, join(this.#directory, name), hadSecrets);
     this.prune(nowMs);
   }
 
@@ -65,7 +67,7 @@ export class PreviousLogs {
       left -= sizeOf(path) + sizeOf(`${path}.times`);
       if (left >= 0 && nowMs - endMs < limits.logPreviousMs) continue;
       left = Math.min(left, 0); // Once one is removed, so are all older ones.
-      for (const gone of [path, `${path}.times`]) fs.rmSync(gone, { force: true });
+      for (const gone of [path + secretFreeSuffix, path, `${path}.times`]) fs.rmSync(gone, { force: true });
     }
   }
 

@@ -4,6 +4,7 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { makeDirectory } from '../files.ts';
 import { LogFile } from './file.ts';
+import { keepLog, secretFreeSuffix } from './secret-free.ts';
 
 export class RunLogs {
   readonly #directory: string;
@@ -16,9 +17,9 @@ export class RunLogs {
     this.#fileBytesMax = options.fileBytesMax;
   }
 
-  keep(file: LogFile, assignmentId: string): void {
+  keep(file: LogFile, assignmentId: string, hadSecrets: boolean): void {
     makeDirectory(this.#directory);
-    file.moveTo(join(this.#directory, nameOf(assignmentId)));
+    keepLog(file, join(this.#directory, nameOf(assignmentId)), hadSecrets);
     if (this.#unwanted.delete(assignmentId)) this.remove(assignmentId);
   }
 
@@ -48,6 +49,7 @@ export class RunLogs {
 const nameOf = (assignmentId: string): string => `${encodeURIComponent(assignmentId)}.log`;
 
 const filesOf = (assignmentId: string): readonly string[] => [
+  nameOf(assignmentId) + secretFreeSuffix,
   nameOf(assignmentId),
   `${nameOf(assignmentId)}.times`,
 ];

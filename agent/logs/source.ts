@@ -60,6 +60,15 @@ export class OneLog implements LogSource {
   }
 }
 
+/** A single line of the agent's own, in place of a log. */
+export function noteInstead(index: number, line: string): LogSource {
+  const left = [{ index, time: new Date().toISOString(), line }];
+  return {
+    isCurrent: true,
+    next: () => (left.length > 0 ? { lines: left.splice(0), state: 'more' } : { lines: [], state: 'ended' }),
+  };
+}
+
 /** Lines of each log that are read at once. */
 const batchLines = 16;
 

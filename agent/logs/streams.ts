@@ -6,17 +6,20 @@
 // G4. An unreadable file ends its own streams with the reason, and affects nothing else.
 // G5. A reader that is too slow gets an extra line with the number of lines that were dropped.
 // G6. Streaming yields to the event loop after `logTurnMs`, and resumes with the streams that have waited longest.
+// G7. A stream `withoutSecrets` reads only logs that are known to have none. A note replaces the others.
 
 import { assert } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import { withheldNote } from '../../src/protocol/agent/logs.ts';
 import { agentLimits } from '../limits.ts';
 import type { AssignedRun } from '../replicas/supervisor.ts';
 import type { LogFile } from './file.ts';
 import type { Logs } from './logs.ts';
 import { LogReader } from './reader.ts';
-import { type LogSource, MergedLogs, OneLog } from './source.ts';
+import { isSecretFree } from './secret-free.ts';
+import { type LogSource, MergedLogs, noteInstead, OneLog } from './source.ts';
 
 type Open = Extract<AgentDown, { type: 'logs.open' | 'logs.previous' | 'logs.access' }>;
 type Chunk = Extract<AgentUp, { type: 'logs.chunk' }>;
@@ -44,6 +47,8 @@ export interface LogStreamsOptions {
   readonly logs: Logs;
   /** Index of the replica, or undefined when the assignment is not known here. */
   readonly indexOf: (assignmentId: string) => number | undefined;
+  /** Whether the assignment is known here, and has no secrets. */
+  readonly isSecretFree: (assignmentId: string) => boolean;
   /** The assignments of a service that are here now. */
   readonly runsOf: (service: string, replica: number | undefined) => readonly AssignedRun[];
   /** Polled, so it has the newest lines. */
@@ -140,24 +145,40 @@ export class LogStreams {
     const { assignmentId, task, tail, follow, select } = open;
     const { logs } = this.#options;
     const index = task ?? this.#options.indexOf(assignmentId);
-    const file = logs.get(assignmentId) ?? (task === undefined ? undefined : logs.runs.of(assignmentId));
+    const live = logs.get(assignmentId);
+    const file = live ?? (task === undefined ? undefined : logs.runs.of(assignmentId));
     if (index === undefined || file === undefined) return undefined;
+    // G7
+    if (open.withoutSecrets && !(live ? this.#options.isSecretFree(assignmentId) : isSecretFree(file)))
+      return noteInstead(index, withheldNote(`the log of ${assignmentId}`));
     logs.poll(assignmentId);
     const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select });
     return this.#logOf(index, reader, () => follow && logs.get(assignmentId) === file);
   }
 
   /** Replaced replicas, and earlier runs of those that are here. */
-  #previousLogs({ service, replica, tail, select }: Extract<Open, { type: 'logs.previous' }>): LogSource {
+  #previousLogs(open: Extract<Open, { type: 'logs.previous' }>): LogSource {
+    const { service, replica, tail, select, withoutSecrets } = open;
     const { logs } = this.#options;
-    const logOf = (index: number, file: LogFile, until?: number): LogSource =>
-      this.#logOf(index, new LogReader(file, { tail, until, select }), () => false);
-    const replaced = logs.previous.of(service, replica).map(({ index, file }) => logOf(index, file));
+    const replaced = logs.previous
+      .of(service, replica)
+      .map(({ index, file }) => ({ index, file, until: undefined, isFree: isSecretFree(file) }));
     const earlier = this.#options.runsOf(service, replica).map(({ assignmentId, index, startedAt }) => {
       const file = logs.open(assignmentId);
-      return logOf(index, file, startedAt === undefined ? file.end : file.endAt(Date.parse(startedAt)));
+      const until = startedAt === undefined ? file.end : file.endAt(Date.parse(startedAt));
+      return { index, file, until, isFree: this.#options.isSecretFree(assignmentId) };
     });
-    return new MergedLogs([...replaced, ...earlier]);
+    const all = [...replaced, ...earlier];
+    const withheld = withoutSecrets ? all.filter(({ isFree }) => !isFree) : []; // G7
+    const sources = all
+      .filter((one) => !withheld.includes(one))
+      .map(({ index, file, until }) =>
+        this.#logOf(index, new LogReader(file, { tail, until, select }), () => false),
+      );
+    const notes = [...new Set(withheld.map(({ index }) => index))].map((index) =>
+      noteInstead(index, withheldNote(`earlier output of replica ${index}`)),
+    );
+    return new MergedLogs([...sources, ...notes]);
   }
 
   #logOf(index: number, reader: LogReader, isFollowed: () => boolean): LogSource {

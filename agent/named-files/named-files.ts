@@ -2,12 +2,15 @@
 //
 // N1. A digest has at most one transfer, which all replicas share.
 // N2. A node without files or transfers has no timer and no port.
+// N3. The leader decides which node may copy a file. Without a leader, its last decision holds.
 
 import type { Server } from 'node:http';
+import type { Socket } from 'node:net';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { NamedFile } from '../../src/model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../src/model/services/named-files.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import type { Members } from '../../src/platform/pki/members.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { FilePlan, FileReport } from '../../src/protocol/agent/named-files.ts';
 import { NodeTransport } from '../network/node-transport.ts';
@@ -24,6 +27,7 @@ interface NamedFilesOptions extends Pick<FetchOptions, 'lookup' | 'log'> {
   /** The agent's data directory. */
   readonly directory: string;
   readonly credentials: Pick<CredentialFile, 'current' | 'onChange'>;
+  readonly members: () => Members | undefined;
   readonly insecure: boolean;
   readonly assigned: () => readonly Assigned[];
   /** False without a leader. */
@@ -52,6 +56,12 @@ export class NamedFiles {
   readonly #uploadedMs = new Map<string, number>();
   /** By request id. */
   readonly #awaitedPlans = new Map<number, (plan?: FilePlan) => void>();
+  /** The node at the other end of each connection; undefined in an insecure cluster. */
+  readonly #callers = new WeakMap<Socket, string | undefined>();
+  /** N3. */
+  #readers: FilePlan['readers'] = {};
+  /** Shared by the requests that arrive meanwhile. */
+  #askingForReaders: Promise<unknown> | undefined;
   #requestId = 0;
   #server: Server | undefined;
   #sweeper: NodeJS.Timeout | undefined;
@@ -70,8 +80,14 @@ export class NamedFiles {
     });
     this.#transport = new NodeTransport({
       firstPort: fileLimits.firstPort,
-      onConnection: (socket) => {
-        this.#server ??= createFileServer({ store, transferOf: (sha256) => this.transferOf(sha256) });
+      members: options.members,
+      onConnection: (socket, from) => {
+        this.#callers.set(socket, from);
+        this.#server ??= createFileServer({
+          store,
+          transferOf: (sha256) => this.transferOf(sha256),
+          mayRead: (caller, sha256) => this.#mayRead(caller, sha256),
+        });
         this.#server.emit('connection', socket);
       },
       onChange: () => {
@@ -119,7 +135,12 @@ export class NamedFiles {
     );
   }
 
+  onMembers(): void {
+    this.#transport.onMembers();
+  }
+
   onPlan(plan: FilePlan): void {
+    this.#readers = plan.readers;
     this.#awaitedPlans.get(plan.requestId)?.(plan);
   }
 
@@ -181,6 +202,15 @@ export class NamedFiles {
     const task = { transfer, fetch: upload === undefined ? fetch : undefined, abort, done, waiters: 0 };
     this.#tasks.set(sha256, task);
     return task;
+  }
+
+  /** N3. */
+  async #mayRead(socket: Socket, sha256: string): Promise<boolean> {
+    const node = this.#callers.get(socket);
+    if (node === undefined) return true;
+    this.#askingForReaders ??= this.#askLeader().finally(() => (this.#askingForReaders = undefined));
+    await this.#askingForReaders;
+    return this.#readers === undefined || this.#readers[sha256]?.includes(node) === true;
   }
 
   #askLeader(): Promise<FilePlan | undefined> {

@@ -3,6 +3,7 @@
 
 import { type FileHandle, open } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
+import type { Socket } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileLimits } from './limits.ts';
@@ -12,6 +13,8 @@ import type { Transfer } from './transfer.ts';
 interface Files {
   readonly store: FileStore;
   readonly transferOf: (sha256: string) => Transfer | undefined;
+  /** Whether the node at the other end may copy the file. */
+  readonly mayRead: (socket: Socket, sha256: string) => Promise<boolean>;
 }
 
 export const createFileServer = (files: Files): Server =>
@@ -20,12 +23,12 @@ export const createFileServer = (files: Files): Server =>
   ).setTimeout(fileLimits.idleMs);
 
 async function serve(
-  { store, transferOf }: Files,
+  { store, transferOf, mayRead }: Files,
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
   const [, sha256 = ''] = /^\/([0-9a-f]{64})$/.exec(request.url ?? '') ?? [];
-  if (sha256 === '') return void response.writeHead(404).end();
+  if (sha256 === '' || !(await mayRead(request.socket, sha256))) return void response.writeHead(404).end();
   const isArriving = (): boolean => transferOf(sha256) !== undefined && !response.destroyed;
   while (isArriving() && transferOf(sha256)?.progress === undefined) await sleep(fileLimits.pollMs);
   const progress = store.has(sha256) ? undefined : transferOf(sha256)?.progress;

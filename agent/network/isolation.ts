@@ -7,6 +7,7 @@ import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { passOnKey } from '../../src/platform/pki/secrets.ts';
 import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
 import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
+import type { ProxyCredentials } from './proxy-credentials.ts';
 
 type Secrets = Readonly<Record<string, DeliveredSecret>>;
 
@@ -23,9 +24,9 @@ export class Isolation {
     this.#credentials = credentials;
   }
 
-  /** For the attachment. */
-  get facts(): Extract<ToProxy, { type: 'attach' }>['isolated'] {
-    const { current } = this.#credentials;
+  /** For the attachment. `own`: the proxy's certificate; without one, it borrows the agent's (N4 of network.ts). */
+  facts(own: ProxyCredentials['current']): Extract<ToProxy, { type: 'attach' }>['isolated'] {
+    const current = own ?? this.#credentials.current;
     return {
       relayPort: readRelayPort(this.#directory),
       credentials: current && {

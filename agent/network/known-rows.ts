@@ -9,8 +9,14 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import { namesKey, type NetworkRowOf, type NetworkRows } from '../../src/model/network/network-rows.ts';
+import {
+  membersKey,
+  namesKey,
+  type NetworkRowOf,
+  type NetworkRows,
+} from '../../src/model/network/network-rows.ts';
 import { addressName } from '../../src/model/network/shared-address.ts';
+import type { Members } from '../../src/platform/pki/members.ts';
 import { knownRowsSchema } from '../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { digestOfRows } from '../../src/protocol/agent/network-digest.ts';
@@ -80,6 +86,16 @@ export class KnownRows {
         key.startsWith('node/') && 'address' in row && isIPv4(row.address)
           ? [[key.slice('node/'.length), row.address] as const]
           : [],
+      ),
+    );
+  }
+
+  /** Undefined while the cluster sends no list. Empty until a leader has sent rows, so that a lost file admits no stranger. */
+  get members(): Members | undefined {
+    if (this.#version !== undefined && !this.#rows.has(membersKey)) return undefined;
+    return Object.fromEntries(
+      [...this.#rows].flatMap(([key, row]) =>
+        key.startsWith('member/') && 'key' in row ? [[key.slice('member/'.length), row.key] as const] : [],
       ),
     );
   }

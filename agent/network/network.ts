@@ -5,9 +5,12 @@
 // N2. The agent knows its own replicas sooner than the leader's rows do, so it sends their changes to the proxy at once.
 // N3. Each cluster has its own proxy. An agent that moves to another cluster leaves the old proxy, which would otherwise keep its
 //     ports.
+// N4. From feature level 4 on, a proxy waits for a certificate of its own. Only one that served before that level borrows the agent's
+//     until then, so that an upgrade interrupts no traffic.
 
 import type { Socket } from 'node:net';
 import { dirname } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
@@ -19,6 +22,7 @@ import { buildOf } from '../../src/platform/build.ts';
 import { boundLog } from '../../src/platform/fs/bound-log.ts';
 import { saveRelayPort } from '../../src/platform/fs/relay-port-file.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
+import type { Members } from '../../src/platform/pki/members.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
@@ -31,6 +35,7 @@ import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
 import type { ServiceNames } from './names/service-names.ts';
 import type { ProxyPorts } from './ports.ts';
+import type { ProxyCredentials } from './proxy-credentials.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
 import { isOwnDirectory, proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
 
@@ -44,6 +49,9 @@ export interface NetworkOptions {
   /** Undefined before the first leader. */
   readonly clusterId: () => string | undefined;
   readonly credentials: CredentialFile;
+  readonly proxyCredentials: ProxyCredentials;
+  /** N4. */
+  readonly onCertificateNeeded: () => void;
   readonly insecure: boolean;
   readonly ports: ProxyPorts;
   readonly users: Users;
@@ -59,6 +67,7 @@ export interface NetworkOptions {
   readonly send: (
     message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' | 'model.usage' | `address${string}` }>,
   ) => void;
+  readonly onMembers: () => void;
   /** See address/shared-address.ts. */
   readonly onLeaderOverdue?: () => void;
   readonly fraction: () => number;
@@ -80,10 +89,13 @@ export class Network {
   readonly #link: ProxyLink;
   /** Undefined: the proxy runs as this agent's user. */
   readonly #isolation: Isolation | undefined;
-  readonly #unsubscribe: () => void;
+  readonly #unsubscribe: readonly (() => void)[];
+  /** N4. */
+  readonly #mayBorrow: boolean;
   readonly #logTimer: NodeJS.Timeout;
   /** N3: the cluster whose proxy the link connects to. */
   #clusterId: string | undefined;
+  #members: Members | undefined;
   #proxy: NodeProxy = {};
   /** The proxy's build. Undefined without a proxy; null if it reports none. */
   #build: string | null | undefined;
@@ -93,6 +105,8 @@ export class Network {
   #busy: readonly string[] = [];
   #told = '';
   #isSending = false;
+  /** N4. */
+  #isAwaitingCertificate = false;
   #idle: NodeJS.Timeout | undefined;
 
   constructor(options: NetworkOptions) {
@@ -100,6 +114,8 @@ export class Network {
     const { directory, credentials, users, program = proxyProgram, fraction, log } = options;
     this.#isolation = users.proxy && new Isolation(directory, credentials);
     this.#rows = new KnownRows(directory, log);
+    this.#members = this.#rows.members;
+    this.#mayBorrow = this.#rows.version !== undefined && !options.proxyCredentials.wasIssued;
     this.#secrets = new KnownSecrets(directory, log);
     this.#logTimer = setInterval(() => this.#boundLog(), logPollMs);
     this.#link = new ProxyLink({
@@ -122,7 +138,13 @@ export class Network {
       fraction,
       log,
     });
-    this.#unsubscribe = credentials.onChange(() => this.#link.refresh());
+    this.#unsubscribe = [
+      credentials.onChange(() => this.#link.refresh()),
+      options.proxyCredentials.onChange(() => {
+        this.#link.refresh();
+        if (this.#isAwaitingCertificate) this.#decide();
+      }),
+    ];
     options.names?.update(this.#rows.named); // Before any replica starts.
   }
 
@@ -135,6 +157,11 @@ export class Network {
   /** Lets the leader send only the rows that this agent lacks. */
   get digest(): string | undefined {
     return this.#rows.digest;
+  }
+
+  /** As the last leader sent them. */
+  get members(): Members | undefined {
+    return this.#members;
   }
 
   /** Where programs on this machine reach a service; undefined if its ports are not known here. */
@@ -171,7 +198,7 @@ export class Network {
 
   onMessage(message: NetworkMessage): void {
     if (message.type === 'network') {
-      if (this.#rows.onMessage(message)) this.#options.names?.update(this.#rows.named);
+      if (this.#rows.onMessage(message)) this.#onRows();
       const { version: told, complete, rows } = message;
       this.#link.send({ type: 'rows', version: told, complete, rows });
       this.#decide();
@@ -181,6 +208,14 @@ export class Network {
       const isNew = this.#secrets.replace(message.secrets, box);
       if (isNew) this.#link.send(this.#secretsMessage());
     }
+  }
+
+  #onRows(): void {
+    this.#options.names?.update(this.#rows.named);
+    const { members } = this.#rows;
+    if (isDeepStrictEqual(members, this.#members)) return;
+    this.#members = members;
+    this.#options.onMembers();
   }
 
   /** N2. Changes within one turn are sent together. */
@@ -209,6 +244,7 @@ export class Network {
 
   /** Call when the agent stops together with its services. */
   async leave(): Promise<void> {
+    this.#isAwaitingCertificate = false;
     await Promise.all([this.#leaveProxy(), this.#options.names?.leave()]);
   }
 
@@ -225,7 +261,7 @@ export class Network {
   close(): void {
     clearTimeout(this.#idle);
     clearInterval(this.#logTimer);
-    this.#unsubscribe();
+    for (const unsubscribe of this.#unsubscribe) unsubscribe();
     this.#link.close();
     this.#rows.close();
     this.#options.names?.close();
@@ -239,14 +275,22 @@ export class Network {
       void this.#leaveProxy(); // N3
       this.#clusterId = clusterId;
     }
+    this.#isAwaitingCertificate = this.#lacksCertificate;
+    if (this.#isAwaitingCertificate) this.#options.onCertificateNeeded();
     if (this.#rows.needProxy) {
       clearTimeout(this.#idle);
       this.#idle = undefined;
-      this.#link.open();
+      if (!this.#isAwaitingCertificate) this.#link.open();
     } else if (this.#rows.version !== undefined) {
       // An earlier agent may have attached this node.
       this.#idle ??= setTimeout(() => void this.#end(), this.#link.isOpen ? idleMs : 0);
     }
+  }
+
+  /** N4. The list of members shows that the cluster is secure and at level 4. */
+  get #lacksCertificate(): boolean {
+    if (this.#rows.version === undefined || this.#members === undefined) return false;
+    return this.#options.proxyCredentials.current === undefined && !this.#mayBorrow && !this.#link.isOpen;
   }
 
   async #end(): Promise<void> {
@@ -288,6 +332,7 @@ export class Network {
 
   #attachment(): ToProxy {
     const { nodeId: node, clusterId, directory, ports, program } = this.#options;
+    const own = this.#options.proxyCredentials.current;
     return {
       type: 'attach',
       node,
@@ -298,7 +343,8 @@ export class Network {
       version: linkVersionOf(buildOf(version)),
       program: program ?? proxyProgram,
       socket: this.#socket(),
-      isolated: this.#isolation?.facts,
+      isolated: this.#isolation?.facts(own),
+      credentials: this.#isolation === undefined ? own : undefined,
       otel: this.#options.otel?.selection,
     };
   }

@@ -1,6 +1,7 @@
 // Direct connections between nodes, for copies of volumes and of named files.
 //
-// N1. In a secure cluster, both sides prove the name of their node with the agent's certificate.
+// N1. In a secure cluster, both sides prove the name of their node with the agent's certificate, whose key must be that of
+//     a current member. That of a proxy is refused.
 // N2. Plain text leaves or enters a machine only if its agent was started with --insecure.
 // N3. A node listens only while it has something to serve.
 
@@ -14,6 +15,7 @@ import type { Log } from '../../src/lib/log.ts';
 import { type DiallingSecurity, diallingWith } from '../../src/platform/pki/agent-dialling.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { Entrance } from '../../src/platform/pki/entrance.ts';
+import { isAmong, MemberConnections, type Members, noMember } from '../../src/platform/pki/members.ts';
 import { verdictOf } from '../../src/platform/pki/tls.ts';
 import { isErrno } from '../files.ts';
 
@@ -30,6 +32,7 @@ interface TransportConfig {
 
 interface TransportOptions {
   readonly firstPort: number;
+  readonly members: () => Members | undefined;
   /** `from`: the caller's node; undefined in an insecure cluster. */
   readonly onConnection: (socket: Socket, from: string | undefined) => void;
   readonly onChange: () => void;
@@ -41,6 +44,7 @@ export class NodeTransport {
   /** Why it cannot listen. */
   problem: string | undefined;
   readonly #options: TransportOptions;
+  readonly #members = new MemberConnections((node, key) => isAmong(this.#options.members(), node, key));
   #credentials: Credentials | undefined;
   #dialling: DiallingSecurity | undefined;
   #entrance = entranceOf(undefined);
@@ -70,6 +74,11 @@ export class NodeTransport {
     this.problem = undefined;
   }
 
+  /** Closes the connections to and from nodes that are no longer members. */
+  onMembers(): void {
+    this.#members.review();
+  }
+
   async connect({ node, address, port }: { node: string; address: string; port: number }): Promise<Socket> {
     const security = this.#dialling;
     if (security === undefined && !this.#allowsPlainText(address))
@@ -84,7 +93,9 @@ export class NodeTransport {
     const unreachable = new Error(`no response from port ${port} of ${address}: check its firewall`);
     const timer = setTimeout(() => socket.destroy(unreachable), connectMs);
     await once(socket, secure ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));
-    const refusal = secure && security.refusalOf(secure, [node]);
+    const refusal =
+      secure &&
+      (security.refusalOf(secure, [node], ['agent']) ?? (this.#members.admit(secure) ? undefined : noMember));
     if (refusal === undefined) return socket;
     socket.destroy();
     throw new Error(`port ${port} of ${address} is not node ${node}: ${refusal}`);
@@ -120,7 +131,7 @@ export class NodeTransport {
       const from =
         verdict?.kind === 'trusted' && verdict.identity.role === 'agent' ? verdict.identity.name : undefined;
       const isAllowed = isSecure
-        ? from !== undefined
+        ? from !== undefined && this.#members.admit(socket)
         : this.#allowsPlainText(remoteAddress.replace(/^::ffff:/, ''));
       if (isAllowed) this.#options.onConnection(socket, from);
       else socket.destroy();

@@ -5,6 +5,7 @@
 
 import { stripVTControlCharacters } from 'node:util';
 import { assistantLimits } from '../../src/features/assistant/limits.ts';
+import { hasSecrets } from '../../src/model/security/secret-output.ts';
 import { lastLinesHeading } from '../../src/model/services/replica.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { MaskedLog, MaskedLogRequest } from '../../src/protocol/agent/masked-logs.ts';
@@ -16,10 +17,13 @@ interface MaskedLogsOptions {
   readonly masking: Pick<Masking, 'output'>;
 }
 
+/** The input of an attempt may have the secrets of another job, which this agent cannot mask. */
+const hasInput = ({ workload }: Assigned): boolean => workload.run?.input !== undefined;
+
 export class MaskedLogs {
   readonly #options: MaskedLogsOptions;
   /** By service, oldest first. */
-  readonly #reports = new Map<string, MaskedLog>();
+  readonly #reports = new Map<string, { readonly log: MaskedLog; readonly hadInput: boolean }>();
   #reading = 0;
 
   constructor(options: MaskedLogsOptions) {
@@ -27,21 +31,25 @@ export class MaskedLogs {
   }
 
   /** `text` is already masked. */
-  onReport({ service, index, revision }: Assigned, text: string | undefined): void {
+  onReport(assigned: Assigned, text: string | undefined): void {
     if (!text?.includes(lastLinesHeading)) return;
+    const { service, index, revision } = assigned;
+    const log = { index, revision, reportedAt: new Date().toISOString(), text };
     this.#reports.delete(service);
-    this.#reports.set(service, { index, revision, reportedAt: new Date().toISOString(), text });
+    this.#reports.set(service, { log, hadInput: hasInput(assigned) });
     const [oldest = ''] = this.#reports.keys();
     if (this.#reports.size > assistantLimits.reportsMax) this.#reports.delete(oldest);
   }
 
   /** Never rejects. */
-  async read({ service, lines }: MaskedLogRequest): Promise<MaskedLog[]> {
-    const report = this.#reports.get(service);
+  async read({ service, lines, withoutSecrets }: MaskedLogRequest): Promise<MaskedLog[]> {
+    const kept = this.#reports.get(service);
+    const report = withoutSecrets && kept?.hadInput ? undefined : kept?.log;
     const isReported = ({ index }: Assigned): number => Number(index === report?.index);
     const replicas = this.#options
       .assigned()
       .filter((one) => one.service === service && lines > 0)
+      .filter((one) => !withoutSecrets || !(hasSecrets(one.workload) || hasInput(one)))
       .toSorted((a, b) => b.revision - a.revision || isReported(b) - isReported(a))
       .slice(0, assistantLimits.logReplicasPerNodeMax);
     const logs = await Promise.all(

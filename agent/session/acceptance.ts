@@ -47,6 +47,12 @@ export class Acceptance {
     return undefined;
   }
 
+  /** The node was removed from its cluster, so its replicas must not start again, even after a reboot. */
+  onRemoved(): void {
+    this.#options.desired.clear();
+    this.#follow();
+  }
+
   close(): void {
     clearTimeout(this.#retry);
   }

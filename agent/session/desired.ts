@@ -82,6 +82,12 @@ export class DesiredSet {
     return undefined;
   }
 
+  /** Accepts an empty set in place of the last one. */
+  clear(): void {
+    const last = this.#unsaved ?? this.#desired;
+    if (last !== undefined && last.set.length > 0) this.#unsaved = { ...last, set: [] };
+  }
+
   /** Makes the accepted set durable. Throws on I/O errors, and may be retried. */
   save(): void {
     if (this.#unsaved === undefined) return;

@@ -63,6 +63,10 @@ export interface SessionOptions {
   /** The leader has received the message sent at this time, in seconds since boot. */
   readonly onAcknowledged: (sentSeconds: number) => void;
   readonly onClosed: () => void;
+  /** A peer did not accept the agent's certificate. */
+  readonly onUnauthenticated: () => void;
+  /** The leader has ended the session because the node was removed. */
+  readonly onRemoved: () => void;
   readonly log: Log;
 }
 
@@ -101,7 +105,10 @@ export class Session {
     redirect: ({ leader, peers }) =>
       this.#leave('this peer is not the leader', this.#options.peers.redirected(leader, peers)),
     peers: ({ peers }) => (this.#state.kind === 'live' ? this.#options.peers.learn(peers) : beforeWelcome),
-    refused: ({ reason }) => this.#leave(`refused: ${reason}`, this.#options.peers.refused()),
+    refused: ({ reason, isRemoved }) => {
+      this.#leave(`refused: ${reason}`, this.#options.peers.refused());
+      if (isRemoved === true) this.#options.onRemoved();
+    },
   };
 
   constructor(options: SessionOptions) {
@@ -195,6 +202,7 @@ export class Session {
     let problem = 'the connection was closed';
     socket.on('error', (error) => (problem = messageOf(error)));
     socket.on('unexpected-response', (_request, response) => {
+      if (response.statusCode === 401) this.#options.onUnauthenticated();
       void describeRefusal({ status: response.statusCode ?? 0, body: response }).then((reason) => {
         if (isCurrent()) this.#leave(reason, this.#options.peers.failed());
       });

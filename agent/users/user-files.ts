@@ -6,8 +6,8 @@ import { once } from 'node:events';
 import { finished, Readable } from 'node:stream';
 import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
+import type { ArchiveLimits } from '../../src/platform/tar/entry-filter.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
-import type { UnpackLimits } from '../../src/platform/tar/unpacking.ts';
 import { type SettingFiles, writeFiles } from '../replicas/workload-files.ts';
 import { type SecretFiles, unlinkSecretFiles } from '../secrets/secret-files.ts';
 import * as copying from '../tunnels/directory-files.ts';
@@ -17,7 +17,7 @@ export type FileOperation =
   /** Outputs the reason of a failure. */
   | { readonly kind: 'writeSettings'; readonly files: SettingFiles }
   | { readonly kind: 'unlinkSecrets'; readonly directory: string; readonly files: SecretFiles }
-  | { readonly kind: 'unpack'; readonly directory: string; readonly limits: UnpackLimits }
+  | { readonly kind: 'unpack'; readonly directory: string; readonly limits: ArchiveLimits }
   /** Those of `orion cp`. `isFolder` outputs `true` or `false`. */
   | { readonly kind: 'isFolder' | 'copyOut' | 'copyIn'; readonly directory: string; readonly path: string };
 

@@ -7,6 +7,7 @@ import * as fs from 'node:fs';
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { engineSocket } from '../../src/platform/engine/engine-socket.ts';
+import { noDevicesPrefix } from './no-devices.ts';
 
 export interface SystemUser {
   readonly name: string;
@@ -17,6 +18,8 @@ export interface SystemUser {
   readonly home: string;
   /** Replace inherited variables whose values are of no use to this user. */
   readonly variables?: Readonly<Record<string, string>>;
+  /** Precedes each of its programs, as root (no-devices.ts). */
+  readonly confinement?: readonly string[] | undefined;
 }
 
 /** Undefined: the agent's own user. */
@@ -47,7 +50,7 @@ export function resolveUsers(flags: { readonly runAs?: string; readonly proxyAs?
       `services and the proxy cannot share the user ${proxy.name}, because the proxy holds the node's keys; pass another user to --proxy-as`,
     );
   }
-  return { workloads, proxy };
+  return { workloads: workloads && { ...workloads, confinement: noDevicesPrefix() }, proxy };
 }
 
 /** The user of git for followed repositories. Only for root. */
@@ -61,11 +64,12 @@ export function resolveGitUser(): SystemUser {
  * a container could leave a setuid program in a mount.
  */
 export function commandAs(
-  user: Pick<SystemUser, 'uid' | 'gid' | 'groups'> | undefined,
+  user: Pick<SystemUser, 'uid' | 'gid' | 'groups' | 'confinement'> | undefined,
   argv: readonly string[],
 ): readonly string[] {
   if (user === undefined) return argv;
   return [
+    ...(user.confinement ?? []),
     setpriv ?? 'setpriv',
     `--reuid=${user.uid}`,
     `--regid=${user.gid}`,

@@ -16,6 +16,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
 import type { SystemUser } from '../users/users.ts';
 import { createDataDirectory, isOnBtrfs } from './copier/subvolumes.ts';
+import { removeDeviceFiles } from './device-files.ts';
 import { isDirectory, isEmpty, removeAll, syncDirectory, type VolumeDirectories } from './directories.ts';
 import { dataName } from './paths.ts';
 
@@ -65,7 +66,7 @@ async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): 
   if (mount.target === undefined || mount.subPath !== undefined) return false;
   if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);
   if ((await runtime.copyFromImage?.(assigned, { path: mount.target, directory })) !== true) return false;
-  if (isRoot()) await run('find', [directory, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete']);
+  await removeDeviceFiles(directory);
   await run('sync', ['-f', staged]);
   return true;
 }

@@ -415,13 +415,23 @@ export const commands: readonly CommandEntry[] = [
     words: ['node', 'other'],
   },
   {
+    path: 'node trust',
+    load: async () => (await import('./commands/cluster/node.ts')).NodeTrustCommand,
+    words: ['node'],
+  },
+  {
+    path: 'node untrust',
+    load: async () => (await import('./commands/cluster/node.ts')).NodeUntrustCommand,
+    words: ['node'],
+  },
+  {
     path: 'node disk accept',
     load: async () => (await import('./commands/cluster/node-disk.ts')).NodeDiskAcceptCommand,
     words: ['node'],
   },
   {
     path: 'node remove',
-    load: async () => (await import('./commands/cluster/node.ts')).NodeRemoveCommand,
+    load: async () => (await import('./commands/cluster/node-remove.ts')).NodeRemoveCommand,
     words: ['node'],
   },
   { path: 'git follow', load: async () => (await import('./commands/git/follow.ts')).GitFollowCommand },

@@ -374,6 +374,15 @@ export class OrionClient {
     return this.#postNode(node, 'uncordon', {}, options);
   }
 
+  /** Lets a node plan repositories that have credentials or the role admin, and build privileged images. */
+  async trust(node: string, options: WriteOptions = {}): Promise<Node> {
+    return this.#postNode(node, 'trust', {}, options);
+  }
+
+  async untrust(node: string, options: WriteOptions = {}): Promise<Node> {
+    return this.#postNode(node, 'untrust', {}, options);
+  }
+
   /** Moves a node's replicas to other nodes. Its Drained condition reports the progress. */
   async drain(node: string, { deadlineSeconds, ...options }: DrainOptions = {}): Promise<Node> {
     return this.#postNode(node, 'drain', deadlineSeconds === undefined ? {} : { deadlineSeconds }, options);

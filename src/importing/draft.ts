@@ -18,10 +18,11 @@ export interface Finding extends Remark {
 
 /** The comments on a part of a manifest. Each stands above the field at `path`, or above the part. */
 export class Findings {
-  readonly #all: Finding[] = [];
+  /** By text. */
+  readonly #all = new Map<string, Finding>();
 
   add(urgency: Urgency, text: string, ...path: Remark['path']): void {
-    if (!this.#all.some((one) => one.text === text)) this.#all.push({ urgency, text, path });
+    if (!this.#all.has(text)) this.#all.set(text, { urgency, text, path });
   }
 
   todo(text: string, ...path: Remark['path']): void {
@@ -37,7 +38,7 @@ export class Findings {
   }
 
   get all(): readonly Finding[] {
-    return this.#all;
+    return [...this.#all.values()];
   }
 }
 

@@ -30,19 +30,6 @@ export const isWebUrl = (text: string): boolean => /^https?:\/\//i.test(text) &&
 export const secretsIn = (text: string): readonly string[] =>
   partsOf(text, true).flatMap((part) => (part.kind === 'secret' ? [part.name] : []));
 
-/** The secrets that a channel uses, each with the path of its field. */
-export function secretUsesOf(spec: Spec): readonly { readonly path: string; readonly secret: string }[] {
-  const usesIn = (value: unknown, path: string): ReturnType<typeof secretUsesOf> =>
-    typeof value === 'string'
-      ? secretsIn(value).map((secret) => ({ path, secret }))
-      : Object.entries(value ?? {}).flatMap(([key, inner]) => usesIn(inner, `${path}.${key}`));
-  return usesIn(spec, '');
-}
-
-/** The name of a channel that uses `secret`. */
-export const channelUsing = (channels: Iterable<Channel>, secret: string): string | undefined =>
-  [...channels].find(({ spec }) => secretUsesOf(spec).some((use) => use.secret === secret))?.metadata.name;
-
 const ranks = { info: 0, warning: 1, critical: 2 };
 
 export const acceptsSeverity = ({ spec }: Channel, severity: keyof typeof ranks): boolean =>

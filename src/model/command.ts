@@ -209,7 +209,7 @@ export type CommandBody =
   | ({ readonly kind: 'token.delete'; readonly name: string } & Preconditions)
   /** Refused if this session of the dashboard has ended already. */
   | { readonly kind: 'session.end'; readonly token: string; readonly session: Session }
-  /** Only a node that is down; its lost assignments go with it. One that has volumes needs `force`. */
+  /** Its lost assignments go with it. A node that has volumes needs `force`, and from level 4 on, so does one that is not down. */
   | ({ readonly kind: 'node.delete'; readonly name: string; readonly force?: true } & Preconditions)
   /** Whether the node takes new replicas; true also ends a drain. */
   | ({ readonly kind: 'node.schedule'; readonly name: string; readonly schedulable: boolean } & Preconditions)
@@ -219,6 +219,7 @@ export type CommandBody =
       readonly name: string;
       readonly deadlineSeconds?: number | undefined;
     } & Preconditions)
+  | ({ readonly kind: 'node.trust'; readonly name: string; readonly trusted: boolean } & Preconditions)
   /** Sets user labels; null removes one. */
   | ({
       readonly kind: 'node.label';
@@ -516,6 +517,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'service.move': 2,
   'service.unbind': 3,
   'node.label': 2,
+  'node.trust': 4,
   'node.evict': 2,
   'node.drained': 2,
   'node.proxy': 2,

@@ -9,6 +9,9 @@ import { type Node, type Service, serviceSchema } from './objects.ts';
 import { mayHaveEngine } from './scheduling/node.ts';
 import { sourceSchema } from './services/source-schema.ts';
 
+/** The planner exits with this status, EX_TEMPFAIL, if its machine is at fault and not the commit. */
+export const machineFaultStatus = 75;
+
 export const planLimits = { archivesMax: 256, valuesMax: 256, notesMax: 64, noteCharsMax: 1_000 } as const;
 
 export const clusterFactsSchema = z.object({

@@ -10,7 +10,7 @@ export const modelLimits = {
   selectorTermsMax: 32,
   /** Manifests in one request. */
   manifestDocumentsMax: 100,
-  /** Values in one YAML document, with aliases expanded. */
+  /** Values in one YAML text, with aliases expanded. */
   documentPartsMax: 400_000,
   /** Every node stores the error pages of all routes. */
   errorPageCharsMax: 16 * KiB,

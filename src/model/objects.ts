@@ -357,6 +357,10 @@ const nodeSchema = z.strictObject({
         })
         .optional()
         .describe('Its replicas move to other nodes. Absent: they stay.'),
+      trusted: z
+        .boolean()
+        .optional()
+        .describe('Set by `orion node trust` and `untrust`. Absent: `status.defaultTrust` decides.'),
     })
     .describe('The desired state.'),
   status: z
@@ -405,6 +409,16 @@ const nodeSchema = z.strictObject({
         .literal(true)
         .optional()
         .describe('Its machine shuts down: its replicas move, and it takes none until its agent returns.'),
+      defaultTrust: z
+        .enum(['voter', 'inherited', 'none'])
+        .optional()
+        .describe(
+          'Why it is trusted without `spec.trusted`. voter: its peer is one; inherited: it existed at the upgrade to feature level 4, or when the cluster was locked; none: it is not. Absent in an insecure cluster.',
+        ),
+      removing: z
+        .literal(true)
+        .optional()
+        .describe('It was removed by force, and is deleted once its replicas may be replaced.'),
       returnedAt: timestampSchema.optional().describe('When it last came back after being down.'),
       leftData: leftDataSchema,
       deletedVolumes: deletedVolumesSchema,
@@ -516,6 +530,7 @@ const assignmentSchema = z.strictObject({
         .optional()
         .describe('Its agent prepares it, but starts it only after the replica that it replaces has ended.'),
       unbound: z.literal(true).optional().describe('Set by `orion unbind`: its data binds nothing any more.'),
+      builder: z.string().optional().describe('The node that builds its image, while it waits for that.'),
       buildFailure: z.string().optional().describe('Why its image could not be built. It never starts.'),
       storedImage: imageVariantSchema
         .optional()

@@ -11,6 +11,12 @@ export type CredentialSource = string | Credentials | undefined;
 export const credentialSourceOf = ({ directory, isolated }: Attachment): CredentialSource =>
   isolated === undefined ? directory : isolated.credentials;
 
+/** Those for TLS, which need no box. */
+export const certificateSourceOf = (attachment: Attachment): CredentialSource =>
+  attachment.credentials === undefined
+    ? credentialSourceOf(attachment)
+    : { ...attachment.credentials, box: { publicKey: '', privateKey: '' } };
+
 /** Undefined in an insecure cluster. Throws CONFIG_INVALID for a damaged file. */
 export const credentialsFrom = (source: CredentialSource): Credentials | undefined =>
   typeof source === 'string' ? new CredentialFile(source).current : source;

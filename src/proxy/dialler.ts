@@ -2,7 +2,7 @@
 //
 // D1. Half-closes and resets reach the other end (splice.ts).
 // D2. In a secure cluster, the other proxy must present the certificate of the replica's node, or of a node at the same address,
-//     because agents on one machine share a proxy.
+//     because agents on one machine share a proxy. That node must be a current member.
 // D3. A proxy that did not accept a connection is skipped briefly. Otherwise clients would wait for each of its replicas in turn.
 // D4. A handshake with a suspect machine (reachability.ts) is abandoned if the caller has an alternative.
 
@@ -10,8 +10,9 @@ import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectSecurely } from 'node:tls';
 import { proxyLimits } from '../lib/limits.ts';
-import type { NetworkRowOf } from '../model/network/network-rows.ts';
-import type { DiallingSecurity } from '../platform/pki/agent-dialling.ts';
+import { membersKey, type NetworkRowOf } from '../model/network/network-rows.ts';
+import { type DiallingSecurity, proxyRoles } from '../platform/pki/agent-dialling.ts';
+import { MemberConnections, noMember } from '../platform/pki/members.ts';
 import type { Replica } from './balancer.ts';
 import { connectTo, within } from './connect.ts';
 import { type Datagrams, type DatagramReader, framedDatagrams } from './datagrams.ts';
@@ -39,6 +40,8 @@ interface Dialling {
 export class Dialler {
   readonly reachability = new Reachability();
   readonly loopback: Loopback;
+  /** The connections to and from other proxies. */
+  readonly members: MemberConnections;
   readonly #options: DiallerOptions;
   /** Until when each proxy is skipped, by address (D3). */
   readonly #silent = new Map<string, number>();
@@ -48,6 +51,10 @@ export class Dialler {
   constructor(options: DiallerOptions) {
     this.#options = options;
     this.loopback = new Loopback(options.local);
+    this.members = new MemberConnections((node, key) => options.table.isMember(node, key));
+    options.table.onChange((changed) => {
+      if (changed.some((key) => key === membersKey || key.startsWith('member/'))) this.members.review();
+    });
     this.reachability.onSuspicion(() => {
       for (const [socket, { shouldLeave }] of this.#pending)
         if (shouldLeave?.() === true) socket.destroy(new Error('its machine does not respond')); // D4
@@ -96,7 +103,8 @@ export class Dialler {
         .entries('node')
         .filter(([, other]) => other.address === row.address && other.port === row.port)
         .map(([name]) => name);
-      const socket = await openSecurely(await dial(), credentials, nodes).catch((error: unknown) => {
+      const secure = openSecurely(await dial(), credentials, nodes, this.members);
+      const socket = await secure.catch((error: unknown) => {
         if (!security.isConverting) throw error;
         return dial(); // it may have no credentials yet
       });
@@ -130,12 +138,13 @@ async function openSecurely(
   raw: Socket,
   { context, refusalOf }: DiallingSecurity,
   nodes: readonly string[],
+  members: MemberConnections,
 ): Promise<Socket> {
   const socket = connectSecurely({ socket: raw, secureContext: context, rejectUnauthorized: false });
   keepUnderlying(socket, raw);
   socket.on('error', () => undefined);
   await within(socket, 'secureConnect');
-  const refusal = refusalOf(socket, nodes);
+  const refusal = refusalOf(socket, nodes, proxyRoles) ?? (members.admit(socket) ? undefined : noMember);
   if (refusal === undefined) return socket;
   socket.destroy();
   throw new Error(`the other proxy is not trusted: ${refusal}`);

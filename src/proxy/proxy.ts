@@ -15,7 +15,7 @@ import { type FromProxy, linkVersionOf, type ToProxy } from '../protocol/agent/p
 import { AccessLog } from './access-log.ts';
 import { Balancer } from './balancer.ts';
 import { Connections } from './connections.ts';
-import { credentialSourceOf } from './credentials.ts';
+import { certificateSourceOf, credentialSourceOf } from './credentials.ts';
 import { DemandTracker } from './demand.ts';
 import { Dialler } from './dialler.ts';
 import type { ListeningSockets } from './dns/listeners.ts';
@@ -364,8 +364,11 @@ export class Proxy implements Heir {
   #poll(): void {
     for (const node of this.#local.withoutDirectory()) this.#detach(node);
     for (const { socket } of this.#local.attachments) if (socket !== undefined) void this.#links.keep(socket);
+    // Of the nodes that share this proxy, one that was removed must not speak for the others.
+    const { attachments } = this.#local;
+    const members = attachments.filter(({ node }) => this.#table.get('member', node) !== undefined);
     try {
-      this.#security.poll(this.#local.attachments.map(credentialSourceOf));
+      this.#security.poll([...new Set([...members, ...attachments])].map(certificateSourceOf));
     } catch (error) {
       this.#options.log({ error: messageOf(error) }, 'the credentials of an agent cannot be used');
     }

@@ -1,4 +1,4 @@
-// Mutual authentication between proxies, with the credentials of an attached agent.
+// Mutual authentication between proxies, with the certificate that an attached agent has passed on.
 //
 // C1. The agent renews its credentials, or gets its first while the cluster is being secured. They are reread periodically, and
 //     apply to new connections.

@@ -2,11 +2,12 @@
 //
 // R1. A connection names a replica and one of its ports (preamble.ts). Only replicas of nodes that are attached here are reached, and only
 //     those that are ready, or were until they began to leave.
-// R2. In a secure cluster, only the cluster's agents may connect (src/platform/pki/entrance.ts limits the handshakes).
+// R2. In a secure cluster, only the cluster's current nodes may connect (src/platform/pki/entrance.ts limits the handshakes).
 // R3. Connections from a dead machine are reset, so that replicas release their locks and sessions.
 
 import type { Socket } from 'node:net';
 import type { NetworkRowOf } from '../model/network/network-rows.ts';
+import { proxyRoles } from '../platform/pki/agent-dialling.ts';
 import { Entrance } from '../platform/pki/entrance.ts';
 import { verdictOf } from '../platform/pki/tls.ts';
 import { type DatagramReader, type Datagrams, framedDatagrams } from './datagrams.ts';
@@ -25,7 +26,7 @@ interface RelayOptions {
   readonly local: Pick<LocalNodes, 'replica'>;
   readonly security: RelaySecurity;
   readonly table: NetworkTable;
-  readonly dialler: Pick<Dialler, 'reachability' | 'loopback'>;
+  readonly dialler: Pick<Dialler, 'reachability' | 'loopback' | 'members'>;
   readonly serveSlots: (socket: Socket) => void;
 }
 
@@ -49,9 +50,11 @@ export class Relay {
       if (socket !== raw) keepUnderlying(socket, raw);
       socket.on('error', () => undefined);
       const verdict = verdictOf(socket);
-      const isAgent = verdict?.kind === 'trusted' && verdict.identity.role === 'agent';
+      const isProxy =
+        verdict?.kind === 'trusted' && proxyRoles.some((role) => role === verdict.identity.role);
       const { current, isConverting } = this.#options.security;
-      if (current !== undefined && !isConverting && !isAgent) socket.destroy(); // R2
+      const isAdmitted = isProxy && this.#options.dialler.members.admit(socket);
+      if (current !== undefined && !isConverting && !isAdmitted) socket.destroy(); // R2
       else void this.#connect(socket, raw);
     });
   }

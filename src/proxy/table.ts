@@ -5,6 +5,7 @@
 //     contradicts it.
 
 import {
+  membersKey,
   type NetworkKey,
   type NetworkKind,
   type NetworkRowOf,
@@ -29,6 +30,11 @@ export class NetworkTable {
 
   get<Kind extends NetworkKind>(kind: Kind, name: string): NetworkRowOf[Kind] | undefined {
     return this.#current.get(`${kind}/${name}`) as NetworkRowOf[Kind] | undefined;
+  }
+
+  /** Every key passes while the cluster sends no list of members. */
+  isMember(node: string, key: string): boolean {
+    return !this.#current.has(membersKey) || this.get('member', node)?.key === key;
   }
 
   /** The rows as an agent would send them, for a handover. */

@@ -6,6 +6,7 @@ import type { Clock } from '../lib/clock.ts';
 import type { Security } from '../lib/endpoint.ts';
 import type { Log } from '../lib/log.ts';
 import type { Event } from '../model/objects.ts';
+import type { SecretUse } from '../model/security/secret-uses.ts';
 import type { ClusterConfig } from '../platform/config/cluster.ts';
 import type { Archives } from '../protocol/api/archives.ts';
 import type { BackupHeader, BackupPart } from '../protocol/backup.ts';
@@ -57,7 +58,7 @@ export interface PeerHost {
   /** The TLS settings for requests to other peers. */
   readonly securityToPeers: () => Security | undefined;
   /** The text of a secret; undefined if this peer cannot decrypt it. */
-  readonly openSecret: (name: string) => string | undefined;
+  readonly openSecret: (use: SecretUse) => string | undefined;
   /** Serves an API request in this process. Available once the peer runs. */
   readonly serve: Api['plugins']['serve'];
   /** Serves a connection of this cluster's hub. Available once the peer runs. */

@@ -21,7 +21,7 @@ import { createDispatcher } from './dispatcher/dispatcher.ts';
 import { deliverer } from './dispatcher/secrets.ts';
 import type { FeatureHost, PeerHost } from './feature.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
-import { openOwnSecret } from './security/own-secret.ts';
+import { openSealed, sealedFor } from './security/own-secret.ts';
 import { createPeerSecurity } from './security/wiring.ts';
 import { createControl, createFailureDetector, runControllers } from './startup/controllers.ts';
 import { createApi } from './startup/create-api.ts';
@@ -109,7 +109,7 @@ async function startParts(
     dataDir,
     security,
     securityToPeers: () => securityToPeers(ports),
-    openSecret: (name) => openOwnSecret(name, { view: peer.view, security })?.toString(),
+    openSecret: (use) => openSealed(sealedFor(peer.view, use), security),
     serve: (plugin, request) => api.plugins.serve(plugin, request),
     serveLinked: (connection, caller) => api.serveLinked(connection, caller),
     onStop,

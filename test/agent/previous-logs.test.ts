@@ -23,7 +23,12 @@ function made(bytesMax: number): {
       const file = logs.open(assignmentId);
       appendFileSync(file.path, `${'x'.repeat(bytes - 1)}\n`);
       file.poll(nowMs);
-      previous.keep(file, { assignmentId, service: 'web', index: Number(assignmentId.split('-')[1]) }, nowMs);
+      previous.keep(
+        file,
+        { assignmentId, service: 'web', index: Number(assignmentId.split('-')[1]) },
+        nowMs,
+        false,
+      );
     },
   };
 }

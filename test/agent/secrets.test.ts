@@ -245,3 +245,32 @@ test('a secret that was replaced is masked while a replica still has it', async 
   });
   expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/\nwith \*\*\*$/);
 });
+
+test('a kept log is withheld from a reader without secrets, unless it is known to have none', async () => {
+  const { leader, dataDir } = await agentWithKey();
+  const says = (text: string): Workload => script(`console.log('${text}'); ${forever}`);
+  leader.desire(using('a', says('secret'), { key: 'x' }, {}), assigned('b', says('plain'), 1));
+  for (const id of ['a', 'b']) await written(join(dataDir, 'logs', `${id}.log`));
+  leader.desire();
+  await until('both are kept', () =>
+    ['a', 'b'].every((id) => !existsSync(join(dataDir, 'logs', `${id}.log`))),
+  );
+  writeFileSync(join(dataDir, 'logs', 'previous', `${Date.now()}.web.2.c.log`), 'of an earlier release\n');
+  leader.broadcast({
+    type: 'logs.previous',
+    streamId: 1,
+    service: 'web',
+    tail: 10,
+    credit: 100,
+    withoutSecrets: true,
+  });
+  const chunks = () => leader.messages.filter((message) => message.type === 'logs.chunk');
+  await until('the end', () => chunks().some(({ end }) => end));
+  const lines = chunks().flatMap((chunk) => chunk.lines.map(({ index, line }) => [index, line] as const));
+  const withheld = expect.stringContaining('withheld');
+  expect(lines.toSorted(([a], [b]) => a - b)).toEqual([
+    [0, withheld],
+    [1, 'plain'],
+    [2, withheld],
+  ]);
+});

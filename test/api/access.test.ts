@@ -4,12 +4,12 @@ import type { FastifyInstance } from 'fastify';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import type { Token } from '../../src/model/objects.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
 import { buildApi } from '../../src/server/api/api.ts';
-import type { CallerFacts } from '../../src/server/api/callers.ts';
+import { type CallerFacts, everyone } from '../../src/server/api/callers.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 import { routes } from '../../src/server/api/spec/table.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
@@ -224,6 +224,18 @@ test('repeated guesses from one address wait longer and longer, and valid caller
   expect((await guess).statusCode).toBe(401);
 });
 
+test.each([
+  ['/api/services', 4_000],
+  ['/api/cluster', 200],
+])('a refusal at %s waits at most %i ms', async (path, waitMs) => {
+  const after = vi.spyOn(clock, 'after').mockImplementation((_ms, done) => {
+    setImmediate(done);
+    return () => {};
+  });
+  for (let count = 0; count < 20; count += 1) await read(path, 'Bearer x');
+  expect(after.mock.lastCall?.[0]).toBe(waitMs);
+});
+
 function forgetFirstSecret(): void {
   const rest = { domain: '', authorities: [], authorityKey: '', crosses: [], recoveryKey: '' };
   peer.view.security.put({
@@ -250,6 +262,28 @@ test.each([
   end();
   clock.advance(apiLimits.tokenLookMs);
   expect(await ended).toMatchObject({ code: 'ECONNRESET' });
+});
+
+test('the connection of an agent ends when its node is removed', async () => {
+  let isMember = true;
+  const { app: own } = buildApi({
+    ...stubParts(),
+    access: {
+      ...everyone,
+      isLocked: () => true,
+      machineOf: () => (isMember ? { role: 'agent', name: 'pi-1' } : undefined),
+    },
+    controlPlane: peer,
+    clock,
+  });
+  onTestFinished(() => own.close());
+  const address = await own.listen({ host: '127.0.0.1', port: 0 });
+  const [response] = (await once(get(`${address}/api/archives`), 'response')) as [IncomingMessage];
+  const closed = once(response.socket, 'close');
+  isMember = false;
+  clock.advance(apiLimits.tokenLookMs);
+  await closed;
+  expect(response.statusCode).toBe(200);
 });
 
 test('a new token is answered once, and the cluster keeps what it may do', async () => {

@@ -3,6 +3,7 @@
 import type { FastifyInstance } from 'fastify';
 import { randomBytes } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
+import type { IncomingMessage } from 'node:http';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -12,6 +13,7 @@ import { loginFragment } from '../../src/model/security/sessions.ts';
 import type { LoginLink, SessionResponse } from '../../src/protocol/api/tokens.ts';
 import { buildApi } from '../../src/server/api/api.ts';
 import { everyone } from '../../src/server/api/callers.ts';
+import { httpsLocationOf } from '../../src/server/api/dashboard/https-redirect.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 import { SessionSeal } from '../../src/server/security/session-seal.ts';
 import { setting } from '../cli/objects.ts';
@@ -102,6 +104,28 @@ describe('files', () => {
       "connect-src 'self' https://pi-2:6060 wss://pi-2:6060 https://*:7070 wss://*:7070;",
     );
   });
+});
+
+test('the page runs only its own scripts, and no other site can frame it', async () => {
+  const policy = String((await get('/')).headers['content-security-policy']).split('; ');
+  expect(policy).toEqual(
+    expect.arrayContaining(["default-src 'none'", "script-src 'self'", "frame-ancestors 'none'"]),
+  );
+});
+
+test('only a browser without a token is sent from plain HTTP to HTTPS', () => {
+  const locationFor = (headers: Headers): string | undefined =>
+    httpsLocationOf({
+      method: 'GET',
+      url: '/nodes',
+      headers: { host: 'pi-1:6060', ...headers },
+    } as IncomingMessage);
+  const page = { accept: 'text/html' };
+  expect([page, {}, { ...page, ...bearer }].map(locationFor)).toEqual([
+    'https://pi-1:6060/nodes',
+    undefined,
+    undefined,
+  ]);
 });
 
 describe('origins', () => {

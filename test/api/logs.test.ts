@@ -139,7 +139,13 @@ test('HEAD answers without a stream', async () => {
 test('what is asked for reaches the source', async () => {
   const done = new AbortController();
   await fetch(`${leaderUrl}${path}?follow=true&tail=5&replica=1`, { signal: done.signal });
-  expect(logs.opened[0]?.request).toEqual({ service: 'hello', follow: true, tail: 5, replica: 1 });
+  expect(logs.opened[0]?.request).toEqual({
+    service: 'hello',
+    follow: true,
+    tail: 5,
+    replica: 1,
+    maySeeSecrets: true,
+  });
   done.abort();
   await logs.until(() => logs.closed === 1);
   await Promise.all([fetch(leaderUrl + path), logs.until(() => logs.opened.length === 2)]);
@@ -148,6 +154,7 @@ test('what is asked for reaches the source', async () => {
     follow: false,
     tail: limits.logTailLines,
     replica: undefined,
+    maySeeSecrets: true,
   });
 });
 

@@ -19,6 +19,8 @@ beforeEach(() => {
 test.each([
   ['cordon', undefined, { kind: 'node.schedule', schedulable: false }],
   ['uncordon', {}, { kind: 'node.schedule', schedulable: true }],
+  ['trust', {}, { kind: 'node.trust', trusted: true }],
+  ['untrust', {}, { kind: 'node.trust', trusted: false }],
   ['drain', undefined, { kind: 'node.drain' }],
   ['drain', { deadlineSeconds: 600 }, { kind: 'node.drain', deadlineSeconds: 600 }],
   [

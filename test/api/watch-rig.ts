@@ -38,7 +38,10 @@ export function watch(
   where: WatchHub = hub,
 ): FakeReader {
   const reader = new FakeReader();
-  const request = watchRequestOf({ stats: 'false', ...query }, lastEventId, peer.view);
+  const request = watchRequestOf({ stats: 'false', ...query }, lastEventId, peer.view, {
+    role: 'admin',
+    isHub: false,
+  });
   reader.watcher = where.open(request, reader);
   expect(reader.heard).toEqual([]);
   return reader;

@@ -79,7 +79,9 @@ test('server-sent events: each message is its event, its id and one line of data
 
 test('a watch without a kind tells of the five that every client knows, and kind=* of all', () => {
   const selects = (query: object, kind: string): boolean =>
-    watchRequestOf(query, undefined, peer.view).selection.selects({ kind } as OrionObject);
+    watchRequestOf(query, undefined, peer.view, { role: 'admin', isHub: false }).selection.selects({
+      kind,
+    } as OrionObject);
   expect([selects({}, 'Event'), selects({}, 'FromTheFuture')]).toEqual([true, false]);
   expect([selects({ kind: '*' }, 'Event'), selects({ kind: '*' }, 'FromTheFuture')]).toEqual([true, true]);
 });

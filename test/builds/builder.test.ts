@@ -280,13 +280,16 @@ describe.skipIf(!canRunApps)('builds in an engine', () => {
     });
   });
 
-  // oxlint-disable-next-line vitest/no-conditional-tests -- the agent verifies triggers only on Podman
-  if (!isDocker) {
-    test('a base image may not mount through ONBUILD', async () => {
-      const context = fs.mkdtempSync(join(engine.directory, 'trigger-'));
-      fs.writeFileSync(join(context, 'Dockerfile'), from('ONBUILD RUN --mount=target=/src true'));
-      engine.cli('build', '--format=docker', '--layers=false', '--tag=localhost/trigger:1', context);
-      await expect(new Rig().build({ Dockerfile: 'FROM localhost/trigger:1' })).rejects.toThrow('ONBUILD');
-    });
-  }
+  test('a base image may not mount or name an image through ONBUILD', async () => {
+    const context = fs.mkdtempSync(join(engine.directory, 'trigger-'));
+    const trigger = isDocker ? 'COPY --from=localhost/other:1 /a /a' : 'RUN --mount=target=/src true';
+    fs.writeFileSync(join(context, 'Dockerfile'), from(`ONBUILD ${trigger}`));
+    engine.cli(
+      'build',
+      ...(isDocker ? [] : ['--format=docker', '--layers=false']),
+      '--tag=localhost/trigger:1',
+      context,
+    );
+    await expect(new Rig().build({ Dockerfile: 'FROM localhost/trigger:1' })).rejects.toThrow('its ONBUILD');
+  });
 });

@@ -175,7 +175,7 @@ export const groups: readonly Stage[] = [
         ...filesIn('hosts', 'addresses hosts published-ports shared-address traffic'),
       ]),
     ),
-    needing('acme', tests('security', filesIn('e2e', 'access certificates lock locked'))),
+    needing('acme', tests('security', filesIn('e2e', 'access certificates lock locked marks'))),
     tests('proxy', filesIn('e2e', 'names proxy-takeover tunnels')),
     tests('federation', filesIn('hosts', 'federation'), 2),
     needing(

@@ -289,3 +289,8 @@ test('each spelling of TOML is changed to what is wanted, and to nothing else', 
     }
   }
 });
+
+test('only their owner can read the tokens of contexts', () => {
+  keepCredentials('home', { token: 'a.b.c' }, env());
+  expect(statSync(join(directory, 'config/orion/credentials.json')).mode & 0o777).toBe(0o600);
+});

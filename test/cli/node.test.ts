@@ -20,6 +20,8 @@ const pi = node('pi-1', '10.0.0.1');
 test.each([
   [['cordon', 'pi-1'], 'cordon', {}, 'node/pi-1 takes no new replicas\n'],
   [['uncordon', 'pi-1'], 'uncordon', {}, 'node/pi-1 takes replicas again\n'],
+  [['trust', 'pi-1'], 'trust', {}, 'node/pi-1 is trusted\n'],
+  [['untrust', 'pi-1'], 'untrust', {}, 'node/pi-1 is not trusted\n'],
   [
     ['drain', 'pi-1', '--deadline', '10m'],
     'drain',
@@ -70,6 +72,28 @@ test('node remove forgets a node, or tells why not', async () => {
   const refused = await orion(['node', 'remove', 'pi-2', '--peers', api.url]);
   expect([refused.exitCode, refused.stderr]).toEqual([5, expect.stringContaining('"pi-2" is not down')]);
 });
+
+test.each([
+  ['owns a volume', { node: 'pi-1' }, [], 2],
+  ['owns a volume', { node: 'pi-1' }, ['--yes'], 0],
+  ['has the last copy of a volume', { node: 'gone', copies: [{ node: 'pi-1' }] }, [], 2],
+  ['has one of two copies', { node: 'gone', copies: [{ node: 'pi-1' }, { node: 'pi-2' }] }, [], 0],
+])(
+  'node remove --force of a connected node that %s (%j) with %j exits with %i',
+  async (_, status, flags, code) => {
+    const volume = { metadata: { name: 'db' }, status: { phase: 'ready', ...status } };
+    const api = await FakeApi.start({
+      'GET /api/nodes': { body: { items: [pi], resourceVersion: '1' } },
+      'GET /api/volumes': { body: { items: [volume], resourceVersion: '1' } },
+      'GET /api/security': { body: { mode: 'locked', machines: [] } },
+      'DELETE /api/nodes/pi-1': { status: 204, body: '' },
+      'GET /api/nodes/pi-1': problem(404, 'NOT_FOUND', 'There is no such node.'),
+    });
+    apis.push(api);
+    const { exitCode } = await orion(['node', 'remove', 'pi-1', '--force', ...flags, '--peers', api.url]);
+    expect([exitCode, api.asked.some(({ method }) => method === 'DELETE')]).toEqual([code, code === 0]);
+  },
+);
 
 test.each([
   [['cordon']],

@@ -82,6 +82,8 @@ export function soundAsks(facts: {
     'get /api/nodes/{name}/usage': named(nodeName),
     'post /api/nodes/{name}/cordon': named(nodeName),
     'post /api/nodes/{name}/uncordon': named(nodeName),
+    'post /api/nodes/{name}/trust': named(nodeName),
+    'post /api/nodes/{name}/untrust': named(nodeName),
     'post /api/nodes/{name}/drain': { ...named(nodeName), body: { deadlineSeconds: 600 } },
     'post /api/nodes/{name}/labels': { ...named(nodeName), body: { labels: { rack: 'a' } } },
     'get /api/settings/{name}': named(settingName),

@@ -242,7 +242,7 @@ journey('a cluster gives every response of its document', (step) => {
     await ask('post /api/services/{name}/rollout', '409 CONFLICT', { body: { action: 'promote' } }); // it has no canary
     await ask('post /api/services/{name}/rollout', '200');
     await ask('post /api/services/{name}/undo', '200');
-    for (const change of ['cordon', 'drain', 'uncordon', 'labels']) {
+    for (const change of ['cordon', 'drain', 'uncordon', 'labels', 'untrust', 'trust']) {
       await ask(`post /api/nodes/{name}/${change}`, '200');
     }
     await ask('delete /api/nodes/{name}', '409 CONFLICT');

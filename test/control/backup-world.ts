@@ -168,7 +168,10 @@ export class BackupWorld {
   }
 }
 
-const deliver = (node: string, name: string): { version: string; data: string; key: string } => ({
+const deliver = (
+  node: string,
+  { secret: name }: { secret: string },
+): { version: string; data: string; key: string } => ({
   version: 'v1',
   data: name,
   key: `for-${node}`,

@@ -1,13 +1,16 @@
 // Where and how often the leader builds, with scripted agents.
 
 import { expect, test } from 'vitest';
+import { archivesNeededBy } from '../../src/features/archives/needed.ts';
 import { BuildController } from '../../src/features/builds/controller.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests, renderManifests } from '../../src/model/manifest/manifest.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import type { BuildState } from '../../src/protocol/agent/builds.ts';
-import { Lab, ownCapabilities } from '../state/lab.ts';
+import { applying as applyingSpecs, Lab, ownCapabilities } from '../state/lab.ts';
+import { lockedLab } from '../state/locked-lab.ts';
+import { asDeveloper, secure } from '../state/roles.ts';
 
 const blob = { digest: `sha256:${'1'.repeat(64)}`, bytes: 1 };
 const built = (arch: string): BuildState => ({ kind: 'built', image: { arch, config: blob, layers: [] } });
@@ -28,13 +31,16 @@ function applying(fields: object = {}): CommandBody {
 }
 
 /** The node `cached` has built before. `builds`: by node. `settle` returns the nodes that build. */
-function cluster(ensureStored = (): Promise<void> => Promise.resolve()): {
+function cluster(
+  ensureStored = (): Promise<void> => Promise.resolve(),
+  lab = new Lab(),
+): {
   lab: Lab;
   builds: Map<string, BuildState>;
   bases: string[][];
+  obstacles: (string | undefined)[];
   settle: () => Promise<string[]>;
 } {
-  const lab = new Lab();
   lab.raiseLevel(3);
   for (const [node, arch] of Object.entries({ a: 'x64', cached: 'x64', pi: 'arm64' })) {
     lab.run({
@@ -53,6 +59,7 @@ function cluster(ensureStored = (): Promise<void> => Promise.resolve()): {
   lab.run(applying());
   const builds = new Map<string, BuildState>();
   const bases: string[][] = [];
+  const obstacles: (string | undefined)[] = [];
   const controller = new BuildController(
     {
       view: lab.state,
@@ -66,7 +73,7 @@ function cluster(ensureStored = (): Promise<void> => Promise.resolve()): {
           output: '',
         };
       },
-      send: () => {},
+      send: (_node, { obstacle }) => void obstacles.push(obstacle),
       withSecrets: (_node, assigned) => assigned,
       ensureStored,
       propose: async (command) => lab.run(command),
@@ -82,7 +89,7 @@ function cluster(ensureStored = (): Promise<void> => Promise.resolve()): {
     }
     return [...builds.keys()].toSorted();
   };
-  return { lab, builds, bases, settle };
+  return { lab, builds, bases, obstacles, settle };
 }
 
 test('each architecture is built once for all services, where the cache is', async () => {
@@ -100,6 +107,46 @@ test('each architecture is built once for all services, where the cache is', asy
   ]);
   lab.run(applying({ container: { privileged: true } }));
   expect(lab.assignment(lab.place('web', 3, 'a')).spec.storedImage).toBeUndefined();
+});
+
+test('a service that shares a volume with a privileged one runs nothing that a developer supplied', async () => {
+  const { lab, builds, bases, settle } = cluster();
+  secure(4, 'locked', lab);
+  const pushing = (reference: string, byDeveloper?: true): CommandBody => ({
+    kind: 'image.push',
+    reference,
+    variant: {
+      arch: 'x64',
+      config: { ...blob, bytes: byDeveloper ? 2 : 1 },
+      layers: [],
+      ...(byDeveloper && { byDeveloper }),
+    },
+  });
+  lab.run(pushing('trusted:1'));
+  lab.run(pushing('untrusted:1', true));
+  const mounts = [{ volume: 'config', target: '/config' }];
+  lab.run(applying({ replicas: 1, mounts }));
+  const vpn = { runtime: 'container', image: 'vpn' } as const;
+  lab.run(applyingSpecs('shop', { vpn: { ...vpn, container: { capAdd: ['NET_ADMIN'] }, volumes: mounts } }));
+  const finish = async (): Promise<void> => {
+    const [builder = ''] = await settle();
+    builds.set(builder, built('x64'));
+    await settle();
+  };
+  // The unprivileged service has the same source, and its build is first.
+  lab.place('worker', 0, 'a');
+  await finish();
+  const id = lab.place('web', 0, 'a');
+  expect(lab.assignment(id).spec.storedImage).toBeUndefined();
+  await finish();
+  expect(lab.assignment(id).spec.storedImage).toMatchObject({ arch: 'x64' });
+  expect(bases).toEqual([['trusted:1', 'untrusted:1'], ['trusted:1']]);
+  const commands = [
+    pushing('trusted:1', true),
+    { kind: 'image.delete', name: 'trusted-1' } as const,
+    pushing('other:1', true),
+  ];
+  expect(commands.map((one) => asDeveloper(lab, one))).toEqual(['FORBIDDEN', 'FORBIDDEN', 'OK']);
 });
 
 test('a fault of a node moves the build, and only a new replica repeats a failed one', async () => {
@@ -131,6 +178,39 @@ test('a build stays within the placement, and ends with its last replica', async
   expect(await settle()).toEqual(['a']);
   lab.run(lab.stopping(id));
   expect(await settle()).toEqual([]);
+});
+
+function secureCluster(): ReturnType<typeof cluster> {
+  const lab = lockedLab();
+  lab.raiseLevel(4);
+  return cluster(undefined, lab);
+}
+
+test('only the builder may download the source and the pushed images, and only during the build', async () => {
+  const { lab, builds, settle } = secureCluster();
+  const base = { digest: `sha256:${'2'.repeat(64)}`, bytes: 1 };
+  lab.run({ kind: 'image.push', reference: 'base:1', variant: { arch: 'x64', config: base, layers: [] } });
+  const counts = (): number[] => ['a', 'cached', 'pi'].map((node) => archivesNeededBy(lab.state, node).size);
+  lab.place('web', 0, 'a');
+  expect(counts()).toEqual([1, 0, 0]);
+  expect(await settle()).toEqual(['cached']);
+  expect(counts()).toEqual([1, 2, 0]);
+  builds.set('cached', built('x64'));
+  await settle();
+  expect(counts()).toEqual([1, 0, 0]);
+});
+
+test('the image of a privileged service waits for a trusted node, and is not taken from one that lost the trust', async () => {
+  const { lab, builds, obstacles, settle } = secureCluster();
+  lab.run(applying({ container: { privileged: true }, placement: { labels: { name: 'a' } } }));
+  const id = lab.place('web', 0, 'a');
+  expect(await settle()).toEqual([]);
+  expect(obstacles.at(-1)).toContain('`orion node trust a`');
+  lab.run({ kind: 'node.trust', name: 'cached', trusted: true });
+  expect([await settle(), obstacles.at(-1)]).toEqual([['cached'], undefined]);
+  builds.set('cached', built('x64'));
+  lab.run({ kind: 'node.trust', name: 'cached', trusted: false });
+  expect([await settle(), lab.assignment(id).spec.storedImage]).toEqual([[], undefined]);
 });
 
 test('the field needs level 3', () => expect(levelOf(applying())).toBe(3));

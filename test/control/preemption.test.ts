@@ -2,9 +2,10 @@
 
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import type { ServiceSpec } from '../../src/model/objects.ts';
+import type { Assignment, ServiceSpec } from '../../src/model/objects.ts';
 import { priorityOf } from '../../src/model/services/replica.ts';
 import { applying } from '../state/lab.ts';
+import { secure } from '../state/roles.ts';
 import { World } from './world.ts';
 
 function worldOf(...nodes: readonly string[]): World {
@@ -41,6 +42,28 @@ test('a replica takes the room of lower priorities, which are told why, and move
   await world.settle();
   expect(world.running('batch')).toHaveLength(4);
   expect(world.replicas('web')).toEqual(['0@a']);
+});
+
+test('only a privileged service preempts a privileged one', async () => {
+  const world = new World();
+  secure(4, 'locked', world.lab);
+  world.control.start(1);
+  world.connect('a');
+  const key = { name: 'token', version: '1', data: '', key: '', generation: 1 };
+  world.run({ kind: 'secret.put', sealed: key, bytes: 1 });
+  world.run({ kind: 'setting.put', name: 'orion-otel', data: '{ endpoint: "http://a", secret: token }' });
+  const privileged = { secrets: { env: { TOKEN: '${secrets.token}' } } };
+  await ask(world, 'collector', privileged);
+  await ask(world, 'big', { cpu: 4, priority: 1 });
+  expect([world.replicas('collector'), world.replicas('big')]).toEqual([['0@a'], []]);
+  const [{ metadata }] = world.running('collector') as [Assignment];
+  const { name: assignmentId, resourceVersion } = metadata;
+  const preempting = { assignmentId, resourceVersion, service: 'big', generation: 1 };
+  expect(world.lab.refusal({ kind: 'assignment.preempt', fence: world.lab.fence, ...preempting })).toBe(
+    'STALE',
+  );
+  await ask(world, 'urgent', { cpu: 4, priority: 2, ...privileged });
+  expect([world.replicas('collector'), world.replicas('urgent')]).toEqual([[], ['0@a']]);
 });
 
 test('the lowest priorities go, and of those the fewest replicas', async () => {

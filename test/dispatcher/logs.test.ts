@@ -10,7 +10,7 @@ useGateway();
 
 describe('logs', () => {
   const time = '2026-01-01T00:00:00.000Z';
-  const request = { service: 'hello', replica: undefined, tail: 10, follow: false };
+  const request = { service: 'hello', replica: undefined, tail: 10, follow: false, maySeeSecrets: true };
 
   /** A reader that keeps what it gets and takes more when the test says so. */
   class Reader {

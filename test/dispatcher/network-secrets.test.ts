@@ -42,7 +42,7 @@ function start() {
       { monotonicMs: () => agents.seals, soon: (next) => void clock.after(1, next) },
       dispatcherLimits.agentTurnMs,
     ),
-    deliver: (node, name) => {
+    deliver: (node, { secret: name }) => {
       agents.seals += 1;
       return { version: versions.get(name) ?? '', data: name, key: `for ${node}` };
     },

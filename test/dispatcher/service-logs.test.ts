@@ -22,12 +22,15 @@ function setUp(failures: number) {
   let failuresLeft = failures;
   const streams = new Map<string, LogStreams>();
   for (const node of ['n1', 'n2']) {
-    const own: LogStreams = new LogStreams((message) => {
-      sent.push(message);
-      if (node !== 'n1' || message.type !== 'logs.open' || failuresLeft === 0) return;
-      failuresLeft -= 1;
-      own.endAll(new OrionError('NO_LEADER', 'too slow'));
-    }, true);
+    const own: LogStreams = new LogStreams(
+      (message) => {
+        sent.push(message);
+        if (node !== 'n1' || message.type !== 'logs.open' || failuresLeft === 0) return;
+        failuresLeft -= 1;
+        own.endAll(new OrionError('NO_LEADER', 'too slow'));
+      },
+      new Set(['logQueries']),
+    );
     streams.set(node, own);
   }
   const logs = new ServiceLogs({
@@ -41,7 +44,7 @@ function setUp(failures: number) {
   const ends: (string | undefined)[] = [];
   const open = (follow: boolean, select?: LogSelection) =>
     logs.open(
-      { service: 'hello', replica: undefined, tail: 10, follow, select },
+      { service: 'hello', replica: undefined, tail: 10, follow, select, maySeeSecrets: true },
       { onLines: () => Promise.resolve(), onEnd: (error) => void ends.push(error?.code) },
     );
   const opened = (): string[] =>
@@ -74,7 +77,7 @@ test('a node that returns with an agent too old to select lines ends the reader,
   streams.delete('n1');
   open(true, { grep: 'x' });
   await Promise.resolve();
-  streams.set('n1', new LogStreams(() => {}, false));
+  streams.set('n1', new LogStreams(() => {}, new Set()));
   logs.refresh();
   expect(ends).toEqual(['LEVEL_TOO_LOW']);
   expect(streams.get('n2')?.size).toBe(0);

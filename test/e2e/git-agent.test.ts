@@ -9,6 +9,7 @@ import { gitLimits } from '../../agent/git/limits.ts';
 import { prepareCommit } from '../../agent/git/prepare.ts';
 import { Sandbox } from '../../agent/git/sandbox.ts';
 import { commandAs } from '../../agent/users/users.ts';
+import { machineFaultStatus } from '../../src/model/commit-plan.ts';
 import { GitAgent, preparationOf } from '../agent/git/git-agent.ts';
 import { Repository, serve, temporaryDirectory } from '../agent/git/repository.ts';
 import { canRunAs, nobody } from './other-users.ts';
@@ -82,6 +83,36 @@ test('the agent uploads no archive that the planner has replaced with a link', a
     },
   );
   expect(result).toMatchObject(failure('.tar is not a regular file', 'rejected'));
+});
+
+test.each([
+  ['kill -KILL $$', 'rejected'],
+  ['exit 134', 'rejected'],
+  ['echo "the variable ENOSPC is required" >&2; exit 1', 'rejected'],
+  [`exit ${machineFaultStatus}`, 'tried again'],
+])('after a planner that ends with `%s`, the commit is %s', async (line, outcome) => {
+  class DyingSandbox extends Sandbox {
+    override run(program: Parameters<Sandbox['run']>[0]): ReturnType<Sandbox['run']> {
+      return super.run(program.hasNetwork ? program : { ...program, argv: ['/bin/sh', '-c', line] });
+    }
+  }
+  const { path: url, head } = new Repository(site);
+  const prepared = prepareCommit(
+    { type: 'git.prepare', requestId: 1, remote: { url }, preparation: preparationOf(head) },
+    {
+      directory: temporaryDirectory(),
+      mustIsolate: false,
+      sandbox: new DyingSandbox(undefined),
+      signal: new AbortController().signal,
+      archives: { upload: () => expect.unreachable() },
+    },
+  );
+  expect(
+    await prepared.then(
+      ({ kind }) => kind,
+      () => 'tried again',
+    ),
+  ).toBe(outcome);
 });
 
 test('a checkout that outgrows its limit is stopped', async () => {

@@ -4,6 +4,7 @@ import { X509Certificate } from 'node:crypto';
 import { lookup } from 'node:dns';
 import { expect, onTestFinished, test } from 'vitest';
 import { WebSocket } from 'ws';
+import { ProxyCredentials } from '../../agent/network/proxy-credentials.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { openWebSocket } from '../../src/platform/net/sockets.ts';
@@ -12,6 +13,7 @@ import { fingerprintOf } from '../../src/platform/pki/trust.ts';
 import { testCluster } from '../security/test-cluster.ts';
 import { request } from './http.ts';
 import { startLocked, tokenFor } from './locked.ts';
+import type { Program } from './program.ts';
 
 test('three peers and their agents work over TLS alone, also after the leader was killed', async () => {
   const { cluster, signer } = await startLocked({ peers: 3, agents: 2 });
@@ -77,4 +79,32 @@ test('strangers, foreign certificates and agents that act for others are refused
   const foreign = await elsewhere.credentialsOf({ role: 'agent', name: 'node-2' });
   const misledAgent = { ...foreign, authorities: [signer.certificate] };
   expect(await greet('node-2', misledAgent)).toMatch(/401/);
+  const { dataDir = '' } = cluster.agents[0] ?? {};
+  const proxy = await cluster.until(
+    'the proxy has a certificate',
+    () => new ProxyCredentials(dataDir, { current: own }, () => {}).current,
+  );
+  expect(await greet('node-1', own && { ...own, ...proxy })).toMatch(/401/);
+});
+
+test('a removed node stops its replicas before they are replaced, also if it learns of that later', async () => {
+  const { cluster, signer } = await startLocked({ peers: 1, agents: 3 });
+  onTestFinished(() => cluster.stop());
+  const token = await tokenFor(cluster, 'tests');
+  const client = new OrionClient({ peers: cluster.peerUrls(), ca: signer.certificate, token });
+  const services = [{ name: 'web', script: 'setInterval(() => {}, 1000);', replicas: 3 }];
+  await client.apply(JSON.stringify(cluster.manifest('shop', services)), { format: 'json' });
+  await cluster.untilRuns('web', 3);
+  const [staying, connected, away] = cluster.agents as [Program, Program, Program];
+  await away.kill();
+  for (const { id } of [connected, away]) await client.delete('nodes', id, { force: true });
+  await cluster.until('the connected one has stopped', () => cluster.servicePids(connected).length === 0);
+  expect([staying, away].map((agent) => cluster.servicePids(agent).length > 0)).toEqual([true, true]);
+  away.start();
+  await cluster.until('the other one has stopped', () => cluster.servicePids(away).length === 0);
+  await cluster.until('all replicas run on the last node', async () => {
+    const running = await cluster.running('web');
+    return running.filter(({ spec }) => spec.node === staying.id).length === 3;
+  });
+  expect((await client.listAll('nodes')).items.map(({ metadata }) => metadata.name)).toEqual([staying.id]);
 });

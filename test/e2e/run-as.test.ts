@@ -186,6 +186,42 @@ describe.skipIf(!canRun)('--run-as', () => {
     );
   });
 
+  test('services and hooks can use the devices of /dev, but no device file elsewhere', async () => {
+    const leader = await leaderWithHooks();
+    const dataDir = await splitAgent(leader);
+    const path = directoryOfNobody();
+    expect(spawnSync('mknod', ['-m', '666', join(path, 'zero'), 'c', '1', '5']).status).toBe(0);
+    const line = 'echo $(head -c 1 /dev/zero | wc -c) $(head -c 1 zero 2> /dev/null | wc -c)';
+    leader.desire({
+      ...assigned('a', shell(`${line}; echo end; exec sleep 1000`, { path })),
+      hooks: { beforeStart: [{ command: ['sh', '-c', line] }] },
+    });
+    expect((await logged(dataDir, 'a', 'end\n')).match(/^\d \d$/gm)).toEqual(['1 0', '1 0']);
+  });
+
+  test('a setuid program gives the user nothing', () => {
+    const program = join(directoryOfNobody(), 'id');
+    fs.copyFileSync('/usr/bin/id', program);
+    fs.chmodSync(program, 0o4755);
+    expect(runAsNobody(program, '-u').stdout).toBe(`${nobody().uid}\n`);
+  });
+
+  test('mounts get nodev only for the user, and keep their other options', () => {
+    const point = join(temporaryDirectory(), 'a 1%s');
+    const show = 'findmnt -no VFS-OPTIONS "$0" | tail -1';
+    const line = `mkdir "$0" && mount -t tmpfs a "$0" && mount -t tmpfs -o ro,noexec b "$0" && "$@" && ${show}`;
+    const args = [
+      '--mount',
+      'sh',
+      '-c',
+      line,
+      point,
+      ...commandAs(nobody(), ['sh', '-c', `grep -F ' - tmpfs b ' /proc/self/mountinfo | cut -d ' ' -f 6`]),
+    ];
+    const { stdout } = spawnSync('unshare', args, { cwd: '/', encoding: 'utf8' });
+    expect(stdout).toBe('ro,nodev,noexec,relatime\nro,noexec,relatime\n');
+  });
+
   test("a workload's variables reach no process of root", async () => {
     const leader = await leaderWithHooks();
     const dataDir = await splitAgent(leader);

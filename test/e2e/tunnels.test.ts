@@ -56,9 +56,9 @@ test('a command has the environment of the replica and takes data, through each 
     expect(output).toContain(createHash('sha256').update(data).digest('hex'));
     expect([errorOutput, code]).toEqual(['hello web-0\n', 3]);
   }
-  await until('an event tells who ran it', async () => {
+  await until('an event tells who ran it, without its arguments', async () => {
     const { items } = await client.list('events');
-    return items.some(({ spec }) => /^ann ran \/bin\/sh .*replica 0 .*node-1$/.test(spec.message));
+    return items.some(({ spec }) => /^ann ran \/bin\/sh in replica 0 .*node-1$/.test(spec.message));
   });
 });
 

@@ -200,3 +200,20 @@ test('the UIs list a failed poll among the problems, although watches lack it', 
   const shown = world.objects.Repository.get('shop')!;
   expect(repositoryView.problem?.(shown, world, 0)?.why).toBe('connection refused (on a)');
 });
+
+test.each([
+  [{ credentials: 'token' }, false],
+  [{ role: 'admin' as const }, false],
+  [{}, true],
+])('a repository with %j is polled by a node that is not trusted: %s', async (body, isPolled) => {
+  const rig = new FollowRig(body);
+  rig.lab.raiseLevel(4);
+  rig.run({ kind: 'node.trust', name: 'a', trusted: false });
+  await rig.push(app(1));
+  expect(rig.git.list.mock.calls.length > 0).toBe(isPolled);
+  expect(rig.controller.lastPoll('shop')?.error?.includes('`orion node trust a`') ?? false).toBe(!isPolled);
+  rig.lab.register('b');
+  rig.run({ kind: 'node.trust', name: 'b', trusted: true });
+  await rig.pass();
+  expect(rig.git.list.mock.lastCall?.[0]).toBe('b');
+});

@@ -85,7 +85,7 @@ export class FollowRig {
     archives: () => ({ ensure: async () => undefined }),
     bodies: createBodies(),
     registrar: { sealSecret },
-    openSecret: (name) => this.state.security.secret(name)?.data.trimEnd(),
+    openSecret: ({ secret }) => this.state.security.secret(secret)?.data.trimEnd(),
     clock: this.clock,
     random: () => 0,
     log: (fields) => assert(false, `nothing is logged: ${JSON.stringify(fields)}`),

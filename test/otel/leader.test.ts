@@ -6,10 +6,12 @@ import { Deployments } from '../../src/features/otel/deployments.ts';
 import { ExportEvents } from '../../src/features/otel/export-events.ts';
 import { MetricEncoder } from '../../src/features/otel/metric-encoder.ts';
 import { ownReceivers } from '../../src/features/otel/own-receivers.ts';
-import { parseOtelOptions } from '../../src/features/otel/schema.ts';
+import { otelOptionsOf, otelSetting, parseOtelOptions } from '../../src/features/otel/schema.ts';
 import { addressOfService } from '../../src/model/network/service-address.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { inheritedAnnotation } from '../../src/model/security/privileges.ts';
 import type { Span } from '../../src/platform/otlp/encoding.ts';
+import { settingRow } from '../api/fake-rows.ts';
 import { World } from '../control/world.ts';
 import { applying, Lab } from '../state/lab.ts';
 
@@ -108,4 +110,11 @@ test.each([
   const report = { exporter: 'node/a', signal: 'logs', sent: 0, dropped: 0, queuedBytes: 0 } as const;
   const recorded = errors.flatMap((error, i) => events.changesIn([{ ...report, error }], i * 20_000));
   expect(recorded.map(({ reason }) => reason)).toEqual(reasons);
+});
+
+test('a setting from before level 3 is ignored, since a developer may have written it', () => {
+  const setting = settingRow(otelSetting, 'endpoint: http://127.0.0.1:4318');
+  const metadata = { ...setting.metadata, annotations: { [inheritedAnnotation]: '{}' } };
+  expect(otelOptionsOf(setting)).toBeDefined();
+  expect(otelOptionsOf({ ...setting, metadata })).toBeUndefined();
 });

@@ -40,7 +40,7 @@ function agentWith(service: string) {
       appendFileSync(file.path, text);
       file.poll(timeMs);
     },
-    remove: () => logs.retire(owner),
+    remove: () => logs.retire(owner, false),
     exported(): typeof seen {
       for (let i = 0; i < 20; i += 1) replicas.pump(); // Each call reads at least 100 lines.
       return seen;

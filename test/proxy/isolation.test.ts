@@ -25,7 +25,7 @@ async function isolatedProxy() {
   const sealed = (name: string, text = `of ${name}`) =>
     sealSecretFor({ generation: 1, publicKey: box.publicKey }, name, Buffer.from(text));
   const isolation = new Isolation(directory, credentials);
-  const source = present(isolation.facts?.credentials, 'the cluster is secure');
+  const source = present(isolation.facts(undefined)?.credentials, 'the cluster is secure');
   return { isolation, source, sealed, opened: new OpenedSecrets(() => undefined) };
 }
 

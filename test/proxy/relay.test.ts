@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { connect as connectSecurely } from 'node:tls';
 import { describe, expect, onTestFinished, test } from 'vitest';
+import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { Dialler } from '../../src/proxy/dialler.ts';
 import { flowOf } from '../../src/proxy/flow.ts';
 import { LocalNodes } from '../../src/proxy/local-nodes.ts';
@@ -15,7 +16,7 @@ import { RelaySecurity } from '../../src/proxy/relay-security.ts';
 import { Relay } from '../../src/proxy/relay.ts';
 import { NetworkTable } from '../../src/proxy/table.ts';
 import { until } from '../e2e/until.ts';
-import { testCluster } from '../security/test-cluster.ts';
+import { keyOf, testCluster } from '../security/test-cluster.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { freePort, type Machine, serviceRow, startMachine, startProgram } from './lab.ts';
 
@@ -186,6 +187,42 @@ test('while a cluster is being locked, machines with and without credentials rea
   expect(await answer()).toBe('here');
   const late = new Dialler({ table, local: new LocalNodes(), security: new RelaySecurity() });
   expect(await text(await late.open(replica, 'tcp', { flow }))).toBe('here');
+});
+
+test('a relay serves the proxies of current members, also those with the key of their agent, until they are removed', async () => {
+  const agentOf = (name: string): Promise<Credentials> => home.credentialsOf({ role: 'agent', name });
+  const [caller, callee] = [await agentOf('pi-1'), await agentOf('pi-2')];
+  const program = await startProgram((socket) => socket.on('error', () => {}).write('here'));
+  const ports = { tcp: program.port };
+  const version = { epoch: 1, term: 1, version: 1 };
+  const partsOf = (credentials: Credentials) => {
+    const security = new RelaySecurity();
+    security.poll([credentials]);
+    return { security, table: new NetworkTable(), local: new LocalNodes() };
+  };
+  const to = partsOf(await home.proxyOf('pi-2', callee));
+  to.local.setReplicas('pi-2', [{ id: 'one', service: 'db', index: 0, revision: 1, isReady: true, ports }]);
+  const members = { 'feature/members': {}, 'member/pi-1': { key: keyOf(caller) } };
+  to.table.update('pi-2', { version, complete: true, rows: members });
+  const relay = new Relay({ serveSlots: () => {}, ...to, dialler: new Dialler(to) });
+  const { port } = await startProgram((socket) => relay.take(socket));
+  const open = (credentials: Credentials) => {
+    const from = partsOf(credentials);
+    from.table.update('pi-1', {
+      version,
+      complete: true,
+      rows: { 'node/pi-2': { address: '127.0.0.1', port } },
+    });
+    const replica = { id: 'one', service: 'db', index: 0, revision: 1, node: 'pi-2', ports };
+    return new Dialler(from).open(replica, 'tcp', { flow: flowOf('opaque', 'db', {}) });
+  };
+  const proxy = await home.proxyOf('pi-1', caller);
+  const streams = [await open(proxy), await open(caller)];
+  await expect(open(await home.proxyOf('pi-1', await agentOf('pi-1')))).rejects.toBeInstanceOf(Error);
+  const ends = streams.map((stream) => text(stream).catch(() => ''));
+  to.table.update('pi-2', { version, complete: false, rows: { 'member/pi-1': null } });
+  await Promise.all(ends);
+  await expect(open(proxy)).rejects.toBeInstanceOf(Error);
 });
 
 test('a proxy has a port for others also when the disk takes no file', async () => {

@@ -147,7 +147,7 @@ test('tokens that are altered, expired or of another cluster let nobody in', asy
 test('an agent renews its certificate after a third of its lifetime, also long after its end, until it is removed', async () => {
   const cluster = await labCluster();
   const { agent, url, lab } = cluster;
-  const renew = (): Promise<void> => askForRenewal(agent.credentials, [url], []);
+  const renew = (): Promise<unknown> => askForRenewal(agent.credentials, [url], []);
   const first = agent.credentials.current;
   await renew();
   expect(agent.credentials.current).toBe(first);

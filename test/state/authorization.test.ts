@@ -10,34 +10,10 @@ import {
   permittedDirectories,
 } from '../../src/model/security/privileges.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
-import { secretProtection } from '../../src/server/state/admin-secrets.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
-import { applying, Lab, spec } from './lab.ts';
-
-function secure(level = 3, mode: 'locked' | 'converting' = 'locked'): Lab {
-  const lab = new Lab();
-  lab.raiseLevel(level);
-  const authority = { certificate: '', fingerprint: '', expires: '' };
-  const keys = { domain: '', authority, authorityKey: '', secret: {}, recoveryKey: '' };
-  lab.run({ kind: 'security.found', mode, ...keys, machines: [] });
-  return lab;
-}
-
-/** The code with which a developer's command is refused, or `OK`. */
-function asDeveloper(lab: Lab, body: CommandBody): string {
-  const operation = String(lab.state.appliedIndex);
-  const origin = {
-    actor: 'dev',
-    agent: '',
-    from: '',
-    method: 'POST',
-    path: '/',
-    operation,
-    role: 'developer',
-  } as const;
-  const { result } = lab.entry(body, origin);
-  return result?.kind === 'refused' ? result.code : 'OK';
-}
+import { Privileges } from '../../src/server/state/privileged.ts';
+import { applying, spec } from './lab.ts';
+import { asDeveloper, secure } from './roles.ts';
 
 const mounting = (...mounts: readonly (string | Omit<Mount, 'target'>)[]): Partial<ServiceSpec> => ({
   runtime: 'container',
@@ -240,7 +216,7 @@ test('a developer cannot direct the OpenTelemetry export, not even with a settin
   lab.run({ kind: 'setting.delete', name: 'orion-otel' });
   expect(asDeveloper(lab, put)).toBe('FORBIDDEN');
   lab.run(put);
-  expect(secretProtection(lab.state, 'token')).toContain('orion-otel');
+  expect(Privileges.in(lab.state).protectionOfSecret('token')).toContain('orion-otel');
 });
 
 test('a service from before the upgrade stays open, with the mounts that it had and no more', () => {

@@ -28,7 +28,12 @@ vi.mock('../../src/server/state/features.ts', async (original) => {
   const bannerState = {
     appliers: { 'banner.put': put },
     sections: { banners },
-    needsAdmin: (_view: never, { name }: { name: string }) => (name === 'motd' ? 'it is global' : undefined),
+    roles: {
+      'banner.put': {
+        name: ({ name }: { name: string }) => (name === 'motd' ? 'it is global' : undefined),
+        text: 'developer',
+      },
+    },
   };
   return { ...(await original<object>()), bannerState };
 });

@@ -19,7 +19,9 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { buffer } from 'node:stream/consumers';
 import { afterAll, describe, expect, test } from 'vitest';
+import { filteredArchive } from '../../src/platform/tar/entry-filter.ts';
 import { decodeBlock, encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
 import { type PackedDirectory, packDirectory, unpackArchive } from '../../src/platform/tar/tar.ts';
 import { like } from '../wording.ts';
@@ -278,4 +280,42 @@ describe('unpacking', () => {
     const out = await unpacked(archive({ path: 'a', content: 'first' }, { path: './a', content: 'last' }));
     expect(readFileSync(join(out, 'a'), 'utf8')).toBe('last');
   });
+});
+
+describe('forwarding to an engine', () => {
+  const forwarded = (bytes: Buffer) => buffer(filteredArchive(inParts(bytes), limits));
+  const link = { path: 'a', kind: 'link', target: 'b' } as const;
+
+  test.each<[string, (Partial<TarEntry> & { readonly path: string })[]]>([
+    ['a path upwards', [{ path: '../a' }]],
+    ['an absolute link', [{ ...link, target: '/etc' }]],
+    ['a link outwards', [{ ...link, target: '../b' }]],
+    ['a link that a NUL would cut short', [{ ...link, target: '..\0b' }]],
+    ['a file below a link', [link, { path: 'a/x' }]],
+    ['a link in place of a parent', [{ path: 'a/x' }, link]],
+    ['a hard link to what was there', [{ path: 'a', kind: 'hardLink', target: 'b' }]],
+    ['a hard link to a link', [{ path: 'a' }, link, { path: 'c', kind: 'hardLink', target: 'a' }]],
+  ])('%s is refused', async (_, entries) => {
+    await expect(forwarded(archive(...entries))).rejects.toMatchObject({ code: 'INVALID' });
+  });
+
+  test('a device file is refused', async () => {
+    const device = execFileSync('tar', ['-C', '/dev', '-cf', '-', 'null']);
+    await expect(forwarded(device)).rejects.toMatchObject({ code: 'INVALID' });
+  });
+
+  test.each(['gnu', 'pax'])(
+    'owners, times and content of the format %s stay, but setuid and attributes go',
+    async (format) => {
+      const directory = folderOf(files);
+      chmodSync(join(directory, 'bin/tool'), 0o6755);
+      const options = ['--owner=:3000000', '--group=:7', '--mtime=2020-02-03 04:05Z', `--format=${format}`];
+      if (format === 'pax') options.push('--pax-option=SCHILY.xattr.security.capability:=marked');
+      const input = await forwarded(execFileSync('tar', ['-C', directory, ...options, '-cf', '-', '.']));
+      const listed = execFileSync('tar', ['--utc', '--numeric-owner', '-tvf', '-', 'bin/tool'], { input });
+      expect(String(listed)).toMatch(/^-rwxr-xr-x 3000000\/7 +10 2020-02-03 04:05 /);
+      expect(input.includes('marked')).toBe(false);
+      expectSame(directory, await unpacked(input));
+    },
+  );
 });

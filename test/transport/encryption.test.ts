@@ -111,3 +111,22 @@ test('while the cluster is converted links stay, and new ones are encrypted if b
   a.file.replace(await home.credentialsOf(peerOf('a')));
   expect(a.peer.send(b.peer, { kind: 'alarms', alarms: [] })).toBe(true); // the link stands
 });
+
+test('a peer whose key is no longer that of a member loses its link, and gets no other', async () => {
+  const ports = new Map([
+    ['a', await freePort()],
+    ['b', await freePort()],
+  ]);
+  const strangers = new Set<string>();
+  const start = async (id: string): Promise<TestPeer> => {
+    const credentials = new CredentialFile(await tempDirectory());
+    credentials.replace(await home.credentialsOf(peerOf(id)));
+    const security = { credentials, isConverting: () => false };
+    return new TestPeer({ id, ports, security, isStranger: (name) => strangers.has(name) }).start();
+  };
+  const [b, a] = [await start('b'), await start('a')];
+  await b.until(() => b.isUp(a));
+  strangers.add('a');
+  await a.until(() => a.of('refused').some(({ reason }) => reason.includes('not that of a member')));
+  expect(b.turns(a)).toEqual({ up: 1, down: 1 });
+});

@@ -30,6 +30,7 @@ export interface PeerOptions {
   readonly lookup?: LookupFunction;
   readonly listen?: string;
   readonly security?: PortSecurity;
+  readonly isStranger?: (name: string, key: string) => boolean;
 }
 
 /** One peer, started and stopped with its test. */
@@ -75,6 +76,7 @@ export class TestPeer {
       random: Math.random,
       lookup: options.lookup ?? lookup,
       ...(options.security !== undefined && { security: options.security }),
+      ...(options.isStranger !== undefined && { isStranger: options.isStranger }),
       log: (fields, message) => void this.logs.push(`${message} ${JSON.stringify(fields)}`),
     });
   }

@@ -25,7 +25,7 @@ const extend = `post ${queue}/messages/{id}/extend`;
 const clientOf = ({ url }: Rig): QueueClient =>
   new OrionClient({ peers: [url], timeoutMs: 60_000, deadlineMs: 60_000 }).queue('mail');
 const pollsOf = ({ controlPlane }: Rig): LongPolls =>
-  new LongPolls(controlPlane, new Batcher(controlPlane, systemClock), systemClock);
+  new LongPolls(controlPlane, controlPlane.view, new Batcher(controlPlane, systemClock), systemClock);
 const poll = { queue: 'mail', hideSeconds: 30, waitMs: 600_000 };
 
 test('messages come back unchanged, by priority and then by age, and stay out of the audit', async () => {

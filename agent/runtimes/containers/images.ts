@@ -6,6 +6,7 @@ import { parseImageName } from '../../../src/model/services/image-name.ts';
 import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import { engineNameOf, type StoredImage } from '../../../src/model/services/stored-image.ts';
 import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
+import { exactReference, isPullable, referencesOf } from '../../../src/platform/engine/image-references.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { bytesOf } from '../../../src/views/text.ts';
 import type { FetchOptions } from '../../images/fetch-image.ts';
@@ -27,6 +28,7 @@ export interface ImageFacts {
     readonly User?: string;
     readonly Volumes?: Readonly<Record<string, unknown>> | null;
     readonly StopSignal?: string;
+    readonly OnBuild?: readonly string[] | null;
     readonly Shell?: readonly string[] | null;
     readonly Healthcheck?: Healthcheck | null;
   } | null;
@@ -90,12 +92,22 @@ export class Images {
 
   /** Undefined if the node does not have it. Throws EngineError or EngineGone. */
   async find(image: string): Promise<ImageFacts | undefined> {
-    try {
-      return await this.#engine.ask<ImageFacts>({ path: `/images/${encodeURIComponent(image)}/json` });
-    } catch (error) {
-      if (isStatus(error, 404)) return undefined;
-      throw error;
+    return (await this.locate(image))?.facts;
+  }
+
+  /** As `find`, with the exact reference under which the engine has it. */
+  async locate(
+    image: string,
+  ): Promise<{ readonly reference: string; readonly facts: ImageFacts } | undefined> {
+    for (const reference of referencesOf(image, await this.#engine.isPodman())) {
+      try {
+        const path = `/images/${encodeURIComponent(reference)}/json`;
+        return { reference, facts: await this.#engine.ask<ImageFacts>({ path }) };
+      } catch (error) {
+        if (!isStatus(error, 404)) throw error;
+      }
     }
+    return undefined;
   }
 
   /** The image that `obtain` brought to this node. `last`: see `pinOf`. Throws if it is not there. */
@@ -172,10 +184,12 @@ export class Images {
   async #obtainTag(replica: Waiting): Promise<string | undefined> {
     const { workload, pullsImage } = replica.assigned;
     const { image = '', container } = workload;
-    const isHere = (await this.find(image)) !== undefined;
+    const found = await this.locate(image);
+    const isHere = found !== undefined;
     if (container?.pull === 'never') {
       return isHere ? undefined : `this node does not have the image ${image}, and container.pull is never`;
     }
+    if (isHere && !isPullable(found.reference)) return undefined;
     if (isHere && container?.pull !== 'always' && pullsImage !== true) return undefined;
     const failure = await this.#join(replica, image);
     if (failure === undefined || !isHere || !replica.isWanted()) return failure;
@@ -259,15 +273,19 @@ export class Images {
   }
 
   async #pull({ assigned, image, note, onProgress, signal }: PullRequest): Promise<string | undefined> {
+    const reference = exactReference(image);
+    if (reference === undefined) return `"${image}" is not the name of an image: write REGISTRY/PATH:TAG`;
+    if (!isPullable(reference))
+      return `there is no image ${image} on this node, and no registry is asked for it: build it here, or push it to the cluster`;
     const since = performance.now();
     try {
       const record = await this.#pulled.expect();
-      const response = await this.#ask(assigned, image, signal);
+      const response = await this.#ask(assigned, reference, signal);
       const failure = await followPull(response, onProgress, (text) =>
         note(`fetches the image ${image}: ${text}`),
       );
       if (failure !== undefined) return explain(failure, assigned, image);
-      const facts = await this.find(image);
+      const facts = await this.find(reference);
       if (facts !== undefined) record(facts);
       note(`has the image ${image} after ${Math.ceil((performance.now() - since) / 1_000)} s`);
       return undefined;
@@ -276,8 +294,8 @@ export class Images {
     }
   }
 
-  async #ask(assigned: Assigned, image: string, signal: AbortSignal): Promise<Readable> {
-    const { name, version } = parseImageName(image);
+  async #ask(assigned: Assigned, reference: string, signal: AbortSignal): Promise<Readable> {
+    const { name, version } = parseImageName(reference);
     const path = `/images/create?fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(version)}`;
     const credentials = assigned.workload.container?.credentials;
     const opening = credentials === undefined ? undefined : this.#secrets.writeRequest(assigned);

@@ -1,8 +1,10 @@
 // Files in a container, as tar files: `orion cp`.
 
-import type { Readable } from 'node:stream';
-import { OrionError } from '../../../src/lib/errors.ts';
+import { Readable } from 'node:stream';
+import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
+import { limits } from '../../../src/lib/limits.ts';
 import { type Engine, isStatus } from '../../../src/platform/engine/engine.ts';
+import { filteredArchive } from '../../../src/platform/tar/entry-filter.ts';
 import { agentLimits } from '../../limits.ts';
 import { placeInContainer } from './container-body.ts';
 
@@ -43,16 +45,24 @@ export class InnerFiles {
     }
   }
 
-  /** Throws NOT_FOUND. */
+  /** The engine unpacks as root, also into mounts. Throws NOT_FOUND, and like `filteredArchive`; files before the error may remain. */
   async write(path: string, tar: Readable): Promise<void> {
     try {
-      await this.#engine.ask({
-        method: 'PUT',
-        path: await this.#archiveOf(path),
-        data: tar,
-        headers: { 'content-type': 'application/x-tar' },
-        timeoutMs: agentLimits.imageAnswerMs,
+      const route = await this.#archiveOf(path);
+      const bounds = { bytesMax: limits.copyBytesMax, entriesMax: limits.copyEntriesMax };
+      const data = Readable.from(filteredArchive(tar, bounds), { objectMode: false });
+      // The request would only report a lost connection.
+      const refusal = new Promise<never>((_resolve, reject) => {
+        data.once('error', (error) => {
+          if (isOrionError(error)) reject(error);
+        });
       });
+      const headers = { 'content-type': 'application/x-tar' };
+      const timeoutMs = agentLimits.imageAnswerMs;
+      await Promise.race([
+        refusal,
+        this.#engine.ask({ method: 'PUT', path: route, data, headers, timeoutMs }),
+      ]);
     } catch (error) {
       throw isStatus(error, 404) ? notFound(path) : error;
     }

@@ -7,6 +7,7 @@
 import { join } from 'node:path';
 import { fullImageName } from '../../../src/model/services/image-name.ts';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
+import { exactReference } from '../../../src/platform/engine/image-references.ts';
 import { pulledImagesSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import type { NamedImage } from '../../../src/protocol/agent/agent.ts';
 import { readWhole, writeWhole } from '../../files.ts';
@@ -73,7 +74,8 @@ export class PulledImages {
     for (const image of (await this.#removable()).filter(({ Id }) => ids.includes(Id))) {
       try {
         // Without force, engines remove an image by its id only if it has at most one tag.
-        for (const name of [...tagsOf(image).slice(1), image.Id])
+        const tags = tagsOf(image).flatMap((tag) => exactReference(tag) ?? []);
+        for (const name of [...tags.slice(1), image.Id])
           await this.#engine.ask({ method: 'DELETE', path: `/images/${encodeURIComponent(name)}?noprune=1` });
         removed.push(image.Id);
       } catch (error) {

@@ -25,6 +25,7 @@ import type {
 } from '../../../src/protocol/agent/backup-orders.ts';
 import { freeBytesIn } from '../../sources/disk-space.ts';
 import type { LeaderClock } from '../clocks.ts';
+import { removeDeviceFiles } from '../device-files.ts';
 import { isDirectory, removeAll } from '../directories.ts';
 import type { Work } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
@@ -253,6 +254,7 @@ export async function restoreSnapshot(
       onWritten,
     });
     if (!isDirectory(join(target, dataName))) throw new Error(`the snapshot ${snapshot} is not of a volume`);
+    await removeDeviceFiles(target);
     fs.renameSync(join(target, dataName), data);
   } finally {
     deadline.end();

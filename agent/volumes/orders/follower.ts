@@ -14,6 +14,7 @@ import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import type { CredentialFile } from '../../../src/platform/pki/credentials.ts';
+import type { Members } from '../../../src/platform/pki/members.ts';
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type {
@@ -49,6 +50,7 @@ const ordersMs = 5_000;
 
 export interface FollowerOptions extends Omit<CopierClientOptions, 'onChange' | 'place'> {
   readonly credentials: CredentialFile;
+  readonly members: () => Members | undefined;
   readonly insecure: boolean;
   readonly desired: DesiredSet;
   /** All replicas on this node, running or not. */
@@ -383,6 +385,7 @@ export class OrderFollower implements VolumeHost {
           ...unusable.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
         ],
         credentials: credentials.current,
+        members: this.#options.members(),
         insecure,
       },
       isWanted,

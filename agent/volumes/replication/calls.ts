@@ -3,6 +3,7 @@
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import type { Credentials } from '../../../src/platform/pki/credentials.ts';
+import type { Members } from '../../../src/platform/pki/members.ts';
 import type {
   GroupOrder,
   VolumeOrders,
@@ -27,6 +28,8 @@ export interface CopierConfig {
   readonly handedOver: readonly string[];
   /** Undefined in an insecure cluster. */
   readonly credentials: Credentials | undefined;
+  /** An agent before 0.4.0 sends none. */
+  readonly members?: Members | undefined;
   /** Without credentials: whether plain text may leave this machine. */
   readonly insecure: boolean;
 }

@@ -46,8 +46,10 @@ const copies = await Copies.open({
 const sender = new Sender({ directory: layout.prepare('sending') });
 const log: Log = (fields, message) => tell('log', { fields, message });
 let heldUids: readonly string[] = [];
+let members: CopierConfig['members'];
 const transport = new NodeTransport({
   firstPort: 9_060,
+  members: () => members,
   onChange,
   onConnection: (...call) => holding.receive(...call),
   log,
@@ -85,6 +87,8 @@ const link: Link<CopierCalls, AgentCalls> = new Link<CopierCalls, AgentCalls>(
     configure(config: CopierConfig) {
       const { credentials, insecure, held } = config;
       heldUids = held.flatMap(({ volumes }) => volumes.map(({ uid }) => uid));
+      ({ members } = config);
+      transport.onMembers();
       void transport.configure({ credentials, insecure, listens: heldUids.length > 0 });
       holding.configure(config);
       descents.configure(config);

@@ -1,11 +1,12 @@
 // Plans a commit for an agent: `plan-main.js DIRECTORY`, with a PlanRequest as JSON on standard input. It writes plan.json and a
-// HEX.tar for each archive to the directory, or exits with status 1 and the reason on standard error.
+// HEX.tar for each archive to the directory, or exits with status 1 or `machineFaultStatus`, and the reason on standard error.
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
 import { present } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/errors.ts';
+import { machineFaultStatus } from '../../model/commit-plan.ts';
 import { planCommit, type PlanRequest } from './plan.ts';
 
 try {
@@ -20,5 +21,14 @@ try {
   }
 } catch (error) {
   process.stderr.write(`${messageOf(error)}\n`);
-  process.exitCode = 1;
+  process.exitCode = isFaultOfMachine(error) ? machineFaultStatus : 1;
+}
+
+/** By the code and not by the message, which may quote the commit. */
+function isFaultOfMachine(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
+  return (
+    ('code' in error && /^(ENOSPC|ENOMEM|EAGAIN|EIO)$/.test(String(error.code))) ||
+    isFaultOfMachine(error.cause)
+  );
 }

@@ -5,6 +5,7 @@ import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { isOrionError } from '../../lib/errors.ts';
 import type { Http, HttpRequest } from '../../lib/http.ts';
 import { addressName } from '../../model/network/shared-address.ts';
+import type { Node } from '../../model/objects.ts';
 import { type OpenObject, openToDevelopers } from '../../model/security/privileges.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
@@ -16,6 +17,7 @@ export interface ClusterFacts {
   /** As this machine's agent reported them. */
   readonly proxyProblems: readonly string[];
   readonly openToDevelopers: readonly OpenObject[];
+  readonly nodes?: readonly Node[];
   readonly hasBackupTargets?: boolean;
   readonly followsRepositories?: boolean;
   /** The shared address, and why this machine cannot hold it. */
@@ -30,16 +32,18 @@ export async function askCluster(
   if (machine.role === 'agent') return undefined;
   try {
     const client = clientOfPeer(machine, directory);
-    const [stats, { status }, services, jobs, settings, targets, repositories, shared] = await Promise.all([
-      client.stats(),
-      client.get('nodes', machine.name),
-      client.listAll('services'),
-      client.listAll('jobs'),
-      client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
-      client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
-      client.listAll('repositories').catch(() => undefined),
-      client.get('addresses', addressName).catch(() => undefined),
-    ]);
+    const [stats, { status }, nodes, services, jobs, settings, targets, repositories, shared] =
+      await Promise.all([
+        client.stats(),
+        client.get('nodes', machine.name),
+        client.listAll('nodes'),
+        client.listAll('services'),
+        client.listAll('jobs'),
+        client.listAll('settings', { fieldSelector: 'metadata.name=orion-mounts' }),
+        client.listAll('backuptargets').catch(() => undefined), // Peers of earlier releases lack the kind.
+        client.listAll('repositories').catch(() => undefined),
+        client.get('addresses', addressName).catch(() => undefined),
+      ]);
     const peer = stats.cluster.peers.find(({ id }) => id === machine.name);
     const node = stats.nodes[machine.name];
     return {
@@ -49,6 +53,7 @@ export async function askCluster(
         ...(node?.proxy !== undefined && { proxy: node.proxy }),
       },
       proxyProblems: status.proxy?.problems ?? [],
+      nodes: nodes.items,
       openToDevelopers: openToDevelopers([...services.items, ...jobs.items], settings.items[0]?.spec.data),
       ...(targets !== undefined && { hasBackupTargets: targets.items.length > 0 }),
       ...(repositories !== undefined && { followsRepositories: repositories.items.length > 0 }),

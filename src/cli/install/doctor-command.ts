@@ -5,14 +5,15 @@ import { exitFailed } from '../exit.ts';
 import { outputOption, parseOutputFormat, rendered } from '../output/output.ts';
 import { type Column, renderTable, type TableStyle } from '../output/table.ts';
 import { examine } from './checks.ts';
-import { askCluster } from './cluster-facts.ts';
+import { askCluster, type ClusterFacts } from './cluster-facts.ts';
 import { type Finding, wrong } from './finding.ts';
 import { examineInstallation } from './installed-checks.ts';
 import { MachineCommand } from './machine-command.ts';
-import { type InstalledMachine, isSetUpByHand, readMachine } from './machine.ts';
+import { isSetUpByHand, readMachine } from './machine.ts';
 import { askNeighbours } from './neighbours.ts';
 import { agentProcess } from './processes.ts';
 import { directoryOfServices } from './services.ts';
+import { examineTrust } from './trust-check.ts';
 import { agentUnit, installedDaemons, programOfUnit } from './units.ts';
 
 const columns: readonly Column<Finding>[] = [
@@ -31,7 +32,7 @@ export class DoctorCommand extends MachineCommand {
     category: 'This machine',
     description: 'Check this machine, before and after it joins a cluster.',
     details:
-      'Checks services, ports, clock, disk, certificates and names. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.',
+      "Checks services, ports, clock, disk, certificates and names, and on a peer's machine lists the trusted nodes. On an installed machine, it also checks users, npm, the container engine, the proxy, builds, the shutdown order and limits. Each fault comes with a hint. Exits with status 1 if something is wrong.",
   };
 
   output = outputOption();
@@ -43,9 +44,11 @@ export class DoctorCommand extends MachineCommand {
     const isByHand = isSetUpByHand(directory) && directoryOfServices(this.system) === directory;
     const machine = isByHand ? undefined : readMachine(directory);
     const neighbours = machine === undefined ? [] : await askNeighbours(machine, directory);
+    const cluster = machine && (await askCluster(machine, directory));
     const findings = [
       ...(isByHand ? [] : await examine({ machine, directory, neighbours, system: this.system })),
-      ...(await this.#examineUnits(machine)),
+      ...(await this.#examineUnits(cluster)),
+      ...examineTrust(cluster?.nodes),
     ];
     const views = {
       table: (all: readonly Finding[], style: TableStyle) => renderTable(columns, all, style) + hintsIn(all),
@@ -55,7 +58,7 @@ export class DoctorCommand extends MachineCommand {
     if (findings.some(({ state }) => state === 'wrong')) this.exitCode = exitFailed;
   }
 
-  async #examineUnits(machine: InstalledMachine | undefined): Promise<readonly Finding[]> {
+  async #examineUnits(cluster: ClusterFacts | undefined): Promise<readonly Finding[]> {
     const { directory, system } = this;
     if (!system.isRoot || directoryOfServices(system) !== directory) return [];
     const daemons = installedDaemons(system);
@@ -69,7 +72,6 @@ export class DoctorCommand extends MachineCommand {
         },
       ];
     }
-    const cluster = machine && (await askCluster(machine, directory));
     return examineInstallation({ system, daemons, program, agent, proxies: findProxies(), cluster });
   }
 }

@@ -12,6 +12,7 @@ import type { AddressCommand } from './schema.ts';
 
 export const addressState = {
   appliers: { 'address.put': putAddress, 'address.delete': deleteAddress, 'address.report': reportAddress },
+  roles: { 'address.put': 'admin', 'address.delete': 'admin' },
 } satisfies FeatureState<AddressCommand>;
 
 function putAddress(overlay: Overlay, command: CommandOf<'address.put'>): CommandResult {

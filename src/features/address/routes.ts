@@ -18,6 +18,7 @@ import {
   submitting,
 } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
+import type { View } from '../../server/state/view.ts';
 import { addressLimits } from './limits.ts';
 import { addressModel } from './schema.ts';
 
@@ -43,7 +44,6 @@ export const addressSpec: readonly Route[] = [
 
 export function addressRoutes(app: FastifyInstance, context: ApiContext): void {
   const { controlPlane, bodies } = context;
-  const { view } = controlPlane;
   deleteRoute(app, context, 'Address', 'address.delete');
 
   app.put<{ Params: { name: string } }>('/api/addresses/:name', async (request, reply) => {
@@ -60,9 +60,10 @@ export function addressRoutes(app: FastifyInstance, context: ApiContext): void {
       ]);
     const preconditions = preconditionsOf(request, { match: true, create: false });
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply, addressLimits.setMs);
+    const view = context.viewOf(request.raw);
     // `submit` responds to a repeated request, and reports a level that is too low.
     const isNew = view.operation(originOf(request).operation) === undefined;
-    if (isNew && view.level >= addressModel.commands['address.put']) await assertUsable(context, spec);
+    if (isNew && view.level >= addressModel.commands['address.put']) await assertUsable(context, view, spec);
     return sendWritten(
       reply,
       await submit(context, request, { kind: 'address.put', spec, ...preconditions }),
@@ -71,10 +72,7 @@ export function addressRoutes(app: FastifyInstance, context: ApiContext): void {
 }
 
 /** Throws CONFLICT. */
-async function assertUsable(
-  { controlPlane: { view }, probeAddress }: ApiContext,
-  spec: AddressSpec,
-): Promise<void> {
+async function assertUsable({ probeAddress }: ApiContext, view: View, spec: AddressSpec): Promise<void> {
   const { address } = spec;
   const inUse = (user: string): OrionError =>
     new OrionError(

@@ -32,6 +32,11 @@ export const alertState = {
       overlay.changes('node', ({ spec }) => spec.drain);
     if (isAffected) refreshAlerts(overlay);
   },
+  roles: {
+    'alert.delete': { name: 'developer' },
+    'silence.put': { silence: 'developer' },
+    'silence.delete': { name: 'developer' },
+  },
 } satisfies FeatureState<AlertCommand>;
 
 function refreshAlerts(overlay: Overlay): void {

@@ -1,27 +1,43 @@
 // Upload, download and replication of archives (src/protocol/api/archives.ts).
 //
 // A1. The peer keeps the bytes that it received, however a request ends, so the next request can resume.
+// A2. An agent lists and downloads only what its node needs (needed.ts).
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { Readable } from 'node:stream';
 import { createGunzip } from 'node:zlib';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { archiveDigestSchema } from '../../model/services/source-schema.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
+import { callerOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, type Query, queryOf } from '../../server/api/request.ts';
 import { sendArchive } from '../../server/api/send-archive.ts';
+import { archivesNeededBy } from './needed.ts';
 
 /** The only route with a binary body. */
 const archiveContentRoute = '/api/archives/:digest/content';
 
 type WithDigest = { Params: { digest: string } };
 
-export function archiveRoutes(app: FastifyInstance, { archives, clients }: ApiContext): void {
+export function archiveRoutes(
+  app: FastifyInstance,
+  { archives, clients, controlPlane, unredactedView }: ApiContext,
+): void {
+  /** A2. */
+  const accessOf = (request: FastifyRequest): ((digest: string) => boolean) => {
+    const { role, name } = callerOf(request.raw);
+    if (role !== 'agent' || !restrictsNodes(unredactedView)) return () => true;
+    const needed = archivesNeededBy(unredactedView, name);
+    return (digest) => needed.has(digest);
+  };
+
   app.get('/api/archives', async (request, reply) => {
     queryOf(request, []);
-    return sendJson(reply, 200, { items: archives.list() });
+    const mayRead = accessOf(request);
+    return sendJson(reply, 200, { items: archives.list().filter(({ digest }) => mayRead(digest)) });
   });
 
   app.get<WithDigest>('/api/archives/:digest', async (request, reply) => {
@@ -32,6 +48,15 @@ export function archiveRoutes(app: FastifyInstance, { archives, clients }: ApiCo
   app.get<WithDigest>(archiveContentRoute, async (request, reply) => {
     const offset = sizeOf(queryOf(request, ['offset']), 'offset', 0);
     const digest = digestOf(request);
+    // This peer may not have applied the node's new work yet.
+    if (!accessOf(request)(digest)) {
+      await controlPlane.readBarrier();
+      if (!accessOf(request)(digest))
+        throw new OrionError(
+          'FORBIDDEN',
+          'No replica, build, restore test or upgrade of this node needs this archive.',
+        );
+    }
     reply.header('content-type', 'application/x-tar');
     return sendArchive({ archives, clients }, reply, digest, offset);
   });

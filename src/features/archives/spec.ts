@@ -21,6 +21,7 @@ export const archiveSpec: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'List the archives on this peer',
+    description: 'An agent gets only those that its node needs.',
     responses: { 200: jsonResponse('ArchiveList', 'complete and partial archives') },
     errors: [],
   },
@@ -41,7 +42,8 @@ export const archiveSpec: readonly Route[] = [
     access: 'developerOrAgent',
     tag: 'archives',
     summary: 'Download an archive',
-    description: 'A tar file. Returns 503 while this peer is copying it from another peer.',
+    description:
+      'A tar file. Returns 503 while this peer is copying it from another peer. An agent gets only one that its node needs.',
     query: [size('offset', 'start offset in uncompressed bytes; default: 0')],
     responses: { 200: { description: 'the tar file from that offset', content } },
     errors: ['NOT_FOUND'],

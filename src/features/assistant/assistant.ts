@@ -3,6 +3,8 @@
 import { OrionError } from '../../lib/errors.ts';
 import { type AiOptions, aiOptionsOf, aiSetting, contextTokensDefault } from '../../model/ai-options.ts';
 import type { Assistant } from '../../server/api/context.ts';
+import { redactedView } from '../../server/api/resources/redacted-view.ts';
+import type { Viewer } from '../../server/api/resources/visible.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import { chat } from './chat.ts';
 import { factsFor } from './facts.ts';
@@ -15,17 +17,21 @@ export function createAssistant(host: FeatureHost): Assistant {
   // Below level 3, a developer can write the setting.
   const options = (): AiOptions | undefined =>
     view.level < 3 ? undefined : aiOptionsOf(view.settings.get(aiSetting));
-  const sources = (): Sources => ({
-    view,
+  // The text is for a model, which sees no more of the state than `readonly`. The caller's role only decides on logs.
+  const sources = (viewer: Viewer): Sources => ({
+    view: redactedView(view, { ...viewer, role: 'readonly' }),
     states: dispatcher.volumes.states,
     cluster: peer.cluster(),
     maskedLogs: dispatcher.maskedLogs,
     nowMs: clock.wallMs(),
   });
   return {
-    facts: (body, role) => factsFor(sources(), body, role),
-    prompt: (body, role) =>
-      promptFor(sources(), body, { role, contextTokens: options()?.contextTokens ?? contextTokensDefault }),
+    facts: (body, viewer) => factsFor(sources(viewer), body, viewer.role),
+    prompt: (body, viewer) =>
+      promptFor(sources(viewer), body, {
+        role: viewer.role,
+        contextTokens: options()?.contextTokens ?? contextTokensDefault,
+      }),
     chat({ model, messages }, signal) {
       const target = model === undefined ? options() : { model };
       if (target !== undefined) return chat(host, target, messages, signal);

@@ -4,6 +4,7 @@
 import type { IncomingMessage } from 'node:http';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type AiOptions, aiSetting } from '../../model/ai-options.ts';
+import { assistantUse } from '../../model/security/secret-uses.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import { replyOf, requestCompletion } from './completion.ts';
 import { assistantLimits } from './limits.ts';
@@ -19,7 +20,7 @@ export function chat(
   messages: ChatMessage[],
   signal: AbortSignal,
 ): AsyncIterable<string> {
-  const key = secret === undefined ? undefined : host.openSecret(secret)?.trim();
+  const key = secret === undefined ? undefined : host.openSecret(assistantUse(secret))?.trim();
   if (secret !== undefined && !key)
     throw new OrionError(
       'CONFLICT',

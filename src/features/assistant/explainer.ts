@@ -97,7 +97,10 @@ export class Explainer implements Controller {
   async #ask(alert: string, incident: string, signal: AbortSignal): Promise<string> {
     const assistant = await this.#options.assistant();
     // Every role can read the explanation.
-    const messages = await assistant.prompt({ question, alert, incident }, 'readonly');
+    const messages = await assistant.prompt(
+      { question, alert, incident },
+      { role: 'readonly', isHub: false },
+    );
     let reply = '';
     for await (const text of assistant.chat({ messages }, signal)) {
       reply += text;

@@ -2,7 +2,7 @@
 // An agent that cannot do so contributes nothing.
 
 import type { Role } from '../../model/security/roles.ts';
-import { mayContainSecrets } from '../../server/api/resources/logs.ts';
+import { usesSecretsNow } from '../../server/api/resources/logs.ts';
 import { assistantLimits } from './limits.ts';
 import type { Section } from './sections.ts';
 import type { Sources } from './status.ts';
@@ -14,8 +14,9 @@ export async function logSections(
   role: Role,
   lines: number = assistantLimits.logLines,
 ): Promise<readonly Section[]> {
-  // Masking cannot find a transformed secret, so this role gets only the reports that it can also read in statuses.
-  const isHidden = role === 'readonly' && mayContainSecrets(view, { service });
+  // Masking cannot find a transformed secret, so of replicas with secrets this role gets only the reports that statuses also have.
+  const withoutSecrets = role === 'readonly';
+  const isHidden = withoutSecrets && usesSecretsNow(view, { service });
   const hosts = view
     .assignmentsOfService(service)
     .toSorted((a, b) => b.status.restarts - a.status.restarts)
@@ -26,7 +27,7 @@ export async function logSections(
   const notes = isHidden ? ['Withheld: the log may contain secrets, and needs the role developer.'] : [];
   const sections = await Promise.all(
     nodes.slice(0, assistantLimits.logNodesMax).map(async (node) => {
-      const logs = await maskedLogs(node, { service, lines: isHidden ? 0 : lines });
+      const logs = await maskedLogs(node, { service, lines, ...(withoutSecrets && { withoutSecrets }) });
       if (logs === undefined && hosts.includes(node))
         notes.push(`Withheld: the agent of ${node} does not respond, or is too old to mask secrets.`);
       return (logs ?? []).map(({ index, revision, reportedAt, text }): Section => {

@@ -1,17 +1,16 @@
 // `POST /api/assistant/{facts,prompt,chat}`. They need the agents, so the leader serves them.
 
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyInstance, FastifyReply } from 'fastify';
 import type { z } from 'zod';
 import { present } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
-import { type Role, roles } from '../../model/security/roles.ts';
-import { callerOf } from '../../server/api/callers.ts';
 import { type ApiContext, type Assistant, sendJson } from '../../server/api/context.ts';
 import { passOn } from '../../server/api/pass-on.ts';
 import { ReplyStream } from '../../server/api/reply-stream.ts';
 import { bodyTextOf, queryOf } from '../../server/api/request.ts';
+import { viewerOf } from '../../server/api/resources/visible.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { jsonResponse, type Route, unavailable } from '../../server/api/spec/route.ts';
 import { assistantLimits } from './limits.ts';
@@ -58,9 +57,6 @@ export const assistantSpec: readonly Route[] = [
   },
 ];
 
-const roleOf = ({ raw }: FastifyRequest): Role =>
-  roles.find((role) => role === callerOf(raw).role) ?? 'readonly';
-
 export function assistantRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
   const { controlPlane, bodies, clients } = context;
   const { FactsBody, PromptBody, ChatBody } = assistantModel.bodies;
@@ -87,11 +83,11 @@ export function assistantRoutes(app: FastifyInstance, context: ApiContext, clock
   }
 
   onLeader('facts', FactsBody, async (assistant, body, reply) =>
-    sendJson(reply, 200, { text: await assistant.facts(body, roleOf(reply.request)) }),
+    sendJson(reply, 200, { text: await assistant.facts(body, viewerOf(reply.request.raw)) }),
   );
 
   onLeader('prompt', PromptBody, async (assistant, body, reply) =>
-    sendJson(reply, 200, { messages: await assistant.prompt(body, roleOf(reply.request)) }),
+    sendJson(reply, 200, { messages: await assistant.prompt(body, viewerOf(reply.request.raw)) }),
   );
 
   onLeader('chat', ChatBody, async (assistant, body, reply) => {

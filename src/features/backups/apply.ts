@@ -21,6 +21,12 @@ export const backupState = {
     'backup.schedule': recordSchedules,
   },
   sections: { backupTargets: applyTargets },
+  roles: {
+    'backupTarget.delete': 'admin',
+    'backupTarget.accept': 'admin',
+    'backupTarget.check': 'admin',
+    'backupTarget.report': 'peer',
+  },
 } satisfies FeatureState<BackupCommand>;
 
 /** A task is placed once, so that only one node ever gets its order. */

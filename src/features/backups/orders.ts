@@ -138,6 +138,12 @@ export function testOrderOf(
 const unsealed = (target: string, node: string): string =>
   `the backup target "${target}" is missing, or its secrets cannot be sent to ${node}: apply it, or set them again`;
 
+/** What a restore test of `volume` starts on `node`. */
+export function testedReplica(view: View, volume: Volume, node: string): Assigned | undefined {
+  const service = testedService(view, volume);
+  return service && replicaOf(view, service, node);
+}
+
 /** The first by name that writes to the volume, else the first that reads it. */
 function testedService(view: View, { metadata, status }: Volume): Service | undefined {
   const users = status.usedBy.flatMap((name) => view.services.get(name) ?? []);
@@ -174,9 +180,10 @@ function replicaOf(view: View, { metadata: { name }, spec, status }: Service, no
 /** Sealing gives another text each time, but orders are sent whenever their text changes. */
 export function stableDelivery(view: Pick<View, 'security'>, deliver: Deliver | undefined): Deliver {
   const sealed = new Map<string, DeliveredSecret>();
-  return (node, name) => {
+  return (node, use) => {
+    const { secret: name } = use;
     const key = `${view.security.credential('agent', node)?.box} ${name} ${view.security.secret(name)?.version}`;
-    const secret = sealed.get(key) ?? deliver?.(node, name);
+    const secret = sealed.get(key) ?? deliver?.(node, use);
     if (sealed.size >= sealedMax) sealed.clear();
     if (secret !== undefined) sealed.set(key, secret);
     return secret;

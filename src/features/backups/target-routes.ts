@@ -1,6 +1,6 @@
 // The routes that accept a replaced target, and that request a check of its repositories.
 
-import type { FastifyInstance, FastifyReply } from 'fastify';
+import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import type { BackupTarget } from '../../model/objects.ts';
@@ -43,9 +43,9 @@ export const targetSpec: readonly Route[] = [
 ];
 
 export function targetRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, bodies } = context;
-  const targetNamed = (name: string): BackupTarget => {
-    const target = controlPlane.view.table('backupTarget').get(name);
+  const { controlPlane, viewOf, bodies } = context;
+  const targetOf = ({ raw, params: { name } }: FastifyRequest<Named>): BackupTarget => {
+    const target = viewOf(raw).table('backupTarget').get(name);
     if (target === undefined) throw absent('backuptargets', name);
     return target;
   };
@@ -60,7 +60,7 @@ export function targetRoutes(app: FastifyInstance, context: ApiContext): void {
       return passOn(context, request, reply, backupLimits.acceptMs);
     await controlPlane.readBarrier();
     const { name } = request.params;
-    const target = targetNamed(name);
+    const target = targetOf(request);
     const identity = await context.backupTargets?.replacementOf(target, node);
     if (identity === undefined) throw new OrionError('CONFLICT', 'No node is connected to run restic.');
     renewDeadline(request); // restic may have used it up.
@@ -68,7 +68,7 @@ export function targetRoutes(app: FastifyInstance, context: ApiContext): void {
     accepted(
       (await submit(context, request, { kind: 'backupTarget.accept', name, repository, identity })).result,
     );
-    return sendObject(reply, 200, targetNamed(name));
+    return sendObject(reply, 200, targetOf(request));
   });
 
   app.post<Named>('/api/backuptargets/:name/check', async (request, reply) => {
@@ -76,6 +76,6 @@ export function targetRoutes(app: FastifyInstance, context: ApiContext): void {
     const { name } = request.params;
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     accepted((await submit(context, request, { kind: 'backupTarget.check', name })).result);
-    return sendObject(reply, 202, targetNamed(name));
+    return sendObject(reply, 202, targetOf(request));
   });
 }

@@ -9,18 +9,29 @@ import { putVariant } from '../../server/state/apply/stored-images.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import type { BuildCommand } from './schema.ts';
 
 export const buildState = {
-  appliers: { 'build.complete': complete, 'build.fail': fail, 'build.prune': prune },
+  appliers: { 'build.assign': assign, 'build.complete': complete, 'build.fail': fail, 'build.prune': prune },
 } satisfies FeatureState<BuildCommand>;
 
+function assign(overlay: Overlay, command: CommandOf<'build.assign'>): CommandResult {
+  for (const replica of waiting(overlay, command))
+    overlay.put('assignment', { ...replica, spec: { ...replica.spec, builder: command.node } });
+  return { kind: 'done' };
+}
+
 function complete(overlay: Overlay, command: CommandOf<'build.complete'>): CommandResult {
-  const { image, node, arch, stored } = command;
-  const replicas = waiting(overlay, command);
-  putVariant(overlay, { name: image }, { ...stored, builtOn: node });
+  const { image, node, arch, stored, byDeveloper } = command;
+  const privileges = new Privileges(overlay);
+  // A privileged replica that began to wait during the build gets another one.
+  const replicas = waiting(overlay, command).filter(
+    ({ spec }) => byDeveloper !== true || privileges.of(privileges.ownerNamed(spec.service)) === undefined,
+  );
+  putVariant(overlay, { name: image }, { ...stored, builtOn: node, ...(byDeveloper && { byDeveloper }) });
   for (const replica of replicas) {
-    const { buildFailure: _failure, ...spec } = replica.spec;
+    const { buildFailure: _failure, builder: _builder, ...spec } = replica.spec;
     overlay.put('assignment', { ...replica, spec: { ...spec, storedImage: stored } });
   }
   for (const service of new Set(replicas.map(({ spec }) => spec.service))) {
@@ -38,8 +49,10 @@ function complete(overlay: Overlay, command: CommandOf<'build.complete'>): Comma
 }
 
 function fail(overlay: Overlay, command: CommandOf<'build.fail'>): CommandResult {
-  for (const replica of waiting(overlay, command))
-    overlay.put('assignment', { ...replica, spec: { ...replica.spec, buildFailure: command.message } });
+  for (const replica of waiting(overlay, command)) {
+    const { builder: _builder, ...spec } = replica.spec;
+    overlay.put('assignment', { ...replica, spec: { ...spec, buildFailure: command.message } });
+  }
   return { kind: 'done' };
 }
 
@@ -54,7 +67,7 @@ function prune(overlay: Overlay): CommandResult {
 /** Includes lost replicas, since their node may return. */
 const waiting = (
   overlay: Overlay,
-  { image, arch }: CommandOf<'build.complete' | 'build.fail'>,
+  { image, arch }: CommandOf<'build.assign' | 'build.complete' | 'build.fail'>,
 ): readonly Assignment[] =>
   overlay
     .nodes()

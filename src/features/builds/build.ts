@@ -1,16 +1,20 @@
 // The leader's side of one build: one image for one architecture.
 //
-// B1. The builder is not in the state. Before a leader starts a build, it polls every candidate, and so finds the build that an
+// B1. The state names the builder only so that peers let it download. Before a leader starts a build, it polls every candidate, and so finds the build that an
 //     earlier leader started.
 // B2. Candidates are the nodes that could run a waiting replica, since the builder gets its secrets. The node that built the
 //     service last is preferred for its cache, then an idle one, then that of a replica.
 // B3. Another node takes over if the builder is down, or fails for a reason of its own.
+// B4. The image of a privileged service or job has no base image that a developer pushed, and no cached layer. Any other build is
+//     marked, also one that an earlier leader started, and is repeated once a privileged replica needs it.
+// B5. Such an image is built on a trusted node, even one outside the placement.
 
 import { isOrionError } from '../../lib/errors.ts';
 import { asService, jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment, Node } from '../../model/objects.ts';
 import { meetsPlacement } from '../../model/scheduling/fit.ts';
 import { diskProblem, isSchedulable } from '../../model/scheduling/node.ts';
+import { mayEntrust, restrictsNodes, trustHint } from '../../model/security/node-trust.ts';
 import { mayUseLayerCache } from '../../model/security/privileges.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import type { StoredImage } from '../../model/services/stored-image.ts';
@@ -23,6 +27,7 @@ import type {
   BuildState,
 } from '../../protocol/agent/builds.ts';
 import type { WithSecrets } from '../../server/dispatcher/secrets.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
 import type { BuildCommand } from './schema.ts';
 
@@ -51,6 +56,10 @@ export class Build {
   /** The nodes on which it was started, in order. */
   readonly #starts: string[] = [];
   #builder: string | undefined;
+  /** B5: the last one that was sent. */
+  #obstacle: string | undefined;
+  /** B4. The node on which this leader started it for a privileged replica. */
+  #privilegedOn: string | undefined;
 
   constructor(host: BuildHost, target: Target) {
     this.#host = host;
@@ -62,10 +71,17 @@ export class Build {
     const node = this.#builder;
     if (node === undefined) return this.#choose(waiting);
     const state = await this.#poll(node, waiting);
-    if (state?.kind === 'running') return false;
+    if (!mayEntrust(this.#host.view, node) && this.#isPrivileged(waiting)) {
+      await this.drop(); // B5
+      return false;
+    }
+    if (state?.kind === 'running') {
+      await this.#record(node, waiting);
+      return false;
+    }
     const isDown = (this.#host.view.nodes.get(node)?.status.state ?? 'down') === 'down';
     if (state === undefined && !isDown) return false;
-    if (state?.kind === 'built') return this.#complete(node, state.image);
+    if (state?.kind === 'built') return this.#complete(node, state.image, waiting);
     if (state?.kind === 'failed' && !state.isFaultOfNode) return this.#fail(node, state.message);
     if (state?.kind === 'failed') this.#faults.set(node, state.message);
     else this.#relay(waiting, `[orion] the build on ${node} was interrupted\n`);
@@ -82,15 +98,22 @@ export class Build {
 
   async #choose(waiting: Waiting): Promise<boolean> {
     const { view, ask, withSecrets } = this.#host;
-    const candidates = [...view.nodes.values()]
-      .filter((node) => this.#isCandidate(node, waiting))
+    const isPrivileged = this.#isPrivileged(waiting);
+    const needsTrust = isPrivileged && restrictsNodes(view);
+    const able = [...view.nodes.values()]
+      .filter((node) => this.#isCandidate(node, waiting, { isAnywhere: needsTrust }))
       .map(({ metadata }) => metadata.name);
+    const candidates = able.filter((node) => !needsTrust || mayEntrust(view, node));
     if (this.#starts.length >= startsMax || (candidates.length === 0 && this.#faults.size > 0)) {
       const [node, message] = [...this.#faults][0] ?? [
         '',
         `the build was interrupted on ${this.#starts.join(', ')}: check the memory of these nodes`,
       ];
       return this.#fail(node, message);
+    }
+    if (candidates.length === 0 && able.length > 0) {
+      this.#reportUntrusted(waiting, able);
+      return false;
     }
     const polled = await Promise.all(
       candidates.map(async (node) => ({ node, state: await this.#poll(node, waiting) })),
@@ -102,29 +125,58 @@ export class Build {
       (a, b) => b.cachedAtMs - a.cachedAtMs || a.queued - b.queued || hasReplica(b.node) - hasReplica(a.node),
     );
     if (best === undefined || idle.length < candidates.length) return false;
+    await this.#record(best.node, waiting);
     this.#builder = best.node;
     this.#starts.push(best.node);
     const assigned = withSecrets(best.node, forBuilder(waiting[0]));
-    const pushed = this.#pushedBases(assigned);
-    const report = await ask(best.node, this.#target.image, { kind: 'start', assigned, pushed });
+    this.#privilegedOn = isPrivileged ? best.node : undefined;
+    const isUnderstood = view.nodes.get(best.node)?.status.capabilities?.includes('level4') === true;
+    const report = await ask(best.node, this.#target.image, {
+      kind: 'start',
+      assigned,
+      pushed: this.#pushedBases(isPrivileged),
+      ...(isPrivileged && isUnderstood && { isPrivileged }),
+    });
     this.#relay(waiting, report?.output ?? '');
     return false;
   }
 
-  /** A developer's image must not become part of a privileged container. */
-  #pushedBases({ workload }: Assigned): BuildStart['pushed'] {
+  /** B4. Programs with equal inputs share an image, so the inputs count as well as the programs that wait now. */
+  #isPrivileged(waiting: Waiting): boolean {
+    const privileges = Privileges.in(this.#host.view);
+    return (
+      !mayUseLayerCache(waiting[0].spec.workload) ||
+      waiting.some(({ spec }) => privileges.of(privileges.ownerNamed(spec.service)) !== undefined)
+    );
+  }
+
+  /** B5. */
+  #reportUntrusted(waiting: Waiting, able: readonly string[]): void {
+    const obstacle = `that needs a trusted node, and none with a container engine for ${this.#target.arch} is available; ${trustHint(able)}`;
+    const output = obstacle === this.#obstacle ? '' : `[orion] the image is not built: ${obstacle}\n`;
+    this.#obstacle = obstacle;
+    for (const { metadata, spec } of waiting)
+      this.#host.send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output, obstacle });
+  }
+
+  /** B1. */
+  async #record(node: string, waiting: Waiting): Promise<void> {
+    if (restrictsNodes(this.#host.view) && waiting.some(({ spec }) => spec.builder !== node))
+      await this.#host.propose({ kind: 'build.assign', ...this.#target, node });
+  }
+
+  /** B4. */
+  #pushedBases(isPrivileged: boolean): BuildStart['pushed'] {
     return [...this.#host.view.table('image').values()].flatMap(({ spec: { reference, variants } }) => {
       const variant = variants.find(({ arch }) => arch === this.#target.arch);
       if (reference === undefined || variant === undefined) return [];
       const { arch, config, layers, byDeveloper } = variant;
-      return byDeveloper && !mayUseLayerCache(workload)
-        ? []
-        : [{ reference, image: { arch, config, layers } }];
+      return byDeveloper && isPrivileged ? [] : [{ reference, image: { arch, config, layers } }];
     });
   }
 
   /** B2. */
-  #isCandidate(node: Node, waiting: Waiting): boolean {
+  #isCandidate(node: Node, waiting: Waiting, { isAnywhere }: { readonly isAnywhere: boolean }): boolean {
     const { view } = this.#host;
     const { metadata, status } = node;
     if (status.state !== 'ready' || status.arch !== this.#target.arch || this.#faults.has(metadata.name))
@@ -137,7 +189,7 @@ export class Build {
       const owner = job === undefined ? view.services.get(spec.service) : asService(job);
       return (
         owner !== undefined &&
-        meetsPlacement(owner.spec, node) &&
+        (isAnywhere || meetsPlacement(owner.spec, node)) &&
         isSchedulable(node, owner) &&
         diskProblem(node) === undefined
       );
@@ -160,11 +212,16 @@ export class Build {
     const newest = reachable.toSorted(
       (a, b) => a.spec.revision - b.spec.revision || b.spec.index - a.spec.index,
     );
+    if (this.#obstacle !== undefined) {
+      this.#obstacle = undefined;
+      for (const { metadata, spec } of reachable)
+        send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output: '' });
+    }
     for (const { metadata, spec } of new Map(newest.map((one) => [one.spec.service, one])).values())
       send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output });
   }
 
-  async #complete(node: string, stored: StoredImage): Promise<true> {
+  async #complete(node: string, stored: StoredImage, [{ spec }]: Waiting): Promise<true> {
     const { arch } = this.#target;
     if (stored.arch !== arch)
       return this.#fail(
@@ -180,7 +237,19 @@ export class Build {
         'the peers did not keep all layers of the image: delete unused services or images',
       );
     }
-    await this.#host.propose({ kind: 'build.complete', ...this.#target, node, stored });
+    const { view } = this.#host;
+    const isMarked =
+      view.level >= 4 &&
+      Privileges.in(view).isEnforced &&
+      this.#privilegedOn !== node &&
+      mayUseLayerCache(spec.workload); // B4
+    await this.#host.propose({
+      kind: 'build.complete',
+      ...this.#target,
+      node,
+      stored,
+      ...(isMarked && { byDeveloper: true }),
+    });
     return true;
   }
 

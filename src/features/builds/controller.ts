@@ -68,7 +68,7 @@ export class BuildController extends LeaderLoop {
   }
 }
 
-function isWaiting(replica: Assignment): boolean {
+export function isWaiting(replica: Assignment): boolean {
   const { workload, storedImage, buildFailure } = replica.spec;
   return workload.dockerfile !== undefined && (storedImage ?? buildFailure) === undefined && isLive(replica);
 }

@@ -1,10 +1,10 @@
-// The commands that record the results of Dockerfile builds.
+// The commands that record the builders and results of Dockerfile builds.
 
 import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import type { StoredImage } from '../../model/services/stored-image.ts';
 
-interface Ended {
+interface OfBuild {
   /** Name of the `Image`. */
   readonly image: string;
   readonly arch: string;
@@ -14,12 +14,24 @@ interface Ended {
 
 export type BuildCommand = Fenced &
   (
-    | (Ended & { readonly kind: 'build.complete'; readonly stored: StoredImage })
-    | (Ended & { readonly kind: 'build.fail'; readonly message: string })
+    | (OfBuild & {
+        readonly kind: 'build.complete';
+        readonly stored: StoredImage;
+        /** From level 4 on: it may contain images or cached layers of developers. */
+        readonly byDeveloper?: true;
+      })
+    | (OfBuild & { readonly kind: 'build.fail'; readonly message: string })
+    /** Lets the builder download the source and the base images. */
+    | (OfBuild & { readonly kind: 'build.assign' })
     /** Deletes the built images that nothing names. */
     | { readonly kind: 'build.prune' }
   );
 
 export const buildModel = {
-  commands: commandSet<BuildCommand>({ 'build.complete': 3, 'build.fail': 3, 'build.prune': 3 }),
+  commands: commandSet<BuildCommand>({
+    'build.assign': 4,
+    'build.complete': 3,
+    'build.fail': 3,
+    'build.prune': 3,
+  }),
 } satisfies FeatureModel;

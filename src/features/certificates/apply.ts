@@ -5,8 +5,8 @@
 
 import type { CommandResult } from '../../model/command.ts';
 import type { Condition } from '../../model/metadata.ts';
-import { certificateSecret } from '../../model/network/network-rows.ts';
 import type { Certificate } from '../../model/objects.ts';
+import { certificateSecret } from '../../model/security/own-secrets.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import { routesNeeding } from '../../server/state/apply/route.ts';
 import { unopenable } from '../../server/state/apply/secret.ts';
@@ -29,6 +29,17 @@ export const certificateState = {
     'certificate.want': wantCertificate,
     'certificate.report': reportCertificate,
     'certificate.forget': forgetCertificate,
+  },
+  roles: {
+    'certificate.put': {
+      name: 'developer',
+      sealed: 'developer',
+      hosts: 'developer',
+      chain: 'developer',
+      notBefore: 'developer',
+      notAfter: 'developer',
+    },
+    'certificate.delete': { name: 'developer' },
   },
 } satisfies FeatureState<CertificateCommand>;
 

@@ -5,7 +5,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
-import { certificateSecret } from '../../model/network/network-rows.ts';
+import { certificateSecret } from '../../model/security/own-secrets.ts';
 import { keepsNoSecrets } from '../../model/security/security.ts';
 import { type ApiContext, sendWritten } from '../../server/api/context.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';

@@ -1,4 +1,4 @@
-// The Certificate kind and its commands. The private key is stored as a secret (`certificateSecret` in network-rows.ts).
+// The Certificate kind and its commands. The private key is stored as a secret (`certificateSecret` in own-secrets.ts).
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';

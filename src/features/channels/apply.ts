@@ -2,8 +2,8 @@
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { secretUsesOf } from '../../model/channels.ts';
 import type { CommandResult, Manifest, ObjectChange } from '../../model/command.ts';
+import { channelUses } from '../../model/security/secret-uses.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import {
   type CommandOf,
@@ -29,7 +29,7 @@ const applyChannels: SectionApplier = (overlay, { manifests, prune }) => {
         const message = `"${name}" is already listed by "${existing?.metadata.owner}": choose another name`;
         issues.push({ path: `${root}.name`, message });
       }
-      for (const { path, secret } of secretUsesOf(spec)) {
+      for (const { path, secret } of channelUses(spec)) {
         const message = secretProblem(overlay, manifests, secret);
         if (message !== undefined) issues.push({ path: root + path, message });
       }
@@ -89,4 +89,5 @@ function reportChannel(overlay: Overlay, command: CommandOf<'channel.report'>): 
 export const channelState = {
   appliers: { 'channel.delete': deleteChannel, 'channel.report': reportChannel },
   sections: { channels: applyChannels },
+  roles: { 'channel.delete': 'admin' },
 } satisfies FeatureState<ChannelCommand>;

@@ -7,8 +7,9 @@
 import { backoffMs } from '../../lib/backoff.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, passingCodes } from '../../lib/errors.ts';
-import { channelTypeOf, secretUsesOf } from '../../model/channels.ts';
+import { channelTypeOf } from '../../model/channels.ts';
 import type { Channel } from '../../model/objects.ts';
+import { channelUses } from '../../model/security/secret-uses.ts';
 import type { View } from '../../server/state/view.ts';
 import { channelLimits, typeLimits } from './limits.ts';
 import { activeMessages, dueMessages, type Message, type NamedIncident } from './message.ts';
@@ -78,7 +79,7 @@ export class Delivery {
     const secrets = this.#options.view.table('secret');
     const version = [
       generation,
-      ...secretUsesOf(spec).map(({ secret }) => secrets.get(secret)?.spec.version),
+      ...channelUses(spec).map(({ secret }) => secrets.get(secret)?.spec.version),
     ].join();
     const known = this.#progress.get(uid);
     if (known !== undefined && (known.isBusy || known.version === version)) return known;

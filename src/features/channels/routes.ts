@@ -35,7 +35,7 @@ export function channelRoutes(app: FastifyInstance, context: ApiContext): void {
     queryOf(request, []);
     const { name } = request.params;
     await controlPlane.readBarrier();
-    const channel = controlPlane.view.table('channel').get(name);
+    const channel = context.viewOf(request.raw).table('channel').get(name);
     if (channel === undefined) throw new OrionError('NOT_FOUND', `There is no channel "${name}".`);
     allowResponse(request, channelLimits.testMs);
     if (controlPlane.leaderApi() !== undefined) return passOn(context, request, reply, channelLimits.testMs);

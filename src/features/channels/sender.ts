@@ -4,8 +4,9 @@
 import { STATUS_CODES } from 'node:http';
 import type { LookupFunction } from 'node:net';
 import { present } from '../../lib/assert.ts';
-import { channelTypeOf, isWebUrl, secretUsesOf } from '../../model/channels.ts';
+import { channelTypeOf, isWebUrl } from '../../model/channels.ts';
 import type { Channel } from '../../model/objects.ts';
+import { channelUses, type SecretUse } from '../../model/security/secret-uses.ts';
 import { partsOf } from '../../model/services/reference-parts.ts';
 import { callWebhook } from '../plugins/notify/http.ts';
 import type { SendFailure } from './delivery.ts';
@@ -16,7 +17,7 @@ import { digestOf } from './text.ts';
 
 export interface SenderOptions {
   readonly cluster: string;
-  readonly openSecret: (name: string) => string | undefined;
+  readonly openSecret: (use: SecretUse) => string | undefined;
   readonly lookup: LookupFunction;
   readonly wallMs: () => number;
   readonly signal: AbortSignal;
@@ -39,15 +40,16 @@ export async function send(
   spec: Channel['spec'],
   messages: readonly Message[],
 ): Promise<SendFailure | undefined> {
-  const missing = secretUsesOf(spec).find(({ secret }) => options.openSecret(secret) === undefined);
-  if (missing !== undefined) return { error: `cannot decrypt the secret "${missing.secret}": set it again` };
+  const secrets = new Map(channelUses(spec).map((use) => [use.secret, options.openSecret(use)]));
+  const [missing] = [...secrets].find(([, text]) => text === undefined) ?? [];
+  if (missing !== undefined) return { error: `cannot decrypt the secret "${missing}": set it again` };
   // Not AbortSignal.any: on Node 20, a long-lived signal keeps a reference for each one derived from it.
   const request = new AbortController();
   const abort = (): void => request.abort();
   const timer = setTimeout(abort, channelLimits.sendMs);
   options.signal.addEventListener('abort', abort);
   try {
-    return await transmit({ ...options, signal: request.signal }, withSecrets(spec, options), messages);
+    return await transmit({ ...options, signal: request.signal }, withSecrets(spec, secrets), messages);
   } catch (error) {
     if (request.signal.aborted) return { error: `no response within ${channelLimits.sendMs / 1_000} s` };
     const { code = 'unknown error', responseCode } = error as { code?: string; responseCode?: number };
@@ -59,11 +61,14 @@ export async function send(
   }
 }
 
-function withSecrets(spec: Channel['spec'], { openSecret }: SenderOptions): Channel['spec'] {
+function withSecrets(
+  spec: Channel['spec'],
+  secrets: ReadonlyMap<string, string | undefined>,
+): Channel['spec'] {
   // A secret from a file or a pipe usually ends with a line feed.
   const filled = (text: string): string =>
     partsOf(text, true)
-      .map((part) => (part.kind === 'text' ? part.text : openSecret(part.name)?.replace(/\r?\n$/, '')))
+      .map((part) => (part.kind === 'text' ? part.text : secrets.get(part.name)?.replace(/\r?\n$/, '')))
       .join('');
   return JSON.parse(JSON.stringify(spec), (_key, value: unknown) =>
     typeof value === 'string' ? filled(value) : value,

@@ -1,6 +1,10 @@
 // DNS records: points the hosts of routes at the nodes that serve them.
 
+import { OrionError } from '../../lib/errors.ts';
+import { zoneUse } from '../../model/security/secret-uses.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
+import { rowsOf } from '../../server/state/rows.ts';
+import { reservationsIn } from '../../server/state/secret-users.ts';
 import { DnsRecordController } from './controller.ts';
 import { DnsZones } from './zones.ts';
 
@@ -14,9 +18,17 @@ const zonesByHost = new WeakMap<FeatureHost, DnsZones>();
 export function dnsZonesOf(host: FeatureHost): DnsZones {
   const zones =
     zonesByHost.get(host) ??
-    new DnsZones({ view: host.peer.view, secret: host.openSecret, clock: host.clock });
+    new DnsZones({ view: host.peer.view, secret: (name) => tokenOf(host, name), clock: host.clock });
   zonesByHost.set(host, zones);
   return zones;
+}
+
+/** Throws FORBIDDEN for a reserved secret, whoever wrote the zone: the secret may have been reserved since, and developers choose the URL. */
+function tokenOf({ peer, openSecret }: FeatureHost, name: string): string | undefined {
+  const user = reservationsIn(rowsOf(peer.view))(name);
+  if (user === undefined) return openSecret(zoneUse(name));
+  const message = `the secret ${name} belongs to ${user}, and is not sent to DNS providers: give the zone a secret of its own`;
+  throw new OrionError('FORBIDDEN', message);
 }
 
 function dnsRecordController(host: FeatureHost, zones: DnsZones): DnsRecordController {

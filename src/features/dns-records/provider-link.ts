@@ -3,6 +3,7 @@
 // L1. Each request has a timeout, and each response a size limit.
 // L2. Requests are paced to the 4 to 5 per second that DigitalOcean, Cloudflare and Route 53 permit.
 // L3. `mayWrite` is called right before each write request, and throws if this peer has lost the leadership.
+// L4. Errors become events, which every role reads. They have neither the token, which a provider may quote, nor the path of the URL.
 
 import type { z } from 'zod';
 import type { Clock } from '../../lib/clock.ts';
@@ -56,13 +57,19 @@ export class ProviderLink {
     const limited = AbortSignal.any([signal, AbortSignal.timeout(dnsRecordLimits.dnsProviderMs)]);
     try {
       const response = await nodeHttp.stream({ target: url }, { method, ...request, signal: limited });
-      return { status: response.status, headers: response.headers, text: await this.#textOf(response.body) };
+      const { status, headers } = response;
+      const text = await this.#textOf(response.body);
+      return { status, headers, text: status < 300 ? text : withoutCredentials(text, url, request) };
     } catch (error) {
       if (isOrionError(error)) throw error;
       const why = limited.aborted && !signal.aborted ? 'it does not answer in time' : messageOf(error);
-      throw new ProviderError('UNREACHABLE', `${provider} cannot be reached at ${url}: ${why}`, {
-        cause: error,
-      });
+      throw new ProviderError(
+        'UNREACHABLE',
+        `${provider} cannot be reached at ${new URL(url).origin}: ${why}`,
+        {
+          cause: error,
+        },
+      );
     }
   }
 
@@ -85,7 +92,7 @@ export class ProviderLink {
     if (parsed.success) return parsed.data;
     const { provider, url } = this.#options;
     const path = parsed.error.issues[0]?.path.join('.') ?? '';
-    const message = `${provider} answers at ${url} in a form that orion does not know${path && `: ${path} is missing or another value`}`;
+    const message = `${provider} answers at ${new URL(url).origin} in a form that orion does not know${path && `: ${path} is missing or another value`}`;
     throw new ProviderError('INVALID', message);
   }
 
@@ -118,6 +125,14 @@ export class ProviderLink {
     }
     return Buffer.concat(chunks).toString();
   }
+}
+
+/** L4. A request without a path goes to the URL of a webhook, whose path may be a credential. */
+function withoutCredentials(text: string, url: string, { path, headers }: LinkRequest): string {
+  const [, token = ''] = /^Bearer (.+)/.exec(headers?.['authorization'] ?? '') ?? [];
+  const { pathname, search } = new URL(url);
+  const parts = [token, ...(path === '' ? [pathname.slice(1), search] : [])].filter((part) => part !== '');
+  return parts.reduce((rest, part) => rest.replaceAll(part, '***'), text);
 }
 
 /** Caps the provider's error message. */

@@ -92,14 +92,18 @@ const zonesSchema = z.array(zoneSchema).superRefine((zones, context) => {
 export const parseDnsZones = (text: string): readonly DnsZone[] =>
   parseYamlSetting(dnsSetting, zonesSchema, text);
 
-/** The zones that the nodes' DNS servers serve. Empty for an invalid setting that predates validation. */
-export function localZones(text: string): readonly DnsZone[] {
+/** Empty for an invalid setting that predates validation. */
+export function validZones(text: string): readonly DnsZone[] {
   try {
-    return parseDnsZones(text).filter(({ provider }) => provider === 'local');
+    return parseDnsZones(text);
   } catch {
     return [];
   }
 }
+
+/** The zones that the nodes' DNS servers serve. */
+export const localZones = (text: string): readonly DnsZone[] =>
+  validZones(text).filter(({ provider }) => provider === 'local');
 
 /** The zone that holds `host`, which may begin with `*.`: the longest. */
 export function zoneOf<Zone extends Pick<DnsZone, 'zone'>>(

@@ -39,7 +39,7 @@ export class DnsZones {
     return this.#read.zones;
   }
 
-  /** Undefined for a zone in which nothing is written. Throws NOT_FOUND without its secret, and FORBIDDEN if that has another form. */
+  /** Undefined for a zone in which nothing is written. Throws NOT_FOUND without its secret, and FORBIDDEN if that is reserved or has another form. */
   open(zone: DnsZone, leading: Leading): DnsProvider | undefined {
     if (zone.provider === 'wildcard' || zone.provider === 'local') return undefined;
     const { clock } = this.#options;

@@ -26,6 +26,13 @@ export const federationState = {
     'hub.report': reportHub,
     'hub.delete': deleteHub,
   },
+  roles: {
+    'cluster.invite': 'admin',
+    'cluster.enrol': 'peer',
+    'cluster.delete': 'admin',
+    'hub.join': 'admin',
+    'hub.delete': 'admin',
+  },
 } satisfies FeatureState<FederationCommand>;
 
 function inviteCluster(

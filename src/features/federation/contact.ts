@@ -3,6 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import { addressOfUrl, formatAddress } from '../../lib/address.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import type { View } from '../../server/state/view.ts';
 import { federationLimits } from './limits.ts';
 import { type Cluster, type Contact, contactSchema } from './schema.ts';
 
@@ -18,10 +19,10 @@ function isCa(pem: string): boolean {
 }
 
 /** The same on every peer, so that an election on the hub causes no write on its members. */
-export function contactFor(hub: Pick<ControlPlane, 'view' | 'peerApis'>, spec: Cluster['spec']): Contact {
+export function contactFor(hub: Pick<ControlPlane, 'peerApis'>, view: View, spec: Cluster['spec']): Contact {
   const peers = hub.peerApis().map((url) => formatAddress(addressOfUrl(url)));
   return {
     addresses: spec.addresses ?? peers.toSorted().slice(0, federationLimits.addressesMax),
-    authorities: hub.view.security.cluster?.authorities.map(({ certificate }) => certificate) ?? [],
+    authorities: view.security.cluster?.authorities.map(({ certificate }) => certificate) ?? [],
   };
 }

@@ -50,7 +50,10 @@ export async function acceptLink(
   const { controlPlane, clients } = context;
   const key = String(request.headers[keyHeader]);
   await controlPlane.readBarrier();
-  const cluster = controlPlane.view.table('cluster').get(request.url?.split('/').at(-1) ?? '');
+  const cluster = context
+    .viewOf(request)
+    .table('cluster')
+    .get(request.url?.split('/').at(-1) ?? '');
   if (cluster?.status.keyHash !== hashOf(key))
     throw new OrionError('FORBIDDEN', 'The hub has removed this member. Run `orion federation leave`.');
   if (controlPlane.leaderApi() !== undefined)
@@ -66,8 +69,8 @@ const linksOf = ({ federation }: ApiContext): ReturnType<Federation['memberLinks
 async function towardsMember(context: ApiContext, request: IncomingMessage): Promise<Upstream> {
   const { controlPlane } = context;
   const [, name = '', path = ''] = /^\/clusters\/([^/]+)(.*)$/.exec(request.url ?? '') ?? [];
-  if (controlPlane.view.table('cluster').get(name) === undefined) await controlPlane.readBarrier();
-  const cluster = controlPlane.view.table('cluster').get(name);
+  if (context.viewOf(request).table('cluster').get(name) === undefined) await controlPlane.readBarrier();
+  const cluster = context.viewOf(request).table('cluster').get(name);
   if (cluster === undefined)
     throw new OrionError('NOT_FOUND', `This hub has no member "${name}". \`orion get clusters\` lists them.`);
   assertTarget(request.method ?? '', path);

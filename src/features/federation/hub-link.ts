@@ -7,6 +7,7 @@ import { linkKeySecret } from '../../model/security/own-secrets.ts';
 import { openWebSocket } from '../../platform/net/sockets.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { PeerHost } from '../../server/feature.ts';
+import { KeptTexts } from '../../server/security/kept-texts.ts';
 import { same } from '../../server/state/same.ts';
 import { federationLimits } from './limits.ts';
 import { keyHeader, leftCode, Link, socketOptions } from './link.ts';
@@ -87,8 +88,8 @@ export class HubLink extends LeaderLoop {
   }
 
   #dial(hub: Hub, membership: Membership): void {
-    const { openSecret, lookup, clock, random } = this.#host;
-    const key = openSecret(linkKeySecret);
+    const { peer, security, lookup, clock, random } = this.#host;
+    const key = new KeptTexts({ view: peer.view, security }).open(linkKeySecret);
     if (key === undefined) return; // This peer does not have the cluster's keys yet.
     const { addresses, authorities } = membership.contact;
     const address = addresses[membership.dials % addresses.length];

@@ -39,7 +39,7 @@ export async function invite(
   const { controlPlane } = context;
   const origin = keylessOrigin(request);
   const { name, ...spec } = await bodyOf(context, request, clusterInviteSchema);
-  const { generation, ca } = await securityOf(context);
+  const { generation, ca } = await securityOf(context, request);
   const hub = nameFrom(controlPlane.cluster().name);
   if (name === hub)
     throw new OrionError(
@@ -50,7 +50,7 @@ export async function invite(
   const expires = new Date(nowMs + federationLimits.invitationMs).toISOString();
   const invitation = { id: hashOf(secret), expires, generation };
   accepted((await controlPlane.propose({ kind: 'cluster.invite', name, spec, invitation }, origin)).result);
-  const { addresses } = contactFor(controlPlane, spec);
+  const { addresses } = contactFor(controlPlane, context.viewOf(request.raw), spec);
   return { token: encodeInvitation({ hub, member: name, secret, ca, addresses }), expires };
 }
 
@@ -61,13 +61,13 @@ export async function join(context: ApiContext, request: FastifyRequest): Promis
   const { token, allow } = await bodyOf(context, request, hubJoinSchema);
   const invitation = parseInvitation(token);
   const { hub: name, member, secret, addresses } = invitation;
-  const { keys, ca } = await securityOf(context);
+  const { keys, ca } = await securityOf(context, request);
   if (invitation.ca === ca)
     throw new OrionError(
       'CONFLICT',
       'This cluster issued the invitation. Run the command on the other cluster.',
     );
-  const [hub] = controlPlane.view.table('hub').values();
+  const [hub] = context.viewOf(request.raw).table('hub').values();
   if (hub !== undefined) throw new OrionError('CONFLICT', alreadyJoined(hub));
   // Derived rather than random, so that a retry on any peer enrols the same key.
   const key = derivedKey(keys.sealing, `link ${hashOf(`${invitation.ca} ${secret}`)}`).toString('base64url');
@@ -87,12 +87,12 @@ export async function enrol(context: ApiContext, request: FastifyRequest, name: 
   const { secret, keyHash, allow } = await bodyOf(context, request, clusterEnrolSchema);
   const invitationId = hashOf(secret);
   await controlPlane.readBarrier();
-  const cluster = controlPlane.view.table('cluster').get(name);
+  const cluster = context.viewOf(request.raw).table('cluster').get(name);
   // A wrong secret must not cost a log entry.
   if (cluster?.status.invitation?.id !== invitationId) throw new OrionError('FORBIDDEN', invalidInvitation);
   const command = { kind: 'cluster.enrol', name, invitationId, keyHash, allow } as const;
   accepted((await controlPlane.propose(command, origin)).result);
-  return contactFor(controlPlane, cluster.spec);
+  return contactFor(controlPlane, context.viewOf(request.raw), cluster.spec);
 }
 
 /** Tries each address. Throws CONFLICT if the hub refuses, or CLUSTER_UNREACHABLE. */
@@ -141,12 +141,12 @@ async function bodyOf<Schema extends z.ZodObject>(
 }
 
 /** The current secret and CA fingerprint. Throws unless this cluster can take part in a federation. */
-async function securityOf({
-  controlPlane,
-  federation,
-}: ApiContext): Promise<OpenSecret & { readonly ca: string }> {
+async function securityOf(
+  { controlPlane, viewOf, federation }: ApiContext,
+  { raw }: FastifyRequest,
+): Promise<OpenSecret & { readonly ca: string }> {
   await controlPlane.readBarrier();
-  const { level, security } = controlPlane.view;
+  const { level, security } = viewOf(raw);
   if (security.cluster?.mode !== 'locked')
     throw new OrionError('CONFLICT', 'Federation needs a secure cluster. Run `orion cluster lock` first.');
   if (level < federationModel.commands['hub.join'])

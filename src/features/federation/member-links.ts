@@ -91,7 +91,7 @@ export class MemberLinks extends LeaderLoop {
       const isAway = cluster.status.state === 'connected' && nowMs - member.seenMs >= federationLimits.awayMs;
       return isAway ? 'away' : undefined;
     }
-    const contact = contactFor(this.#host.peer, cluster.spec);
+    const contact = contactFor(this.#host.peer, this.#host.peer.view, cluster.spec);
     if (!same(contact, member.announced)) member.link.announce(contact);
     member.announced = contact;
     member.seenMs = nowMs;

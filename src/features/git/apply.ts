@@ -2,7 +2,6 @@
 
 import type { CommandResult, Preconditions } from '../../model/command.ts';
 import { keepsNoSecrets } from '../../model/security/security.ts';
-import { secretProtection } from '../../server/state/admin-secrets.ts';
 import {
   type CommandOf,
   notFound,
@@ -12,8 +11,8 @@ import {
 } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
+import type { Privileges } from '../../server/state/privileged.ts';
 import { same } from '../../server/state/same.ts';
-import type { View } from '../../server/state/view.ts';
 import {
   finishDeployments,
   putStatus,
@@ -41,7 +40,19 @@ export const gitState = {
     'deployment.finish': byLeader(finishDeployments),
     'preview.remove': byLeader(removePreview),
   },
-  needsAdmin,
+  roles: {
+    'repository.put': { name: 'developer', spec: reasonForSpec },
+    'repository.pause': { name: 'developer', paused: 'developer' },
+    'repository.retry': { name: 'developer' },
+    'repository.delete': { name: 'developer' },
+    'deployment.start': {
+      name: 'developer',
+      uid: 'developer',
+      generation: 'developer',
+      target: 'developer',
+      content: 'developer',
+    },
+  },
 } satisfies FeatureState<GitCommand>;
 
 function byUser<Command extends { readonly name: string } & Preconditions>(apply: Applier<Command>) {
@@ -69,12 +80,13 @@ const accessFields = ['url', 'credentials', 'knownHosts', 'ca', 'forge', 'forgeU
 /** G4. */
 const grantFields = [...accessFields, 'branch', 'path', 'variables', 'prune'] as const;
 
-function needsAdmin(view: View, command: GitCommand): string | undefined {
-  if (command.kind !== 'repository.put') return undefined;
-  const { name, spec } = command;
+function reasonForSpec(
+  { name, spec }: Pick<CommandOf<'repository.put'>, 'name' | 'spec'>,
+  privileges: Privileges,
+): string | undefined {
   if (spec.role === 'admin') return 'Only an admin can grant the role admin to a repository.';
-  if (sameIn(accessFields, view.table('repository').get(name)?.spec, spec)) return undefined;
-  return spec.credentials && secretProtection(view, spec.credentials);
+  if (sameIn(accessFields, privileges.rows.get('repository', name)?.spec, spec)) return undefined;
+  return spec.credentials && privileges.protectionOfSecret(spec.credentials);
 }
 
 function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): CommandResult {

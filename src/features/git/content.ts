@@ -10,6 +10,7 @@ import {
   type StoredValue,
 } from '../../model/commit-plan.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
+import { commitUse } from '../../model/security/secret-uses.ts';
 import { archivesIn } from '../../server/api/resources/apply.ts';
 import { candidatesFor } from '../../server/api/resources/secrets.ts';
 import { boundedMessage } from '../../server/state/deployments.ts';
@@ -49,7 +50,7 @@ export async function contentOf(
   const { notes, ...changed } = changedValues(host, target, values);
   return {
     manifests,
-    ...candidatesFor({ controlPlane: host.peer, registrar: host.registrar }, manifests),
+    ...candidatesFor({ view: host.peer.view, registrar: host.registrar }, manifests),
     ...changed,
     notes: boundedMessage([...notes, ...(preview?.notes ?? []), ...plan.notes].join('\n'))
       .split('\n')
@@ -76,7 +77,8 @@ function changedValues(
     if (isGenerated === true && (isOwn || isSetByUser)) continue;
     if (isSetByUser) notes.push(`the ${kind} ${name} keeps its value, because a user created it`);
     else if (kind === 'setting') settings.push({ name, data });
-    else if (!isOwn || openSecret(name) !== data) secrets.push(registrar.sealSecret(name, Buffer.from(data)));
+    else if (!isOwn || openSecret(commitUse(name)) !== data)
+      secrets.push(registrar.sealSecret(name, Buffer.from(data)));
   }
   return { secrets, settings, notes };
 }

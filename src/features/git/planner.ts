@@ -6,7 +6,7 @@ import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
 import { gitLimits } from './limits.ts';
 import { mainHead } from './poll.ts';
 import type { PlanBody } from './schema.ts';
-import { GitError, type GitHost, gitNodesOf, noGitNode } from './scope.ts';
+import { GitError, type GitHost, gitNodesOf, whyNoGitNode } from './scope.ts';
 
 export class RepositoryPlanner {
   readonly #host: GitHost;
@@ -30,8 +30,9 @@ export class RepositoryPlanner {
 
   async #onAnyNode(app: string, body: PlanBody): Promise<RepositoryPlan> {
     const signal = AbortSignal.timeout(gitLimits.planMs);
-    let problem = noGitNode;
-    for (const node of gitNodesOf(this.#host).slice(0, gitLimits.nodesTriedMax)) {
+    const work = { credentials: body.token === undefined ? body.credentials : app };
+    let problem = whyNoGitNode(this.#host);
+    for (const node of gitNodesOf(this.#host, work).slice(0, gitLimits.nodesTriedMax)) {
       try {
         return await this.#onNode(node, app, body, signal);
       } catch (error) {

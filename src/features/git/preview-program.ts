@@ -3,6 +3,7 @@
 import { OrionError } from '../../lib/errors.ts';
 import type { JobSpec, ServiceSpec } from '../../model/objects.ts';
 import type { Placement } from '../../model/scheduling/placement-schema.ts';
+import { raisedUlimit } from '../../model/security/privileges.ts';
 import { joinedServiceOf } from '../../model/services/container-options.ts';
 import type { ContainerOptions } from '../../model/services/container-schema.ts';
 import type { Dockerfile } from '../../model/services/dockerfile-schema.ts';
@@ -138,7 +139,7 @@ function previewContainer(
     tmpfs: options.tmpfs,
     readOnly: options.readOnly,
     init: options.init,
-    ulimits: options.ulimits,
+    ulimits: raisedUlimit(options) === undefined ? options.ulimits : omit('ulimits'),
     dns: options.dns,
     tty: options.tty,
     stdin: options.stdin,

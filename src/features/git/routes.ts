@@ -14,7 +14,7 @@ import { deleteRoute } from '../../server/api/resources/deleting.ts';
 import { absent } from '../../server/api/resources/reading.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { submit } from '../../server/api/submit.ts';
-import { secretProtection } from '../../server/state/admin-secrets.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import { gitLimits } from './limits.ts';
 import { planBodySchema, repositoryBodySchema } from './schema.ts';
 
@@ -63,7 +63,7 @@ export function gitRoutes(app: FastifyInstance, context: ApiContext): void {
     queryOf(request, []);
     const { name } = request.params;
     await controlPlane.readBarrier();
-    const repository = controlPlane.view.table('repository').get(name);
+    const repository = context.viewOf(request.raw).table('repository').get(name);
     if (repository === undefined) throw absent('repositories', name);
     if (repository.spec.paused)
       throw new OrionError(
@@ -100,7 +100,7 @@ function planRoute(app: FastifyInstance, context: ApiContext): void {
     const protection =
       restrictedRoleOf(request.raw) &&
       body.credentials &&
-      secretProtection(controlPlane.view, body.credentials);
+      Privileges.in(context.unredactedView).protectionOfSecret(body.credentials);
     if (protection) throw new OrionError('FORBIDDEN', protection);
     allowResponse(request, responseMs);
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply, responseMs);
@@ -119,7 +119,8 @@ function webhookRoute(scope: FastifyInstance, context: ApiContext): void {
   scope.post<Named>('/hooks/git/:name', async (request, reply) => {
     const { name } = request.params;
     await controlPlane.readBarrier();
-    if (controlPlane.view.table('repository').get(name) === undefined) throw absent('repositories', name);
+    if (context.viewOf(request.raw).table('repository').get(name) === undefined)
+      throw absent('repositories', name);
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     repositories?.wake(name);
     return reply.code(202).send();

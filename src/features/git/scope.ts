@@ -3,11 +3,12 @@
 import { present } from '../../lib/assert.ts';
 import { isOrionError, messageOf, passingCodes } from '../../lib/errors.ts';
 import type { GitRemote } from '../../model/git-remote.ts';
+import { mayEntrust, trustHint } from '../../model/security/node-trust.ts';
 import type { GitFailure } from '../../protocol/agent/git.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
 import { accepted } from '../../server/api/context.ts';
 import { noResponse } from '../../server/dispatcher/agent-calls.ts';
-import type { GitCalls } from '../../server/dispatcher/git-calls.ts';
+import { type GitCalls, type GitWork, needsTrust } from '../../server/dispatcher/git-calls.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { gitLimits } from './limits.ts';
@@ -30,12 +31,22 @@ export class InterruptedError extends GitError {}
 
 const isFailure = (result: { readonly kind: string }): result is GitFailure => result.kind === 'failed';
 
-export const noGitNode = 'no connected node has git: install it on one';
+const nodesWithGit = ({ peer, git }: GitHost): readonly string[] =>
+  [...peer.view.nodes.values()].map(({ metadata }) => metadata.name).filter((node) => git.canUse(node));
 
-export function gitNodesOf({ peer, git }: GitHost): readonly string[] {
-  return [...peer.view.nodes.values()]
-    .map(({ metadata }) => metadata.name)
-    .filter((node) => git.canUse(node));
+/** The nodes that may do `work`, the trusted ones first. */
+export function gitNodesOf(host: GitHost, work: GitWork): readonly string[] {
+  const able = nodesWithGit(host);
+  const trusted = able.filter((node) => mayEntrust(host.peer.view, node));
+  return needsTrust(work) ? trusted : [...new Set([...trusted, ...able])];
+}
+
+/** Why {@link gitNodesOf} is empty. */
+export function whyNoGitNode(host: GitHost): string {
+  const able = nodesWithGit(host);
+  return able.length === 0
+    ? 'no connected node has git: install it on one'
+    : `a repository with credentials or the role admin needs a trusted node, and none that is connected has git: ${trustHint(able)}`;
 }
 
 export class Scope {
@@ -43,13 +54,15 @@ export class Scope {
   /** Part of each command. */
   readonly planned: PlannedFor;
   readonly #ended = new AbortController();
-  /** Selects the node. It advances only after a failure. */
-  #turn: number;
+  /** Selects a trusted node until one has failed: even a developer's plan can have any secret sent to its author. */
+  readonly #lot: number;
+  /** Selects the node after a failure. */
+  #turn: number | undefined;
 
   constructor(host: GitHost, term: number, { metadata: { name, uid, generation } }: Repository) {
     this.host = host;
     this.planned = { fence: { term }, name, uid, generation };
-    this.#turn = Math.floor(host.random() * host.peer.view.nodes.size);
+    this.#lot = Math.floor(host.random() * host.peer.view.nodes.size);
   }
 
   get signal(): AbortSignal {
@@ -70,7 +83,7 @@ export class Scope {
   }
 
   gitNodes(): readonly string[] {
-    return gitNodesOf(this.host);
+    return gitNodesOf(this.host, this.repository.spec);
   }
 
   /** Tries a few nodes, because one may lack a program or a route to the server. Throws GitError. */
@@ -78,8 +91,9 @@ export class Scope {
     call: (node: string, remote: GitRemote) => Promise<Result>,
   ): Promise<Exclude<Result, GitFailure>> {
     const nodes = this.gitNodes();
-    const first = this.#turn % nodes.length;
-    let problem = noGitNode;
+    const trusted = nodes.filter((node) => mayEntrust(this.host.peer.view, node));
+    const first = (this.#turn ?? this.#lot % Math.max(1, trusted.length)) % nodes.length;
+    let problem = whyNoGitNode(this.host);
     for (const node of [...nodes.slice(first), ...nodes.slice(0, first)].slice(0, gitLimits.nodesTriedMax)) {
       const { spec, status } = this.repository;
       const result = await call(node, { ...spec, knownHosts: spec.knownHosts ?? status.knownHosts });

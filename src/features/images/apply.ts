@@ -15,6 +15,10 @@ import type { ImageCommand } from './schema.ts';
 export const imageState = {
   appliers: { 'image.push': pushImage, 'image.delete': deleteImage },
   afterCommand: updateJobs,
+  roles: {
+    'image.push': { reference: 'developer', variant: 'developer' },
+    'image.delete': { name: 'developer' },
+  },
 } satisfies FeatureState<ImageCommand>;
 
 function pushImage(

@@ -18,7 +18,7 @@ function variantText(variant: ImageVariant): string {
     `${arch}: ${config.digest.slice(0, 'sha256:'.length + 12)}`,
     `${sizeOf([variant])} in ${layers.length} ${layers.length === 1 ? 'layer' : 'layers'}`,
     ...(builtOn === undefined ? [] : [`built on ${builtOn}`]),
-    ...(byDeveloper === undefined ? [] : ['pushed by a developer']),
+    ...(byDeveloper === undefined || builtOn !== undefined ? [] : ['pushed by a developer']),
   ].join(', ');
 }
 

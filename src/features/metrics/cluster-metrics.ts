@@ -3,6 +3,7 @@
 import { severitySchema } from '../../model/alerts/rule-schema.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
 import type { FeatureHost } from '../../server/feature.ts';
+import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { proxyMetrics } from '../../server/proxy-metrics.ts';
 import type { View } from '../../server/state/view.ts';
 import { backupMetrics } from '../backups/metrics.ts';
@@ -14,7 +15,7 @@ import { nodeMetrics } from './node-metrics.ts';
 import { jobMetrics, replicaMetrics, serviceMetrics } from './workload-metrics.ts';
 
 export interface ClusterSources {
-  readonly peer: Pick<FeatureHost['peer'], 'view' | 'cluster'>;
+  readonly peer: Pick<ControlPlane, 'view' | 'cluster'>;
   readonly dispatcher: Pick<FeatureHost['dispatcher'], 'otel' | 'usage' | 'traffic' | 'volumes'>;
 }
 

@@ -10,7 +10,10 @@ export const metricsFeature = {
   routes: { spec: metricsSpec, serve: metricsRoutes },
   start: (host) => {
     const monitoring: Monitoring = {
-      clusterMetrics: () => exposition(clusterMetrics(host)),
+      clusterMetrics: (view) =>
+        exposition(
+          clusterMetrics({ peer: { view, cluster: () => host.peer.cluster() }, dispatcher: host.dispatcher }),
+        ),
       openPort: (...target) => host.dispatcher.tunnels.openPort(...target),
     };
     return { ports: { monitoring } };

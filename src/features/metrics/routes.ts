@@ -68,18 +68,18 @@ export const metricsSpec: readonly Route[] = [
 ];
 
 export function metricsRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
-  const { controlPlane, monitoring, clients, access } = context;
+  const { controlPlane, viewOf, monitoring, clients, access } = context;
   const scraper = new Scraper(clock);
   const isFollower = (): boolean => controlPlane.controlTerm() === undefined;
 
   app.get('/metrics/cluster', async (request, reply) => {
     queryOf(request, []);
     if (isFollower() || monitoring === undefined) return passOn(context, request, reply);
-    return reply.header('content-type', textFormat).send(monitoring.clusterMetrics());
+    return reply.header('content-type', textFormat).send(monitoring.clusterMetrics(viewOf(request.raw)));
   });
 
   app.get('/api/discovery/prometheus', async (request, reply) => {
-    const view = await viewFor(request, reply, controlPlane);
+    const view = await viewFor(request, reply, context);
     return sendJson(reply, 200, targetGroups(view, request.host, access.isLocked()));
   });
 
@@ -88,9 +88,10 @@ export function metricsRoutes(app: FastifyInstance, context: ApiContext, clock: 
     if (isFollower() || monitoring === undefined)
       return passOn(context, request, reply, scrapeLimits.timeoutMs + limits.requestMs);
     const { name } = request.params;
-    const replica = controlPlane.view.assignments.get(name);
+    const view = viewOf(request.raw);
+    const replica = view.assignments.get(name);
     if (replica === undefined) throw absent('assignments', name);
-    const endpoint = endpointOf(controlPlane.view, replica);
+    const endpoint = endpointOf(view, replica);
     if (endpoint === undefined) {
       throw new OrionError(
         'NOT_FOUND',

@@ -5,6 +5,7 @@
 
 import { eventLimits } from '../../lib/limits.ts';
 import type { Event, Setting } from '../../model/objects.ts';
+import { otelUse } from '../../model/security/secret-uses.ts';
 import { encodeResource, encodeSpan } from '../../platform/otlp/encoding.ts';
 import { Exporter, type ExporterOptions } from '../../platform/otlp/exporter.ts';
 import { post } from '../../platform/otlp/receiver.ts';
@@ -115,7 +116,7 @@ export class LeaderExport {
 
   readonly #post: ExporterOptions['post'] = (...request) => {
     const { endpoint, ca, secret: name } = this.#current.options;
-    const secret = name === undefined ? undefined : { name, text: this.#host.openSecret(name) };
+    const secret = name === undefined ? undefined : { name, text: this.#host.openSecret(otelUse(name)) };
     return post({ endpoint, ca, secret, lookup: this.#host.lookup }, ...request);
   };
 }

@@ -12,6 +12,7 @@ import type { PlaceCommand } from './schema.ts';
 
 export const placeState = {
   appliers: { 'node.places': recordPlaces, 'node.acceptDisk': acceptDisk },
+  roles: { 'node.acceptDisk': 'admin' },
 } satisfies FeatureState<PlaceCommand>;
 
 function recordPlaces(overlay: Overlay, command: CommandOf<'node.places'>): CommandResult {

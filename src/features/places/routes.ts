@@ -51,8 +51,7 @@ export const placeSpec: readonly Route[] = [
 ];
 
 export function placeRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, bodies } = context;
-  const { view } = controlPlane;
+  const { controlPlane, viewOf, bodies } = context;
 
   app.post<Named>('/api/nodes/:name/accept-disk', async (request, reply) => {
     queryOf(request, []);
@@ -61,7 +60,7 @@ export function placeRoutes(app: FastifyInstance, context: ApiContext): void {
     const { name } = request.params;
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     accepted((await submit(context, request, { kind: 'node.acceptDisk', name, disk })).result);
-    const node = view.nodes.get(name);
+    const node = viewOf(request.raw).nodes.get(name);
     if (node === undefined) throw absent('nodes', name);
     return sendObject(reply, 200, node);
   });
@@ -74,6 +73,7 @@ export function placeRoutes(app: FastifyInstance, context: ApiContext): void {
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();
     const { name } = request.params;
+    const view = viewOf(request.raw);
     // The log answers a repeated request with its first result. Planning it again would find nothing held back.
     const command: Acceptance =
       view.operation(operation) === undefined

@@ -13,6 +13,7 @@ export const pluginState = {
     'plugin.report': reportPlugin,
     'plugin.delete': deletePlugin,
   },
+  roles: { 'plugin.delete': 'admin' },
 } satisfies FeatureState<PluginCommand>;
 
 function reportPlugin(overlay: Overlay, command: CommandOf<'plugin.report'>): CommandResult {

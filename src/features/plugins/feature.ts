@@ -1,6 +1,7 @@
 // Plugins: programs from cluster.toml that run on the leader, receive events and score nodes.
 
 import { dirname } from 'node:path';
+import { pluginUse } from '../../model/security/secret-uses.ts';
 import type { Feature } from '../../server/feature.ts';
 import { Plugins } from './plugins.ts';
 import { pluginRoutes, pluginSpec } from './routes.ts';
@@ -15,7 +16,7 @@ export const pluginFeature = {
       directory: dirname(configFile),
       view: peer.view,
       lookUp: (kind, name) =>
-        kind === 'secret' ? openSecret(name) : peer.view.settings.get(name)?.spec.data,
+        kind === 'secret' ? openSecret(pluginUse(name)) : peer.view.settings.get(name)?.spec.data,
       propose: (term, body) => peer.proposeAsLeader(term, body),
       serve,
       clock,

@@ -9,6 +9,8 @@ export interface Program {
   readonly command: readonly string[];
   readonly directory: string;
   readonly env: Readonly<Record<string, string | undefined>>;
+  /** The values of the secrets in `env`, to mask them in the plugin's errors. */
+  readonly secrets: readonly string[];
 }
 
 export interface Surroundings {
@@ -24,7 +26,14 @@ const inherited = ['PATH', 'HOME', 'LANG', 'TZ', 'TMPDIR', 'NODE_EXTRA_CA_CERTS'
 const notifier = [process.execPath, helperPath('notifier')];
 
 /** Throws NOT_FOUND if a setting or a secret is missing. */
-export function programOf(config: PluginConfig, { cluster, peer, directory, lookUp }: Surroundings): Program {
+export function programOf(config: PluginConfig, surroundings: Surroundings): Program {
+  const { cluster, peer, directory } = surroundings;
+  const secrets: string[] = [];
+  const lookUp: Surroundings['lookUp'] = (kind, key) => {
+    const value = surroundings.lookUp(kind, key);
+    if (kind === 'secret' && value?.trim()) secrets.push(value.trim());
+    return value;
+  };
   const { name, command, env, webhook, email } = config;
   // A secret from a file or a pipe usually ends with a line feed, which is no part of a URL or a password.
   const fillIn = (_key: string, value: unknown): unknown =>
@@ -32,6 +41,7 @@ export function programOf(config: PluginConfig, { cluster, peer, directory, look
   return {
     command: command ?? notifier,
     directory,
+    secrets,
     env: {
       ...Object.fromEntries(inherited.map((key) => [key, process.env[key]])),
       ...Object.fromEntries(Object.entries(env).map(([key, value]) => [key, filled(value, lookUp)])),

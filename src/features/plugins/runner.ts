@@ -226,8 +226,9 @@ export class PluginRunner {
       baseMs: pluginLimits.restartMs,
       maxMs: pluginLimits.restartMaxMs,
     });
-    // The reason becomes replicated text that terminals show.
-    this.#failure = reason.slice(0, eventLimits.messageChars).replaceAll(/[\p{Cc}\p{Cs}]+/gu, ' ');
+    // The reason becomes replicated text that every role reads, and that terminals show.
+    const masked = (this.#program?.secrets ?? []).reduce((text, one) => text.replaceAll(one, '***'), reason);
+    this.#failure = masked.slice(0, eventLimits.messageChars).replaceAll(/[\p{Cc}\p{Cs}]+/gu, ' ');
     this.#failuresInRow += 1;
     this.#startAtMs = clock.monotonicMs() + waitMs;
     log({ reason: this.#failure, waitMs }, 'plugin failed');

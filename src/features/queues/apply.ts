@@ -35,6 +35,7 @@ export const queueState = {
     'queue.batch': applyQueueBatch,
     'job.consume': consumeMessages,
   },
+  roles: { 'queue.batch': { steps: 'developer' } },
 } satisfies FeatureState<QueueCommand>;
 
 function applyQueueBatch(overlay: Overlay, { steps }: CommandOf<'queue.batch'>): CommandResult {

@@ -44,11 +44,11 @@ export function takeRoute(app: FastifyInstance, { clients }: ApiContext, polls: 
 
 export function deliveryRoutes(
   app: FastifyInstance,
-  { bodies, controlPlane }: ApiContext,
+  { bodies, controlPlane, viewOf }: ApiContext,
   batcher: Batcher,
 ): void {
   const change = async (reply: FastifyReply, step: QueueStep & MessageKey): Promise<FastifyReply> => {
-    const exists = (): boolean => controlPlane.view.queues.get(step) !== undefined;
+    const exists = (): boolean => viewOf(reply.request.raw).queues.get(step) !== undefined;
     if (!exists()) await controlPlane.readBarrier();
     if (!exists()) throw noSuch('message', step);
     const { outcome } = await batcher.submit(step);

@@ -9,6 +9,7 @@ import type { Clock } from '../../lib/clock.ts';
 import { randomId } from '../../lib/hash.ts';
 import type { MessageRow } from '../../model/jobs/queue-records.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
+import type { View } from '../../server/state/view.ts';
 import type { Batcher } from './batcher.ts';
 
 interface Poll {
@@ -30,14 +31,16 @@ interface Line {
 }
 
 export class LongPolls {
-  readonly #controlPlane: ControlPlane;
+  readonly #controlPlane: Omit<ControlPlane, 'view'>;
+  readonly #view: View;
   readonly #batcher: Batcher;
   readonly #clock: Clock;
   readonly #lines = new Map<string, Line>();
   #subscriptions: readonly (() => void)[] = [];
 
-  constructor(controlPlane: ControlPlane, batcher: Batcher, clock: Clock) {
+  constructor(controlPlane: Omit<ControlPlane, 'view'>, view: View, batcher: Batcher, clock: Clock) {
     this.#controlPlane = controlPlane;
+    this.#view = view;
     this.#batcher = batcher;
     this.#clock = clock;
   }
@@ -92,7 +95,7 @@ export class LongPolls {
   }
 
   async #take({ queue, hideSeconds, signal }: Poll): Promise<MessageRow | undefined> {
-    const { view } = this.#controlPlane;
+    const view = this.#view;
     const receipt = randomId();
     const { index } = await this.#batcher.submit({ kind: 'take', queue, receipt, hideSeconds });
     if (view.appliedIndex < index) await this.#controlPlane.readBarrier();
@@ -103,7 +106,7 @@ export class LongPolls {
   }
 
   #ready(queue: string): number {
-    return this.#controlPlane.view.queues.messages(queue, 'ready').length;
+    return this.#view.queues.messages(queue, 'ready').length;
   }
 
   #join(queue: string): Line {

@@ -21,9 +21,10 @@ const messagesIn = (
   states: readonly MessageState[],
 ): readonly MessageRow[] => states.flatMap((state) => queues.messages(queue, state));
 
-export function inspectionRoutes(app: FastifyInstance, { controlPlane, turns }: ApiContext): void {
+export function inspectionRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { turns } = context;
   app.get('/api/queues', async (request, reply) => {
-    const { queues } = await viewFor(request, reply, controlPlane);
+    const { queues } = await viewFor(request, reply, context);
     return sendJson(reply, 200, {
       items: queues.names().map((name) => Object.assign({ name }, queues.counts(name))),
     });
@@ -31,7 +32,7 @@ export function inspectionRoutes(app: FastifyInstance, { controlPlane, turns }: 
 
   app.get<OfQueue>('/api/queues/:name', async (request, reply) => {
     const name = queueOf(request);
-    const { queues } = await viewFor(request, reply, controlPlane);
+    const { queues } = await viewFor(request, reply, context);
     return sendJson(reply, 200, { name, ...queues.counts(name) });
   });
 
@@ -42,16 +43,14 @@ export function inspectionRoutes(app: FastifyInstance, { controlPlane, turns }: 
       const queue = queueOf(request);
       const limit = count(query, 'limit', queueLimits.listedMax, queueLimits.listed, 1);
       const offset = count(query, 'offset', queueLimits.queueMax.messages, 0);
-      const rows = messagesIn(await viewAs(query.consistency, reply, controlPlane), queue, states).slice(
-        offset,
-      );
+      const rows = messagesIn(await viewAs(query.consistency, reply, context), queue, states).slice(offset);
       const items = rows.slice(0, limit).map(messageView);
       return sendItems(reply, items, { rest: { remaining: rows.length - items.length }, turns });
     });
   }
 }
 
-export function bulkRoutes(app: FastifyInstance, { controlPlane, bodies }: ApiContext): void {
+export function bulkRoutes(app: FastifyInstance, { controlPlane, viewOf, bodies }: ApiContext): void {
   /** In several entries, so that a full queue does not hold up the peers. Messages that arrive meanwhile are left alone. */
   const changeAll = async (
     request: FastifyRequest<OfQueue>,
@@ -61,7 +60,7 @@ export function bulkRoutes(app: FastifyInstance, { controlPlane, bodies }: ApiCo
     queryOf(request, []);
     const queue = queueOf(request);
     await controlPlane.readBarrier();
-    const all = messagesIn(controlPlane.view, queue, kind === 'delete' ? messageStates : ['dead'])
+    const all = messagesIn(viewOf(request.raw), queue, kind === 'delete' ? messageStates : ['dead'])
       .filter(({ id }) => only === undefined || id === only)
       .map(({ id }) => ({ id, kind, queue }));
     if (only !== undefined && all.length === 0) throw noSuch('dead letter', { queue, id: only });

@@ -12,7 +12,7 @@ import { producerRoutes } from './producing.ts';
 export function queueRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
   const batcher = new Batcher(context.controlPlane, clock);
   producerRoutes(app, context, batcher);
-  takeRoute(app, context, new LongPolls(context.controlPlane, batcher, clock));
+  takeRoute(app, context, new LongPolls(context.controlPlane, context.unredactedView, batcher, clock));
   deliveryRoutes(app, context, batcher);
   inspectionRoutes(app, context);
   bulkRoutes(app, context);

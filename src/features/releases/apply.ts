@@ -11,6 +11,7 @@ import type { ReleaseCommand, ReleaseSpec } from './schema.ts';
 
 export const releaseState = {
   appliers: { 'release.put': putRelease, 'release.delete': deleteRelease },
+  roles: { 'release.put': 'admin', 'release.delete': 'admin' },
 } satisfies FeatureState<ReleaseCommand>;
 
 /** A DNS label, such as `0-3-0-3f9a2c1b-x64`. A long build keeps its end, which has the digest. */

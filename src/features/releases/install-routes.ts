@@ -41,19 +41,19 @@ export const installSpec: readonly Route[] = [
 ];
 
 export function installRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane } = context;
+  const { viewOf } = context;
   /** The client address of each download. */
   const downloads: string[] = [];
 
   app.get('/api/install', async (request, reply) => {
     queryOf(request, []);
-    const text = installScript(buildOf(version), [...controlPlane.view.table('release').values()]);
+    const text = installScript(buildOf(version), [...viewOf(request.raw).table('release').values()]);
     return reply.header('content-type', `${script.type}; charset=utf-8`).send(text);
   });
 
   app.get<{ Params: { name: string } }>('/api/install/:name', async (request, reply) => {
     queryOf(request, []);
-    const release = controlPlane.view.table('release').get(request.params.name); // I1
+    const release = viewOf(request.raw).table('release').get(request.params.name); // I1
     if (release === undefined) throw new OrionError('NOT_FOUND', 'There is no such release.');
     const { socket } = request.raw;
     const client = clientAddressOf(socket);

@@ -19,6 +19,7 @@ import type { StateBackupCommand } from './schema.ts';
 
 export const stateBackupState = {
   appliers: { 'stateBackup.begin': begin, 'stateBackup.report': report },
+  roles: { 'stateBackup.begin': 'admin', 'stateBackup.report': 'peer' },
 } satisfies FeatureState<StateBackupCommand>;
 
 function begin(

@@ -24,7 +24,9 @@ export const stateBackupSpec: readonly Route[] = [
 export function stateBackupRoutes(app: FastifyInstance, context: ApiContext): void {
   app.post('/api/backups', async (request, reply) => {
     queryOf(request, []);
-    await context.controlPlane.readBarrier();
-    return sendWritten(reply, await submit(context, request, beginCommand(context.controlPlane, 'manual')));
+    const { controlPlane, unredactedView: view } = context;
+    await controlPlane.readBarrier();
+    const command = beginCommand({ view, cluster: () => controlPlane.cluster() }, 'manual');
+    return sendWritten(reply, await submit(context, request, command));
   });
 }

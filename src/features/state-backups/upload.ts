@@ -18,7 +18,7 @@ interface Upload {
 
 type Uploaded = Pick<BackupCopy, 'location' | 'retentionError'>;
 
-/** Nodes that see the target are tried by name. */
+/** Nodes that see the target are tried in the order of `connected`. */
 export async function uploadBackup(host: FeatureHost, upload: Upload): Promise<Uploaded> {
   const { targets } = host.dispatcher.backups;
   const connected = targets.connected();

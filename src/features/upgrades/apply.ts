@@ -19,6 +19,7 @@ export const upgradeState = {
     'upgrade.delete': deleteUpgrade,
     'upgrade.report': reportUpgrade,
   },
+  roles: { 'upgrade.start': 'admin', 'upgrade.delete': 'admin' },
 } satisfies FeatureState<UpgradeCommand>;
 
 function startUpgrade(overlay: Overlay, { spec }: CommandOf<'upgrade.start'>): CommandResult {

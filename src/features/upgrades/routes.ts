@@ -11,6 +11,7 @@ import { deleteRoute } from '../../server/api/resources/deleting.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
+import type { View } from '../../server/state/view.ts';
 import { type RequestFacts, specOf } from './request.ts';
 import { type UpgradeRequest, upgradeBodySchema, upgradeModel } from './schema.ts';
 
@@ -42,7 +43,6 @@ const unusedSpec: UpgradeRequest = { machines: [], level: 1, undo: false, force:
 
 export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
   const { controlPlane, bodies } = context;
-  const { view } = controlPlane;
   deleteRoute(app, context, 'Upgrade', 'upgrade.delete');
 
   app.post('/api/upgrades', async (request, reply) => {
@@ -53,16 +53,16 @@ export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
       throw invalid([{ path: 'digests', message: 'give either the digests of releases, or undo' }]);
     if (controlPlane.controlTerm() === undefined)
       return passOn(context, request, reply, limits.upgradeRequestMs);
+    const view = context.viewOf(request.raw);
     const isNew = view.operation(originOf(request).operation) === undefined;
     const isApplied = isNew && view.level >= upgradeModel.commands['upgrade.start'];
-    const spec = isApplied ? specOf(body, await factsOf(context)) : unusedSpec;
+    const spec = isApplied ? specOf(body, await factsOf(context, view)) : unusedSpec;
     renewDeadline(request);
     return sendWritten(reply, await submit(context, request, { kind: 'upgrade.start', spec }));
   });
 }
 
-async function factsOf({ controlPlane, upgradeCalls }: ApiContext): Promise<RequestFacts> {
-  const { view } = controlPlane;
+async function factsOf({ controlPlane, upgradeCalls }: ApiContext, view: View): Promise<RequestFacts> {
   const reports = await Promise.all(
     [...view.nodes.values()].map(
       async ({ metadata: { name } }) => [name, await upgradeCalls?.ask(name)] as const,

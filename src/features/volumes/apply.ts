@@ -13,6 +13,7 @@ import { integrityAppliers } from './apply-integrity.ts';
 import { createVolumes } from './apply-manifest.ts';
 import { operationAppliers } from './apply-operations.ts';
 import { placeVolumes } from './apply-placement.ts';
+import { volumeRoles } from './apply-roles.ts';
 import { endTask, startTask } from './apply-tasks.ts';
 import type { VolumeCommand } from './schema.ts';
 
@@ -28,6 +29,7 @@ export const volumeState = {
     'volume.startTask': startTask,
     'volume.endTask': endTask,
   },
+  roles: volumeRoles,
   sections: { volumes: createVolumes },
   afterCommand: (overlay) => {
     placeVolumes(overlay);

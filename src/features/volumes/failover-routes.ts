@@ -44,7 +44,6 @@ export const failoverSpec: readonly Route[] = [
 
 export function failoverRoutes(app: FastifyInstance, context: ApiContext): void {
   const { controlPlane, bodies } = context;
-  const { view } = controlPlane;
 
   app.post<Named>('/api/volumes/:name/copy', async (request, reply) => {
     queryOf(request, []);
@@ -66,6 +65,7 @@ export function failoverRoutes(app: FastifyInstance, context: ApiContext): void 
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();
     const { name } = request.params;
+    const view = context.viewOf(request.raw);
     // The log answers a repeated request with its first result. Planning it again would find the new node up.
     const failover =
       view.operation(operation) === undefined

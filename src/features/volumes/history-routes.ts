@@ -31,17 +31,18 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       if (controlPlane.controlTerm() === undefined)
         return passOn(context, request, reply, volumeLimits.historyMs);
       await controlPlane.readBarrier();
-      return serve(volumeNamed(controlPlane.view, request.params.name), request, reply);
+      return serve(volumeNamed(context.viewOf(request.raw), request.params.name), request, reply);
     };
 
   app.get(
     '/api/volumes/:name/history',
-    onLeader(async (volume, _request, reply) => {
+    onLeader(async (volume, request, reply) => {
+      const view = context.viewOf(request.raw);
       const backups = await backupsOf(context, volume);
       const entries = inHistoryOrder([...entriesOnNodes(context, volume), ...backups.entries]).map(
         withoutSource,
       );
-      const silent = [...context.controlPlane.view.nodes.values()]
+      const silent = [...view.nodes.values()]
         .filter(
           ({ metadata, status }) =>
             !context.volumes.current.has(metadata.name) &&
@@ -50,7 +51,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
         .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
       return sendJson(reply, 200, {
         entries,
-        ...(context.controlPlane.view.level >= 4 && { asOf: new Date(clock.wallMs()).toISOString() }),
+        ...(view.level >= 4 && { asOf: new Date(clock.wallMs()).toISOString() }),
         warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent],
       });
     }),
@@ -61,7 +62,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
     onLeader(async (volume, request, reply) => {
       const { name } = volume.metadata;
       const { id = '' } = request.params;
-      assertUnprotected(context.controlPlane.view, request.raw, volume);
+      assertUnprotected(context.unredactedView, request.raw, volume);
       const entry = entriesOnNodes(context, volume).find((one) => one.id === id);
       if (entry?.kind !== 'kept')
         throw new OrionError(
@@ -82,7 +83,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
         optional: ['at', 'as'],
       });
       const { at, as } = parseFields(restoreBodySchema, fields);
-      assertUnprotected(context.controlPlane.view, request.raw, volume);
+      assertUnprotected(context.unredactedView, request.raw, volume);
       const entry = await entryAt(context, volume, at);
       // Nothing tells whether the services of that volume were privileged.
       if (entry.uid !== volume.metadata.uid && restrictedRoleOf(request.raw) !== undefined)
@@ -93,7 +94,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       renewDeadline(request); // The list of backups may have used it up.
       if (as !== undefined) assertFree(context, request, as);
       const name = as ?? volume.metadata.name;
-      const site = restoreOf(volume, { view: context.controlPlane.view, states: context.volumes });
+      const site = restoreOf(volume, { view: context.viewOf(request.raw), states: context.volumes });
       const to = entry.kind === 'backup' ? site?.to : entry.node;
       if (to === undefined)
         throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
@@ -147,8 +148,8 @@ async function entryAt(context: ApiContext, volume: Volume, at: string | undefin
 }
 
 /** The volume that a failed restore has left is free, and so is that of a repeated request. */
-function assertFree({ controlPlane }: ApiContext, request: FastifyRequest, name: string): void {
-  const taken = controlPlane.view.table('volume').get(name);
+function assertFree({ viewOf }: ApiContext, request: FastifyRequest, name: string): void {
+  const taken = viewOf(request.raw).table('volume').get(name);
   if (taken === undefined || (taken.status.phase === 'pending' && taken.metadata.owner === undefined)) return;
   const { operation: id } = originOf(request);
   if (taken.status.results?.some((one) => one.id === id) === true) return;

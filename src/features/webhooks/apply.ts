@@ -10,6 +10,7 @@ import type { WebhookCommand } from './schema.ts';
 
 export const webhookState = {
   appliers: { 'job.hook': runHook },
+  roles: { 'job.hook': 'peer' },
 } satisfies FeatureState<WebhookCommand>;
 
 function runHook(overlay: Overlay, command: CommandOf<'job.hook'>): CommandResult {

@@ -16,6 +16,7 @@ import { jobLimits } from '../../lib/limits.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { payloadOf } from '../../model/jobs/payload.ts';
 import { findHook } from '../../model/jobs/triggers.ts';
+import { webhookUse } from '../../model/security/secret-uses.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
@@ -47,7 +48,7 @@ export function hookRoutes(app: FastifyInstance, context: ApiContext, clock: Clo
       const deadlineMs = clock.monotonicMs() + webhookLimits.deliveryMs; // W4
       const leftMs = (): number => deadlineMs - clock.monotonicMs();
       await context.controlPlane.readBarrier(leftMs());
-      const found = findHook(context.controlPlane.view.table('job').values(), hook);
+      const found = findHook(context.viewOf(request.raw).table('job').values(), hook);
       if (found === undefined)
         throw new OrionError('NOT_FOUND', `No job has a hook "${hook}" among its triggers.`);
       const { job, secret } = found;
@@ -67,14 +68,15 @@ export function hookRoutes(app: FastifyInstance, context: ApiContext, clock: Clo
 }
 
 async function startRun(
-  { controlPlane }: ApiContext,
+  { controlPlane, viewOf }: ApiContext,
   request: FastifyRequest,
   command: HookCommand,
   { identity, leftMs }: { readonly identity: string; readonly leftMs: () => number },
 ): Promise<Outcome> {
   const { hook } = command;
-  const operation = operationFor(controlPlane.view, `hook\n${hook}\n${identity}`);
-  const earlier = controlPlane.view.operation(operation);
+  const view = viewOf(request.raw);
+  const operation = operationFor(view, `hook\n${hook}\n${identity}`);
+  const earlier = view.operation(operation);
   if (earlier !== undefined) return { kind: 'replay', run: earlier.object?.name };
   accepted((await controlPlane.dryRun(command, leftMs())).result);
   // The random digest lets apply distinguish this request from a replay that reaches another peer at the same time.
@@ -101,9 +103,9 @@ function operationFor(view: View, identity: string): string {
   }
 }
 
-function secretText({ controlPlane: { view }, openSecret }: ApiContext, name: string): string {
+function secretText({ unredactedView: view, openSecret }: ApiContext, name: string): string {
   if (view.security.secret(name) === undefined) return view.settings.get(name)?.spec.data ?? '';
-  const text = openSecret?.(name);
+  const text = openSecret?.(webhookUse(name));
   if (text === undefined)
     throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet.');
   return text;

@@ -4,6 +4,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { resolve } from '../../lib/posix-path.ts';
 import { type ComposeDraft, convertCompose } from '../compose/compose.ts';
+import { withBudget } from '../compose/load/budget.ts';
 import type { Disk } from '../compose/load/disk.ts';
 import { readDotenv } from '../compose/load/dotenv.ts';
 import type { LoadOptions } from '../compose/load/project.ts';
@@ -45,7 +46,7 @@ export const pastedCompose = (
 export function pastedVariables(text: string): readonly Variable[] {
   const variables = new Map<string, string>();
   // A password may contain a dollar sign.
-  readDotenv(diskWith('.env', text), '.env', variables, {
+  readDotenv(withBudget(diskWith('.env', text)), '.env', variables, {
     valueOf: () => undefined,
     whenUnset: (name) => `$${name}`,
   });

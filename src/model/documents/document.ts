@@ -15,7 +15,15 @@ import { pasteFaults } from './paste-faults.ts';
 import { TomlPlaces } from './toml-places.ts';
 import { parseToml } from './toml.ts';
 import { partsOf } from './value-path.ts';
-import { nestingMax, notYaml, type OddPlace, tooDeep, type ValuePath, YamlValue } from './yaml-value.ts';
+import {
+  nestingMax,
+  notYaml,
+  type OddPlace,
+  tooDeep,
+  type TreeSize,
+  type ValuePath,
+  YamlValue,
+} from './yaml-value.ts';
 
 export type DocumentFormat = 'yaml' | 'json' | 'toml';
 
@@ -60,7 +68,7 @@ const nothing: SourceDocument = {
  * several documents, or JSON that is nested too deeply.
  */
 export function parseDocument(text: string, format: DocumentFormat): SourceDocument {
-  const [first, second] = parseAll(text, format, []);
+  const [first, second] = parseAll(text, format, [], { parts: 0, bytes: 0 });
   if (second !== undefined) {
     const line = second.lineOf([]);
     throw new OrionError('INVALID', 'The text holds several documents: apply each by itself.', {
@@ -75,14 +83,15 @@ export function parseDocument(text: string, format: DocumentFormat): SourceDocum
 /**
  * Parses every document of a text, at least one: those of a YAML stream, and the items of a document that is
  * a list. Empty documents are skipped if there are others. Throws MALFORMED like {@link parseDocument}. `tags`: the
- * local YAML tags that the text may use, such as `!reset`.
+ * local YAML tags that the text may use, such as `!reset`. `size` receives the size of YAML with its aliases resolved.
  */
 export function parseDocuments(
   text: string,
   format: DocumentFormat,
   tags: Tags = [],
+  size: TreeSize = { parts: 0, bytes: 0 },
 ): readonly SourceDocument[] {
-  const all = parseAll(text, format, tags);
+  const all = parseAll(text, format, tags, size);
   const filled = all.filter(({ value }) => value !== null);
   const documents = (filled.length === 0 ? [nothing] : filled).flatMap(itemsOf);
   if (documents.length === 1) return documents;
@@ -102,12 +111,17 @@ function itemsOf(document: SourceDocument): readonly SourceDocument[] {
   }));
 }
 
-function parseAll(source: string, format: DocumentFormat, tags: Tags): readonly SourceDocument[] {
+function parseAll(
+  source: string,
+  format: DocumentFormat,
+  tags: Tags,
+  size: TreeSize,
+): readonly SourceDocument[] {
   // A byte-order mark only indicates the encoding.
   const text = withLineFeeds(source.replace(/^\ufeff/, ''));
   if (format === 'toml') return [tomlDocument(text)];
   try {
-    return parsed(text, format, tags);
+    return parsed(text, format, tags, size);
   } catch (error) {
     if (!isOrionError(error, 'MALFORMED') || error.issues.length === 0) throw error;
     const issues = pasteFaults(text, error.issues, (repaired) => issuesIn(repaired, format, tags));
@@ -118,7 +132,7 @@ function parseAll(source: string, format: DocumentFormat, tags: Tags): readonly 
 
 function issuesIn(text: string, format: DocumentFormat, tags: Tags): readonly Issue[] {
   try {
-    parsed(text, format, tags);
+    parsed(text, format, tags, { parts: 0, bytes: 0 });
     return [];
   } catch (error) {
     if (!isOrionError(error)) throw error;
@@ -126,9 +140,9 @@ function issuesIn(text: string, format: DocumentFormat, tags: Tags): readonly Is
   }
 }
 
-function parsed(text: string, format: DocumentFormat, tags: Tags): readonly SourceDocument[] {
+function parsed(text: string, format: DocumentFormat, tags: Tags, size: TreeSize): readonly SourceDocument[] {
   try {
-    return format === 'json' ? [{ ...nothing, value: parseJson(text) }] : parseYaml(text, tags);
+    return format === 'json' ? [{ ...nothing, value: parseJson(text) }] : parseYaml(text, tags, size);
   } catch (error) {
     if (isOrionError(error)) throw error;
     const fault = format === 'json' ? jsonFault(text) : undefined;
@@ -177,7 +191,7 @@ function tomlDocument(text: string): SourceDocument {
   };
 }
 
-function parseYaml(text: string, tags: Tags): readonly SourceDocument[] {
+function parseYaml(text: string, tags: Tags, size: TreeSize): readonly SourceDocument[] {
   const lines = new LineCounter();
   const parser = new Parser(lines.addNewLine);
   const composer = new Composer({
@@ -204,7 +218,7 @@ function parseYaml(text: string, tags: Tags): readonly SourceDocument[] {
     throw faults.length > 0 ? notYaml(told) : new OrionError('MALFORMED', keyTwice, { issues: told });
   }
   return documents.map((document) => {
-    const read = new YamlValue(document, text, lines);
+    const read = new YamlValue(document, text, lines, size);
     return {
       value: read.value,
       root: [],

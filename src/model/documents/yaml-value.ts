@@ -2,7 +2,7 @@
 //
 // V1. The value is a tree: an anchor that is used twice is copied, and nothing is shared.
 // V2. The size of the tree is limited while it is built. An alias costs as much as its target, so a hundred services
-//     may share an anchor, but aliases that multiply are rejected quickly.
+//     may share an anchor, but aliases that multiply are rejected quickly. All documents of a text share the limit.
 // V3. Nesting, by brackets or by aliases, never exceeds `nestingMax`, so consumers may recurse.
 
 import {
@@ -33,6 +33,12 @@ export const nestingMax = 64;
 
 export type OddPlace = Required<Pick<Issue, 'line' | 'message'>>;
 
+/** V2: what the documents of one text have used. */
+export interface TreeSize {
+  parts: number;
+  bytes: number;
+}
+
 export class YamlValue {
   readonly value: unknown;
   readonly #document: Document;
@@ -41,11 +47,11 @@ export class YamlValue {
   readonly #targets: ReadonlyMap<Alias, unknown>;
   /** Cached, so that locating a thousand issues in one map stays fast. */
   readonly #entries = new Map<YAMLMap, ReadonlyMap<string, Pair>>();
-  #parts = 0;
-  #bytes = 0;
+  readonly #size: TreeSize;
 
   /** Throws MALFORMED, with the line, for valid YAML that has no plain value, and TOO_LARGE (V2). */
-  constructor(document: Document, text: string, lines: LineCounter) {
+  constructor(document: Document, text: string, lines: LineCounter, size: TreeSize) {
+    this.#size = size;
     this.#document = document;
     this.#text = text;
     this.#lines = lines;
@@ -128,9 +134,10 @@ export class YamlValue {
 
   /** V2. Throws TOO_LARGE. */
   #count(parts: number, bytes: number): void {
-    this.#parts += parts;
-    this.#bytes += bytes;
-    if (this.#parts <= modelLimits.documentPartsMax && this.#bytes <= limits.commandBytesMax) return;
+    const size = this.#size;
+    size.parts += parts;
+    size.bytes += bytes;
+    if (size.parts <= modelLimits.documentPartsMax && size.bytes <= limits.commandBytesMax) return;
     throw new OrionError(
       'TOO_LARGE',
       `With its aliases resolved, the text has more than ${modelLimits.documentPartsMax} parts or ${limits.commandBytesMax} bytes: split it.`,

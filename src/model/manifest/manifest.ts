@@ -13,6 +13,7 @@ import { utf8Bytes } from '../../lib/utf8.ts';
 import type { Manifest, ManifestJob, ManifestService } from '../command.ts';
 import { compactYaml } from '../documents/compact-yaml.ts';
 import { type DocumentFormat, parseDocuments, type SourceDocument } from '../documents/document.ts';
+import { issueMessage } from '../documents/issue-message.ts';
 import { withStrayCharacters } from '../documents/paste-faults.ts';
 import { modelLimits } from '../limits.ts';
 import { storedPorts, writtenPorts } from '../network/published-ports.ts';
@@ -388,9 +389,7 @@ export function schemaIssues(error: z.ZodError, document: SourceDocument): reado
       const keys = issue.keys.slice(0, limits.issuesMax);
       return keys.map((key) => oddOr(document, [...issue.path, key], unknownKey(key)));
     }
-    // An invalid key has its own issues; the record's summary adds nothing.
-    const message = issue.code === 'invalid_key' ? issue.issues[0]?.message : undefined;
-    return [oddOr(document, issue.path, message ?? issue.message)];
+    return [oddOr(document, issue.path, issueMessage(issue))];
   });
 }
 

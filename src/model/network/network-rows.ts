@@ -86,13 +86,15 @@ export const networkRowSchemas = {
     .extend({ ...addressSpecSchema.shape, specId: z.string() }),
   /** A feature that agents turn on only while its row exists, such as {@link namesKey}. */
   feature: z.strictObject({}),
+  /** The SHA-256 of the key of a node's agent, while the row {@link membersKey} exists. */
+  member: z.strictObject({ key: z.string() }),
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
   /**
    * A domain for whose route hosts the nodes' DNS servers are authoritative (provider `local`, src/features/dns-records/schema.ts).
    */
   zone: z.strictObject({ ttl: z.int() }),
-  /** Its private key is in the secret {@link certificateSecret}. */
+  /** Its private key is in the secret `certificateSecret` of own-secrets.ts. */
   certificate: z.strictObject({
     /** The names that it is served for, possibly with a `*.` prefix. */
     hosts: z.array(z.string()),
@@ -166,11 +168,11 @@ export type NetworkKey = `${NetworkKind}/${string}`;
 /** The cluster uses `NAME.orion` (service-address.ts). */
 export const namesKey = 'feature/names' satisfies NetworkKey;
 
+/** The `member` rows are complete, and nodes refuse every other key. */
+export const membersKey = 'feature/members' satisfies NetworkKey;
+
 /** By key; null: the row is gone. */
 export type NetworkRows = Readonly<Record<string, NetworkRowOf[NetworkKind] | null>>;
-
-/** The name of the secret that holds a certificate's private key. It cannot collide with a user's secret. */
-export const certificateSecret = (certificate: string): string => `certificate/${certificate}`;
 
 /** Both parts of a key. Undefined for a kind from a later version. */
 export function parseNetworkKey(

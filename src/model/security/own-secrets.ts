@@ -1,5 +1,7 @@
-// Reserved secret names for the cluster's own keys. Users cannot use these names, and agents never receive these
-// secrets.
+// The names of the cluster's own keys. They are sealed like secrets, but have no Secret object, and their names have a slash, which
+// no name of a user has. Only `KeptTexts` opens them; proxies get those of certificates (U3 of secret-uses.ts).
+
+import { namePattern } from '../names.ts';
 
 /** The account with a public CA (src/features/certificates/controller.ts). */
 export const accountSecret = 'acme/account';
@@ -9,3 +11,11 @@ export const localCasSecret = 'authorities/local';
 
 /** The key with which a member opens the link to its hub (src/features/federation/). */
 export const linkKeySecret = 'federation/key';
+
+/** The private key of a certificate for routes. */
+export const certificateSecret = (certificate: string): string => `certificate/${certificate}`;
+
+export type OwnKey = typeof accountSecret | typeof localCasSecret | typeof linkKeySecret;
+
+/** Whether `name` is outside the names of users' secrets. This also covers keys that later releases add. */
+export const isOwnName = (name: string): boolean => !namePattern.test(name);

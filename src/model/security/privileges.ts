@@ -1,6 +1,6 @@
 // What in a service or job leads to root on its node, and so needs the role `admin` in a secure cluster.
 //
-// P1. `privilegeOf` is the one predicate. A field that gives a container power over its node belongs there.
+// P1. `privilegeOf` decides by the fields of one program (field-roles.ts). src/server/state/privileged.ts adds its connections to others.
 // P2. Peers can only compare paths. The agent verifies that a mount within the permitted directories also resolves there.
 // P3. An object from before these rules keeps the mounts that it had then, and stays open to developers.
 
@@ -10,18 +10,13 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Metadata } from '../metadata.ts';
 import { acmeSetting } from '../network/acme-options.ts';
 import type { Job, Service, Setting, Workload } from '../objects.ts';
-import type { Mount, MountRules } from '../services/container-schema.ts';
+import type { ContainerOptions, Mount, MountRules } from '../services/container-schema.ts';
+import { developerUlimits, fieldRoles, optionRoles } from './field-roles.ts';
 
 export const mountsSetting = 'orion-mounts';
 export const proxySetting = 'orion-proxy';
 
 const defaultDirectories = ['/srv', '/mnt', '/media'];
-
-/**
- * `network: host` and `groups` are not among them: a container without `target` ports is on the node's network anyway, and `user` can
- * name any group. `ipc: host` would show the node's /dev/shm to root in the container.
- */
-const adminOptions = ['privileged', 'capAdd', 'sysctls', 'securityOptions', 'pid', 'ipc'] as const;
 
 /** The part of a service, job or workload that these rules are about. */
 export type Program = Pick<Workload, 'app' | 'runtime' | 'mounts' | 'volumes' | 'container' | 'devices'>;
@@ -31,22 +26,56 @@ export interface Permitted {
   readonly directories: readonly string[];
   /** P3. */
   readonly inherited: readonly InheritedMount[];
+  /** The feature level whose rules apply. */
+  readonly level: number;
 }
 
 /** P1. Why only `admin` may control `program`, such as "mounts /etc"; undefined if a developer may. */
-export function privilegeOf(program: Program, { directories, inherited }: Permitted): string | undefined {
-  if (program.devices !== undefined) return 'has devices';
-  const option = adminOptions.find((one) => program.container?.[one] !== undefined);
-  if (option !== undefined) return `sets container.${option}`;
-  const outside = containerMounts(program).find(
-    (mount) => !isWithin(mount.source, directories) && !inherited.some((one) => covers(one, mount)),
-  );
-  return outside && `mounts ${outside.source}`;
+export function privilegeOf(program: Program, permitted: Permitted): string | undefined {
+  for (const role of checkedRoles) {
+    const reason = checks[role](program, permitted);
+    if (reason !== undefined) return reason;
+  }
+  return undefined;
 }
 
-/** An engine takes cached layers from any image that it has, so a developer could plant one in the build of a privileged program. */
+const checkedRoles = Object.values(fieldRoles).filter((role) => role !== 'developer');
+
+type Check = (program: Program, permitted: Permitted) => string | undefined;
+
+const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
+  devices: ({ devices }) => devices && 'has devices',
+  options: ({ container = {} }, { level }) => {
+    for (const [option, role] of Object.entries(optionRoles)) {
+      if (container[option as keyof ContainerOptions] === undefined || role === 'developer') continue;
+      if (role === 'admin') return `sets container.${option}`;
+      const raised = level >= 4 ? raisedUlimit(container) : undefined;
+      if (raised !== undefined) return `raises container.ulimits.${raised} above ${developerUlimits[raised]}`;
+    }
+    return undefined;
+  },
+  mounts: (program, { directories, inherited }) => {
+    const outside = containerMounts(program).find(
+      (mount) => !isWithin(mount.source, directories) && !inherited.some((one) => covers(one, mount)),
+    );
+    return outside && `mounts ${outside.source}`;
+  },
+};
+
+/** A ulimit that only `admin` may set this high. The soft limit is never above the hard one. */
+export const raisedUlimit = ({ ulimits = {} }: ContainerOptions): string | undefined =>
+  Object.entries(developerUlimits).find(([name, most]) => {
+    const limit = ulimits[name] ?? 0;
+    const hard = typeof limit === 'number' ? limit : limit.hard;
+    return hard === -1 || hard > most;
+  })?.[0];
+
+/**
+ * An engine takes cached layers from any image that it has, so a developer could plant one in the build of a privileged program.
+ * The names of built images depend on this, so it keeps the rules of level 3; the leader names further builds that may not.
+ */
 export const mayUseLayerCache = (program: Program): boolean =>
-  privilegeOf(program, { directories: defaultDirectories, inherited: [] }) === undefined;
+  privilegeOf(program, { directories: defaultDirectories, inherited: [], level: 3 }) === undefined;
 
 /** WebAssembly programs also have mounts, but run without privileges. */
 export const containerMounts = ({ runtime, mounts = [] }: Program): readonly Mount[] =>
@@ -160,7 +189,8 @@ export function openToDevelopers(
       isWithin(source, directories) ? [] : [source],
     );
     const inherited = inheritanceOf(metadata)?.mounts ?? [];
-    const isOpen = sources.length > 0 && privilegeOf(spec, { directories, inherited }) === undefined;
+    const isOpen =
+      sources.length > 0 && privilegeOf(spec, { directories, inherited, level: 4 }) === undefined;
     return isOpen ? [{ kind, name: metadata.name, sources }] : [];
   });
 }

@@ -11,9 +11,9 @@ import { limits } from '../../lib/limits.ts';
 import { modelLimits } from '../limits.ts';
 import type { Secret, ServiceSpec, Workload } from '../objects.ts';
 import { partsOf } from '../services/reference-parts.ts';
+import { programUses, type SecretFields } from './secret-uses.ts';
 
 type Stored = Pick<ServiceSpec, 'env' | 'files' | 'secrets'>;
-type Using = Pick<ServiceSpec, 'secrets' | 'container' | 'dockerfile' | 'model'>;
 type UsedSecrets = NonNullable<Workload['usedSecrets']>;
 
 /** Looks up a secret's facts by name. Returns undefined for an unknown name. */
@@ -65,38 +65,20 @@ export function writtenFields({ env, files = [], secrets }: Stored): Partial<Wri
 }
 
 /** Names of the secrets that a service uses. */
-export function secretsOf({ secrets, container, dockerfile, model }: Using): ReadonlySet<string> {
-  const names = new Set(secrets?.files?.map(({ secret }) => secret));
-  if (container?.credentials !== undefined) names.add(container.credentials);
-  if (model?.secret !== undefined) names.add(model.secret);
-  for (const secret of Object.values(dockerfile?.secrets ?? {})) names.add(secret);
-  for (const value of Object.values(secrets?.env ?? {})) {
-    for (const part of partsOf(value, true)) if (part.kind === 'secret') names.add(part.name);
-  }
-  return names;
-}
+export const secretsOf = (spec: SecretFields): ReadonlySet<string> =>
+  new Set(programUses(spec).map(({ secret }) => secret));
 
 /**
  * Why `spec` could not run with the existing secrets. Empty if it could. Paths are relative to the service.
  */
 export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly Issue[] {
-  const { secrets = {}, container, dockerfile, model } = spec;
-  if (secretsOf(spec).size === 0) return [];
-  const issues: Issue[] = [];
-  const check = (path: string, secret: string): void => {
-    if (factsOf(secret) !== undefined) return;
-    const message = `there is no secret "${secret}": set it first, with \`orion secret set ${secret} -f FILE\``;
-    issues.push({ path, message });
-  };
-  for (const [name, value] of Object.entries(secrets.env ?? {})) {
-    for (const part of partsOf(value, true)) if (part.kind === 'secret') check(`env.${name}`, part.name);
-  }
-  // If there are also files with settings, the original positions in the manifest are lost.
-  const placeOf = (at: number): string => (spec.files === undefined ? `files[${at}].secret` : 'files');
-  for (const [at, { secret }] of (secrets.files ?? []).entries()) check(placeOf(at), secret);
-  if (container?.credentials !== undefined) check('container.credentials', container.credentials);
-  for (const secret of Object.values(dockerfile?.secrets ?? {})) check('dockerfile.secrets', secret);
-  if (model?.secret !== undefined) check('model.secret', model.secret);
+  const issues: Issue[] = programUses(spec)
+    .filter(({ secret }) => factsOf(secret) === undefined)
+    .toSorted((a, b) => (a.path < b.path ? -1 : 1))
+    .map(({ secret, path }) => ({
+      path,
+      message: `there is no secret "${secret}": set it first, with \`orion secret set ${secret} -f FILE\``,
+    }));
   const bytes = toldBytesOf(secretsOf(spec), factsOf);
   if (bytes > modelLimits.replicaSecretsBytesMax) {
     const message = `its secrets take ${bytes} bytes, above ${modelLimits.replicaSecretsBytesMax}: use fewer or smaller ones`;
@@ -107,7 +89,7 @@ export function secretIssues(spec: ServiceSpec, factsOf: SecretFacts): readonly 
 
 /** The secrets that a replica currently uses. `lineOf`: the value of a setting in a variable. */
 export function usedSecrets(
-  using: Using,
+  using: SecretFields,
   lineOf: (setting: string) => string,
   factsOf: SecretFacts,
 ): UsedSecrets {

@@ -86,6 +86,8 @@ export interface CredentialRow extends IssuedCertificate {
    * certificate.
    */
   readonly isWaiting?: true;
+  /** An agent that joined alone under the name of a peer. Its machine need not be that peer's. */
+  readonly isNamesake?: true;
 }
 
 export interface JoiningPeer {

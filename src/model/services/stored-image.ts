@@ -36,7 +36,9 @@ export const engineNameOf = ({ config }: StoredImage): string =>
 const byDeveloper = z
   .literal(true)
   .optional()
-  .describe('It was pushed with the role developer, so privileged services and jobs cannot use it.');
+  .describe(
+    'It was pushed with the role developer, or built on what developers can supply. Privileged services and jobs cannot use it.',
+  );
 
 export const imageVariantSchema = z.strictObject({
   ...storedImageSchema.shape,

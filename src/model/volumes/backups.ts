@@ -6,10 +6,6 @@ import type { VolumeTask } from './status-schema.ts';
 export const scheduledKinds = ['backup', 'test'] as const;
 export type ScheduledKind = (typeof scheduledKinds)[number];
 
-/** The names of its secrets. */
-export const secretsOfTarget = ({ spec }: BackupTarget): readonly string[] =>
-  spec.credentials === undefined ? [spec.password] : [spec.password, spec.credentials];
-
 /** One repository for each volume name. */
 export const repositoryOf = (
   { spec: { repository } }: { readonly spec: Pick<BackupTarget['spec'], 'repository'> },

@@ -11,8 +11,8 @@ import { z } from 'zod';
 import { OrionError } from '../../lib/errors.ts';
 import { type ImageBlob, imageConfigBytesMax, type StoredImage } from '../../model/services/stored-image.ts';
 import { ByteReader } from '../tar/byte-reader.ts';
+import { nextEntry } from '../tar/next-entry.ts';
 import { paddedBytes } from '../tar/tar-header.ts';
-import { nextEntry } from '../tar/unpacking.ts';
 import { parseImageConfig } from './image-config.ts';
 
 const readBytes = 256 * 1024;

@@ -1,14 +1,24 @@
-// The calling side of TLS from an agent's machine to another agent or a peer, with the agent's credentials.
+// The calling side of TLS from an agent's machine to another agent or a peer, with the credentials of the agent or its proxy.
 
 import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
 import type { Credentials } from './credentials.ts';
 import { presentedBy } from './presented.ts';
+import { validateWith, verdictOf } from './tls.ts';
 import { Trust } from './trust.ts';
+
+type NodeRole = 'agent' | 'proxy';
+
+/** Whose certificate a proxy may have. It borrows its agent's below feature level 4, and so do those of 0.3.0. */
+export const proxyRoles: readonly NodeRole[] = ['proxy', 'agent'];
 
 export interface DiallingSecurity {
   readonly context: SecureContext;
-  /** Why the other side does not have the certificate of one of `nodes`, or undefined. */
-  readonly refusalOf: (socket: TLSSocket, nodes: readonly string[]) => string | undefined;
+  /** Why the other side does not have a certificate of one of `nodes` with one of `roles`, or undefined. */
+  readonly refusalOf: (
+    socket: TLSSocket,
+    nodes: readonly string[],
+    roles: readonly NodeRole[],
+  ) => string | undefined;
   /** Why the other side is not a peer of the cluster, or undefined. */
   readonly refusalOfPeer: (socket: TLSSocket) => string | undefined;
 }
@@ -21,13 +31,13 @@ export function diallingWith({ certificates, privateKey, authorities }: Credenti
       const presented = presentedBy(socket);
       return presented === undefined ? 'it has no certificate' : trust.refusalOfPeer(presented);
     },
-    refusalOf: (socket, nodes) => {
-      const presented = presentedBy(socket);
-      if (presented === undefined) return 'it has no certificate';
-      const verdict = trust.verify(presented);
+    refusalOf: (socket, nodes, roles) => {
+      validateWith((presented) => trust.verify(presented), socket);
+      const verdict = verdictOf(socket);
+      if (verdict === undefined) return 'it has no certificate';
       if (verdict.kind === 'refused') return verdict.reason;
       const { role, name } = verdict.identity;
-      return role === 'agent' && nodes.includes(name)
+      return roles.some((one) => one === role) && nodes.includes(name)
         ? undefined
         : `it has the certificate of ${role} ${name}`;
     },

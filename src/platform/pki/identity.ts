@@ -11,6 +11,13 @@ export interface Identity {
   readonly name: string;
 }
 
+/** The proxy of a node. It has a key of its own, and is a member as long as the node's agent is. */
+export interface ProxyIdentity {
+  readonly role: 'proxy';
+  /** Of the node. */
+  readonly name: string;
+}
+
 const suffix = '.orion.internal';
 
 /** For a new cluster. */
@@ -25,4 +32,19 @@ export function identityOf(hostName: string, domain: string): Identity | undefin
   const [name, role, ...more] = hostName.slice(0, -domain.length - 1).split('.');
   if (name === undefined || name === '' || more.length > 0) return undefined;
   return role === 'peer' || role === 'agent' ? { role, name } : undefined;
+}
+
+/**
+ * The names in a proxy's certificate. The second marks it as such, and has the hash of the agent's key, in two labels because of their
+ * maximum length. Proxies of 0.3.0 read only the first, and accept no other kind.
+ */
+export const proxyNamesOf = (node: string, agentKey: string, domain: string): readonly string[] => [
+  hostNameOf({ role: 'agent', name: node }, domain),
+  `${agentKey.slice(0, 32)}.${agentKey.slice(32)}.proxy.${domain}`,
+];
+
+/** The agent's key in the second of {@link proxyNamesOf}; undefined for any other name. */
+export function agentKeyIn(hostName: string, domain: string): string | undefined {
+  const end = `.proxy.${domain}`;
+  return hostName.endsWith(end) ? hostName.slice(0, -end.length).replace('.', '') : undefined;
 }

@@ -1,10 +1,10 @@
-// Issues a cluster's CA, peer and agent certificates. Keys are ECDSA P-256, which browsers accept, too.
+// Issues a cluster's CA, peer, agent and proxy certificates. Keys are ECDSA P-256, which browsers accept, too.
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { text } from 'node:stream/consumers';
 import { helperPath } from '../helper-programs.ts';
-import { hostNameOf, type Identity } from './identity.ts';
+import { hostNameOf, type Identity, proxyNamesOf } from './identity.ts';
 import { newKeyPair } from './key-pairs.ts';
 
 const dayMs = 86_400_000;
@@ -103,6 +103,26 @@ export function issueLeaf(
     commonName: identity.name,
     names: [name],
     addresses,
+    ...validity(nowMs, leafMs),
+    publicKey,
+    signingKey: authority.privateKey,
+    issuer: authority.certificate,
+  });
+}
+
+/** A certificate for the proxy of the node whose agent has `agentKey`. */
+export function issueProxyLeaf(
+  authority: Authority & { readonly domain: string },
+  subject: { readonly node: string; readonly agentKey: string; readonly publicKey: string },
+  nowMs: number,
+  issue: Issue = issueElsewhere,
+): Promise<string> {
+  const { node, agentKey, publicKey } = subject;
+  return issue({
+    kind: 'leaf',
+    commonName: node,
+    names: proxyNamesOf(node, agentKey, authority.domain),
+    addresses: [],
     ...validity(nowMs, leafMs),
     publicKey,
     signingKey: authority.privateKey,

@@ -2,47 +2,65 @@
 
 import { addressOfUrl } from '../../lib/address.ts';
 import { isOrionError } from '../../lib/errors.ts';
-import { type RenewResponse, renewResponseSchema } from '../../protocol/api/machines.ts';
+import {
+  type AgentRenewalBody,
+  type RenewResponse,
+  renewResponseSchema,
+} from '../../protocol/api/machines.ts';
 import { problemError } from '../../protocol/api/problem.ts';
 import { type CredentialFile, type Credentials, withTrust } from './credentials.ts';
 import { callPeer } from './peer-call.ts';
 import { Trust } from './trust.ts';
 
 /**
- * Tries the API URLs in `peers` in turn. Throws the last error: UNREACHABLE, FORBIDDEN for a removed machine, or another API
- * code.
+ * Tries the API URLs in `peers` in turn, and returns the certificate for `agent.proxyKey` if one was issued. Throws REMOVED at once,
+ * or else the last error: UNREACHABLE, FORBIDDEN for a machine that is no member, or another API code.
  */
 export async function askForRenewal(
   file: CredentialFile,
   peers: readonly string[],
   addresses: readonly string[],
-): Promise<void> {
+  agent?: AgentRenewalBody,
+): Promise<string | undefined> {
   const { current } = file;
-  if (current === undefined) return;
+  if (current === undefined) return undefined;
   for (const [at, url] of peers.entries()) {
     try {
-      const response = await requestRenewal(url, current, addresses);
+      const response = await post(url, current, { addresses, agent }).catch((error: unknown) => {
+        if (agent === undefined || !isOrionError(error, 'INVALID', 'MALFORMED')) throw error;
+        return post(url, current, { addresses }); // A peer of 0.3.0 refuses the field.
+      });
       const next = withTrust(current, response, response.certificate);
       if (next !== current) file.replace(next);
-      return;
+      return response.proxyCertificate;
     } catch (error) {
-      if (at === peers.length - 1 || !isOrionError(error)) throw error;
+      if (at === peers.length - 1 || !isOrionError(error) || isOrionError(error, 'REMOVED')) throw error;
     }
   }
+  return undefined;
 }
 
 /** Asks one peer, and stores nothing. */
-export async function requestRenewal(
+export function requestRenewal(
   url: string,
   credentials: Credentials,
   addresses: readonly string[],
+  timeoutMs?: number,
+): Promise<RenewResponse> {
+  return post(url, credentials, { addresses }, timeoutMs);
+}
+
+async function post(
+  url: string,
+  credentials: Credentials,
+  request: { readonly addresses: readonly string[]; readonly agent?: AgentRenewalBody | undefined },
   timeoutMs?: number,
 ): Promise<RenewResponse> {
   const trust = new Trust(credentials.authorities);
   const { status, body } = await callPeer({
     address: addressOfUrl(url),
     path: '/api/certificates/renew',
-    body: { addresses },
+    body: request,
     credentials,
     timeoutMs,
     refusalOf: (presented) => trust.refusalOfPeer(presented),

@@ -8,7 +8,7 @@
 
 import { X509Certificate } from 'node:crypto';
 import { unknownCa } from '../../model/security/security.ts';
-import { type Identity, identityOf } from './identity.ts';
+import { agentKeyIn, type Identity, identityOf, type ProxyIdentity } from './identity.ts';
 import { keyHashOf } from './public-key.ts';
 
 /** What the other side of a TLS connection presented, and proved to have the key of. */
@@ -21,8 +21,8 @@ export interface Presented {
 export type Verdict =
   | {
       readonly kind: 'trusted';
-      readonly identity: Identity;
-      /** SHA-256 of its public key, in hex, which identifies the machine. */
+      readonly identity: Identity | ProxyIdentity;
+      /** SHA-256 of the public key that identifies the machine, in hex. For a proxy, it is that of its node's agent. */
       readonly key: string;
       /** The issuing CA, as PEM. */
       readonly authority: string;
@@ -62,10 +62,11 @@ export class Trust {
     if (leaf.ca || identity === undefined || identities.length > 1) {
       return { kind: 'refused', reason: 'its certificate names no peer or agent of this cluster' };
     }
+    const [agentKey] = namesOf(leaf).flatMap((name) => agentKeyIn(name, domain) ?? []);
     return {
       kind: 'trusted',
-      identity,
-      key: keyHashOf(leaf.publicKey),
+      identity: agentKey === undefined ? identity : { role: 'proxy', name: identity.name },
+      key: agentKey ?? keyHashOf(leaf.publicKey),
       authority: authority.toString(),
       validFromMs: Date.parse(leaf.validFrom),
       validToMs: Date.parse(leaf.validTo),

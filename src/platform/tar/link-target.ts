@@ -1,6 +1,6 @@
 // Validates the targets of symbolic links in an archive.
 // L1. A target is relative: any number of `..`, at most up to the root, followed only by names. A link's parents are real
-//     directories (unpacking checks that), so every link resolves within the root, even through other links. A `..` after a name
+//     directories (entry-filter.ts, F2), so every link resolves within the root, even through other links. A `..` after a name
 //     could escape, because that name may be a link upwards.
 
 /** The problem with `target` of the link at `path` (relative to the root), with a hint; undefined if it is valid. */

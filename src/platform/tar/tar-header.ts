@@ -21,6 +21,13 @@ export interface TarEntry {
   readonly target?: string;
 }
 
+/** The owner of an entry, and its modification time. */
+export interface Stamp {
+  readonly uid: number;
+  readonly gid: number;
+  readonly seconds: number;
+}
+
 /** A decoded header block. `bytes` is untrusted and may exceed any memory. */
 export interface RawHeader {
   readonly name: string;
@@ -28,6 +35,7 @@ export interface RawHeader {
   readonly bytes: number;
   readonly type: string;
   readonly linkName: string;
+  readonly stamp: Stamp;
 }
 
 const types: Readonly<Record<TarEntry['kind'], string>> = {
@@ -37,39 +45,36 @@ const types: Readonly<Record<TarEntry['kind'], string>> = {
   folder: '5',
 };
 
-/** 1980-01-01 in seconds, because formats such as zip cannot represent earlier times. */
-const changedAt = 315_532_800;
+/** 1980-01-01, because formats such as zip cannot represent earlier times. */
+const neutral: Stamp = { uid: 0, gid: 0, seconds: 315_532_800 };
 
 const nameBytes = 100;
-/** The largest size in 11 octal digits: 8 GiB. */
-const octalBytesMax = 0o77777777777;
 const paxName = '@PaxHeader';
 
 /** Rounds up to whole blocks. */
 export const paddedBytes = (bytes: number): number => Math.ceil(bytes / blockBytes) * blockBytes;
 
-/** One block, or more where `entry` needs pax records. `seconds`: its modification time. */
-export function encodeHeader(entry: TarEntry, seconds = changedAt): Buffer {
+/** One block, or more where `entry` needs pax records. */
+export function encodeHeader(entry: TarEntry, stamp = neutral): Buffer {
   const path = entry.kind === 'folder' ? `${entry.path}/` : entry.path;
   const target = entry.target ?? '';
   const records = [
     ...(fits(path) ? [] : [paxRecord('path', path)]),
     ...(fits(target) ? [] : [paxRecord('linkpath', target)]),
   ];
-  const block = encodeBlock(
-    {
-      name: path,
-      mode: entry.mode,
-      bytes: entry.bytes,
-      type: types[entry.kind],
-      linkName: target,
-    },
-    seconds,
-  );
+  const { mode, bytes, kind } = entry;
+  const block = encodeBlock({ name: path, mode, bytes, type: types[kind], linkName: target, stamp });
   if (records.length === 0) return block;
   const content = Buffer.from(records.join(''));
   const filler = Buffer.alloc(paddedBytes(content.length) - content.length);
-  const pax = encodeBlock({ name: paxName, mode: 0o644, bytes: content.length, type: 'x', linkName: '' });
+  const pax = encodeBlock({
+    name: paxName,
+    mode: 0o644,
+    bytes: content.length,
+    type: 'x',
+    linkName: '',
+    stamp: neutral,
+  });
   return Buffer.concat([pax, content, filler, block]);
 }
 
@@ -84,21 +89,21 @@ function paxRecord(key: string, value: string): string {
   return `${length}${rest}`;
 }
 
-function encodeBlock({ name, mode, bytes, type, linkName }: RawHeader, seconds = changedAt): Buffer {
+function encodeBlock({ name, mode, bytes, type, linkName, stamp }: RawHeader): Buffer {
   const block = Buffer.alloc(blockBytes);
   const octal = (value: number, at: number, digits: number): void => {
-    block.write(value.toString(8).padStart(digits, '0'), at, 'latin1');
+    if (value < 8 ** digits) block.write(value.toString(8).padStart(digits, '0'), at, 'latin1');
+    else {
+      block[at] = 0x80; // a binary number, as GNU tar writes it
+      block.writeUIntBE(value, at + digits - 5, 6);
+    }
   };
   block.write(name, 0, nameBytes, 'utf8');
   octal(mode, 100, 7);
-  octal(0, 108, 7);
-  octal(0, 116, 7);
-  if (bytes <= octalBytesMax) octal(bytes, 124, 11);
-  else {
-    block[124] = 0x80; // a binary number, as GNU tar writes it
-    block.writeUIntBE(bytes, 130, 6);
-  }
-  octal(seconds, 136, 11);
+  octal(stamp.uid, 108, 7);
+  octal(stamp.gid, 116, 7);
+  octal(bytes, 124, 11);
+  octal(stamp.seconds, 136, 11);
   block.write(type, 156, 'latin1');
   block.write(linkName, 157, nameBytes, 'utf8');
   block.write('ustar\x0000', 257, 'latin1');
@@ -135,6 +140,7 @@ export function decodeBlock(block: Buffer): RawHeader | undefined {
     bytes: numberAt(block, 124, 12),
     type: String.fromCodePoint(block[156] ?? 0),
     linkName: textAt(block, 157, nameBytes),
+    stamp: { uid: numberAt(block, 108, 8), gid: numberAt(block, 116, 8), seconds: numberAt(block, 136, 12) },
   };
 }
 

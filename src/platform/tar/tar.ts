@@ -5,9 +5,10 @@
 // T3. Reading fails if a file has changed since the listing, so no archive mixes two versions of a file.
 
 import { entriesOf, type ListOptions } from './directory-entries.ts';
+import type { ArchiveLimits } from './entry-filter.ts';
 import { archiveOf, lengthOf } from './file-contents.ts';
 import { blockBytes } from './tar-header.ts';
-import { Unpacking, type UnpackLimits, type Unpacked } from './unpacking.ts';
+import { type Unpacked, Unpacking } from './unpacking.ts';
 
 export interface PackedDirectory {
   /** Of the tar file. */
@@ -43,7 +44,7 @@ export async function packDirectory(directory: string, options: ListOptions): Pr
 export async function unpackArchive(
   source: AsyncIterable<Uint8Array>,
   directory: string,
-  limits: UnpackLimits,
+  limits: ArchiveLimits,
 ): Promise<Unpacked> {
   return new Unpacking(directory, limits).run(source);
 }

@@ -121,6 +121,14 @@ export const knownSecretsSchema = z.strictObject({
   secrets: z.record(z.string(), deliveredSecretSchema),
 });
 
+export const proxyCredentialsSchema = z.strictObject({
+  format: z.literal(1),
+  /** The public box key of the agent for which it was issued. A machine that joins again has another. */
+  box: z.string(),
+  certificate: z.string(),
+  privateKey: z.string(),
+});
+
 /** Files of a service that are complete on this node (agent/sources/versions.ts). */
 export const sourceRecordSchema = z.strictObject({
   format: z.literal(1),

@@ -237,7 +237,12 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   /** Only to `tolerant` agents: as in the welcome, when a peer was added or has moved. */
   z.strictObject({ type: z.literal('peers'), peers: z.array(z.string()) }),
   /** This agent cannot be served: another holds its node id, or it speaks another protocol. Closed after it. */
-  z.strictObject({ type: z.literal('refused'), reason: z.string() }),
+  z.strictObject({
+    type: z.literal('refused'),
+    reason: z.string(),
+    /** To agents with `level4`: an admin has removed the node, so the agent stops its replicas and does not reconnect. */
+    isRemoved: z.literal(true).optional(),
+  }),
   z.strictObject({
     type: z.literal('assignments'),
     clusterId: z.string(),
@@ -315,6 +320,8 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     /** Lines that may be sent before the next credit. */
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
+    /** Only to agents with `level4`: a note replaces a log that may contain secrets. */
+    withoutSecrets: z.literal(true).optional(),
   }),
   /** To agents with `previousLogs`: what earlier runs and replaced replicas of a service wrote on this node; handled like `logs.open`. */
   z.strictObject({
@@ -327,6 +334,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     tail: z.int().min(0),
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
+    withoutSecrets: z.literal(true).optional(),
   }),
   /** To agents with `network`: the access log of a service on this node; handled like `logs.open`. */
   z.strictObject({

@@ -13,6 +13,8 @@ const orderSchema = z.discriminatedUnion('kind', [
     assigned: assignedSchema,
     /** The pushed images that it may build on. */
     pushed: z.array(z.strictObject({ reference: z.string(), image: storedImageSchema })),
+    /** For agents with `level4`: a privileged service or job needs the image, so the build uses no cached layers. */
+    isPrivileged: z.literal(true).optional(),
   }),
   /** Keeps the build alive. `service`: the one whose layer cache would help. */
   z.strictObject({ kind: z.literal('poll'), service: z.string() }),
@@ -53,6 +55,8 @@ export const buildProgressSchema = z.strictObject({
   type: z.literal('build.progress'),
   assignmentId: z.string(),
   output: z.string(),
+  /** Instead: why no build can start, for the replica's status. Agents before 0.4.0 ignore it. */
+  obstacle: z.string().optional(),
 });
 
 export type BuildOrder = z.infer<typeof orderSchema>;

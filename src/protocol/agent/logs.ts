@@ -1,6 +1,7 @@
 // Log lines on their way from agents to clients: the interface between the API and the dispatcher.
 
 import type { OrionError } from '../../lib/errors.ts';
+import { notePrefix } from '../../model/services/output.ts';
 import type { LogSelection } from './log-selection.ts';
 
 export interface LogLine {
@@ -34,6 +35,10 @@ export function logSubjectOf(text: string): {
   return { kind: prefix === undefined ? 'Service' : prefix === 'job' ? 'Job' : 'Run', name };
 }
 
+/** The line in place of a log that its reader may not see. */
+export const withheldNote = (what: string): string =>
+  `${notePrefix}${what} is withheld: it may contain secrets, and needs the role developer`;
+
 export interface LogRequest {
   /** Or `job/NAME`, or `run/NAME`. */
   readonly service: string;
@@ -49,6 +54,8 @@ export interface LogRequest {
   readonly previous?: boolean | undefined;
   /** The proxies' access log instead of the replicas' output; `index` then identifies the node. Default false. */
   readonly access?: boolean | undefined;
+  /** False: the reader gets only logs that are known to have none. */
+  readonly maySeeSecrets: boolean;
   /** Only these lines. */
   readonly select?: LogSelection | undefined;
 }

@@ -11,6 +11,8 @@ export const maskLogsSchema = z.strictObject({
   service: z.string(),
   /** Of each replica. 0: only the last report. */
   lines: z.int().min(0).max(assistantLimits.logLinesMax),
+  /** Only to agents with `level4`: leave out the logs of replicas with secrets, since masking cannot find a transformed one. */
+  withoutSecrets: z.literal(true).optional(),
 });
 
 const maskedLogSchema = z.strictObject({
@@ -28,4 +30,4 @@ export const maskedLogsSchema = z.strictObject({
 });
 
 export type MaskedLog = z.infer<typeof maskedLogSchema>;
-export type MaskedLogRequest = Pick<z.infer<typeof maskLogsSchema>, 'service' | 'lines'>;
+export type MaskedLogRequest = Pick<z.infer<typeof maskLogsSchema>, 'service' | 'lines' | 'withoutSecrets'>;

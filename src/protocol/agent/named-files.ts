@@ -44,6 +44,8 @@ const filePlanSchema = z.strictObject({
   unused: digestsSchema,
   /** Of `held`: the node can fetch them again, or only a rollback needs them. */
   spare: digestsSchema,
+  /** By the digests of the report: the nodes that may copy it. Absent: every node. */
+  readers: z.record(sha256Schema, z.array(z.string())).optional(),
 });
 
 const uploadShape = { sha256: sha256Schema, bytes: z.int().min(0) };

@@ -23,10 +23,13 @@ import { deliveredSecretSchema } from './assigned-schema.ts';
 import { otelSelectionSchema, requestBatchSchema } from './otel.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 
-const credentialsSchema = z.strictObject({
+const certificateSchema = z.strictObject({
   certificates: z.array(z.string()).readonly(),
   privateKey: z.string(),
   authorities: z.array(z.string()).readonly(),
+});
+
+const credentialsSchema = certificateSchema.extend({
   /** Not the agent's own, which would also open the secrets of replicas. */
   box: z.strictObject({ publicKey: z.string(), privateKey: z.string() }),
 });
@@ -50,6 +53,8 @@ export const toProxySchema = z.discriminatedUnion('type', [
     socket: z.string().optional(),
     /** Present while the agent exports by OTLP. It then accepts `requests`. */
     otel: otelSelectionSchema.optional(),
+    /** The proxy's own certificate, if it has one and is not `isolated`. */
+    credentials: certificateSchema.optional(),
     /** L5. `credentials` are absent in an insecure cluster. */
     isolated: z
       .strictObject({ credentials: credentialsSchema.optional(), relayPort: z.int().optional() })

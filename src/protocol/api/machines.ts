@@ -74,10 +74,24 @@ export type JoinResponse = z.infer<typeof joinResponseSchema>;
 /** `POST /api/certificates/renew`. */
 export const renewBodySchema = z.strictObject({
   addresses: z.array(ipSchema).max(limits.certificateAddressesMax),
+  agent: z
+    .strictObject({
+      clusterId: z
+        .string()
+        .max(64)
+        .optional()
+        .describe('the cluster that it ran in; that one responds to a removed agent with REMOVED'),
+      proxyKey: pemSchema.describe('a new public key (PEM), in case its proxy needs a certificate'),
+      proxyCertificate: pemSchema.optional().describe('the one that its proxy has (PEM)'),
+    })
+    .optional()
+    .describe('from agents since release 0.4.0'),
 });
+export type AgentRenewalBody = NonNullable<z.infer<typeof renewBodySchema>['agent']>;
 
 export const renewResponseSchema = z.strictObject({
   certificate: z.string().exactOptional().describe('PEM; absent: the one that was presented is still good'),
+  proxyCertificate: z.string().exactOptional().describe('PEM, for `proxyKey`; absent: the proxy needs none'),
   ...trustShape,
 });
 export type RenewResponse = z.infer<typeof renewResponseSchema>;

@@ -5,7 +5,7 @@
 import { createSecureContext, type SecureContext } from 'node:tls';
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import { certificateSecret } from '../../model/network/network-rows.ts';
+import { certificateSecret } from '../../model/security/own-secrets.ts';
 import type { ProxySecrets } from '../secrets.ts';
 import type { NetworkTable } from '../table.ts';
 

@@ -11,7 +11,7 @@ export interface Admission {
 }
 
 export interface Caller {
-  /** Other models are neither listed nor found. */
+  /** Other models are neither listed nor found, and are skipped as fallbacks. */
   mayUse(model: string): boolean;
   /** Runs once for each request to a known model, before that model is woken. */
   admit(request: AdmittedRequest): Meter | ModelError;

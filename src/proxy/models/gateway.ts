@@ -19,6 +19,7 @@ import { Bodies } from './bodies.ts';
 import { Catalog } from './catalog.ts';
 import { Delivery, type DeliveryContext } from './delivery.ts';
 import { ModelError, overloaded, sendError } from './errors.ts';
+import { inferencePathOf } from './inference-paths.ts';
 import { gatewayLimits } from './limits.ts';
 import { parsePayload } from './payload.ts';
 import { RemoteSlots } from './remote-slots.ts';
@@ -42,8 +43,11 @@ export interface Offer {
   readonly access: Access;
 }
 
-/** No dots or escapes, with which a path could leave `/v1` on the server. */
-const forwardedPath = /^\/v1(?:\/[\w-]+)+$/;
+/** A caller at one route. */
+interface Client extends Caller {
+  /** Whether both its key and the route allow it to list and request `model`. A fallback needs only the key. */
+  mayRequest(model: string): boolean;
+}
 
 export class Gateway {
   readonly #options: GatewayOptions;
@@ -82,16 +86,9 @@ export class Gateway {
     try {
       const caller = this.#identify(exchange, offer);
       const [path = ''] = to.target.split('?');
-      if (exchange.method === 'POST' && forwardedPath.test(path))
-        await this.#forward(exchange, to, caller, path);
-      else if (exchange.method === 'GET' && /^\/v1\/models(?:\/|$)/.test(path))
+      if (exchange.method === 'GET' && /^\/v1\/models(?:\/|$)/.test(path))
         this.#describe(exchange, caller, unescape(path.slice('/v1/models/'.length)));
-      else
-        throw new ModelError(
-          404,
-          'unknown_url',
-          'This endpoint serves GET /v1/models and POST /v1/*. The base URL must end in /v1.',
-        );
+      else await this.#forward(exchange, to, caller, inferencePathOf(exchange.method, to.target));
     } catch (error) {
       if (error instanceof ModelError) return sendError(exchange, error);
       if (exchange.isClosed) return;
@@ -111,20 +108,20 @@ export class Gateway {
     this.#server.close();
   }
 
-  /** The result may use only what both its key and the route allow. */
-  #identify(exchange: Exchange, { names, access }: Offer): Caller {
+  #identify(exchange: Exchange, { names, access }: Offer): Client {
     const caller = this.#options.admission.identify(access, (name) => exchange.header(name));
     if (caller instanceof ModelError) throw caller;
     return {
-      mayUse: (model) => (names === '*' || names.includes(model)) && caller.mayUse(model),
+      mayUse: (model) => caller.mayUse(model),
+      mayRequest: (model) => (names === '*' || names.includes(model)) && caller.mayUse(model),
       admit: (request) => caller.admit(request),
     };
   }
 
   /** Lists all models if `wanted` is empty. */
-  #describe(exchange: Exchange, caller: Caller, wanted: string): void {
+  #describe(exchange: Exchange, caller: Client, wanted: string): void {
     const data = [...this.#catalog.models.values()]
-      .filter(({ name }) => caller.mayUse(name))
+      .filter(({ name }) => caller.mayRequest(name))
       .map(({ name, created }) => ({ id: name, object: 'model', created, owned_by: 'orion' }))
       .toSorted((a, b) => (a.id < b.id ? -1 : 1));
     const result = wanted === '' ? { object: 'list', data } : data.find(({ id }) => id === wanted);
@@ -136,13 +133,14 @@ export class Gateway {
     );
   }
 
-  async #forward(exchange: Exchange, to: Destination, caller: Caller, path: string): Promise<void> {
+  async #forward(exchange: Exchange, to: Destination, caller: Client, path: string): Promise<void> {
     const closed = this.#track(exchange);
     const body = await this.#bodies.read(exchange, to.bodyBytesMax, closed);
     const payload = await parsePayload(body, path, exchange.header('content-type'));
     closed.throwIfAborted();
     const { model, isUsageAdded } = payload;
-    const chain = caller.mayUse(model) ? this.#catalog.chainOf(model) : [];
+    const all = caller.mayRequest(model) ? this.#catalog.chainOf(model) : [];
+    const chain = all.filter(({ name }) => caller.mayUse(name));
     if (chain.length === 0) throw notFound(model);
     const meter = caller.admit({ model, isUsageAdded, bodyBytes: body.length });
     if (meter instanceof ModelError) throw meter;

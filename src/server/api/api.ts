@@ -17,6 +17,7 @@ import { hostGuard } from '../../protocol/api/hosts.ts';
 import { VolumeStates } from '../control/volumes/states.ts';
 import type { Feature } from '../feature.ts';
 import * as features from '../features.ts';
+import type { ControlPlane } from '../peer/control-plane.ts';
 import { type CallerFacts, Callers, everyone } from './callers.ts';
 import { noteForwarding } from './client-address.ts';
 import { Clients, type ClientSocket } from './clients.ts';
@@ -47,6 +48,7 @@ import { operationRoutes } from './resources/operations.ts';
 import { pauseRoutes } from './resources/pause.ts';
 import { readRoutes } from './resources/reading.ts';
 import { rebalanceRoutes } from './resources/rebalance.ts';
+import { redactedView } from './resources/redacted-view.ts';
 import { secretRoutes } from './resources/secrets.ts';
 import { securityRoutes } from './resources/security.ts';
 import { serviceRoutes } from './resources/services.ts';
@@ -60,6 +62,7 @@ import {
   uploadUpgrade,
 } from './resources/tunnels.ts';
 import { usageRoutes } from './resources/usage.ts';
+import { viewerOf } from './resources/visible.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
 import { documentRoutes } from './spec/documents.ts';
 import { accessTo, pathsWith } from './spec/table.ts';
@@ -71,8 +74,9 @@ import { watchRoutes, watchUpgrade } from './watch/watch.ts';
 
 export interface ApiOptions extends Omit<
   ApiContext,
-  'clients' | 'turns' | 'largeWrites' | 'access' | 'volumes'
+  'controlPlane' | 'viewOf' | 'unredactedView' | 'clients' | 'turns' | 'largeWrites' | 'access' | 'volumes'
 > {
+  readonly controlPlane: ControlPlane;
   /** Default: no agent reports. */
   readonly volumes?: VolumeStates;
   /** Default: everyone may do everything. */
@@ -135,9 +139,11 @@ export function buildApi(options: ApiOptions): Api {
   guardAccess(app, callers, plugins);
   boundServer(app.server, clients, bounds);
   trackForwarding(app, clients, options);
-  const context = {
+  const context: ApiContext = {
     volumes: new VolumeStates(clock),
     ...options,
+    viewOf: (request) => redactedView(controlPlane.view, viewerOf(request)),
+    unredactedView: controlPlane.view,
     access,
     clients,
     turns: new Turns(),

@@ -4,7 +4,8 @@
 // L2. In a secure cluster, a caller needs a token or a certificate of the cluster, and a role that the route permits.
 // L3. A peer that forwards a user's request names the user. The receiver trusts that name only from peers.
 // L4. Repeated invalid tokens from one address get increasingly delayed responses. Valid tokens are never delayed.
-// L5. A connection is closed when its token becomes invalid, so that no watch outlives a revocation.
+// L5. A connection is closed when its token becomes invalid or its machine is removed, so that no watch, session or download
+//     outlives a revocation.
 // L6. A dashboard session acts as its token until either expires or is revoked.
 
 import type { IncomingMessage } from 'node:http';
@@ -60,6 +61,8 @@ export const everyone: CallerFacts = {
 };
 
 const anonymous: Caller = { kind: 'person', name: 'anonymous', role: 'admin' };
+/** The caller of a public route in a secure cluster. */
+const stranger: Caller = { kind: 'person', name: 'anonymous', role: 'readonly' };
 /** A property, since an entry in a WeakMap for each request keeps the garbage collector busy. */
 const callerKey = Symbol('caller');
 type Admitted = IncomingMessage & { [callerKey]?: Caller };
@@ -107,6 +110,7 @@ export class Callers {
   /** By remote address. */
   readonly #refusals = new Map<string, { count: number; lastMs: number }>();
   readonly #connections: TokenConnections;
+  readonly #machines: TokenConnections<Socket>;
   #waiting = 0;
 
   constructor(facts: CallerFacts, options: CallersOptions) {
@@ -115,10 +119,12 @@ export class Callers {
     this.#credentials = options.credentials;
     this.#clock = options.clock;
     this.#connections = new TokenConnections((token) => this.#roleOf(token) !== undefined, options.clock);
+    this.#machines = new TokenConnections((socket) => facts.machineOf(socket) !== undefined, options.clock);
   }
 
   close(): void {
     this.#connections.close();
+    this.#machines.close();
   }
 
   /** L1. */
@@ -128,7 +134,8 @@ export class Callers {
 
   /** Throws UNAUTHENTICATED, FORBIDDEN or RATE_LIMITED; for a session that this peer cannot verify yet, the errors of a read. */
   async admit(request: IncomingMessage, access: Access): Promise<void> {
-    if (access === 'public' || !this.isLocked) return;
+    if (!this.isLocked) return;
+    if (access === 'public') return admitAs(request, stranger, access);
     const credential = this.#credentials.find(request);
     const caller = await (credential === undefined
       ? this.#identify(request)
@@ -151,6 +158,7 @@ export class Callers {
     }
     const machine = this.#facts.machineOf(request.socket);
     if (machine === undefined) return undefined;
+    this.#machines.onRequest(request.socket, request.socket); // L5
     return (machine.role === 'peer' ? passedOn(request) : undefined) ?? { kind: 'machine', ...machine };
   }
 

@@ -1,17 +1,20 @@
 // The dependencies of route handlers, and helpers that send their responses.
 
 import type { FastifyReply } from 'fastify';
+import type { IncomingMessage } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { WebSocket } from 'ws';
 import type { ChatBody, ChatMessage, FactsBody, PromptRequest } from '../../features/assistant/schema.ts';
 import type { Cluster } from '../../features/federation/schema.ts';
 import type { PlanBody } from '../../features/git/schema.ts';
+import { present } from '../../lib/assert.ts';
 import type { Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { CommandResult } from '../../model/command.ts';
 import type { Assignment, Channel, OrionObject, Repository } from '../../model/objects.ts';
 import type { Role } from '../../model/security/roles.ts';
+import type { SecretUse } from '../../model/security/secret-uses.ts';
 import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { LogSource } from '../../protocol/agent/logs.ts';
@@ -25,13 +28,14 @@ import type { AddressReports } from '../dispatcher/address-reports.ts';
 import type { BackupLists } from '../dispatcher/backup-lists.ts';
 import type { UpgradeCalls } from '../dispatcher/upgrade-calls.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
-import type { RowChange } from '../state/view.ts';
+import type { RowChange, View } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
 import type { CallerFacts } from './callers.ts';
 import type { Clients } from './clients.ts';
 import type { LargeWrites } from './large-writes.ts';
 import type { Locking } from './resources/locking.ts';
 import type { Registrar } from './resources/security.ts';
+import { redact, type Viewer, viewerOf } from './resources/visible.ts';
 import type { Turns } from './turns.ts';
 
 /** Records API requests, and renders the metrics page. */
@@ -47,7 +51,12 @@ export interface MetricSink {
 }
 
 export interface ApiContext {
-  readonly controlPlane: ControlPlane;
+  /** Routes read the state through `viewOf`. */
+  readonly controlPlane: Omit<ControlPlane, 'view'>;
+  /** The state, redacted for the caller of `request`. */
+  readonly viewOf: (request: IncomingMessage) => View;
+  /** For decisions that need what the caller may not see, such as role checks. Nothing of it goes into a response unredacted. */
+  readonly unredactedView: View;
   readonly logs: LogSource;
   readonly usage: UsageSource;
   /** What agents report about volumes. Only the leader has reports. */
@@ -69,7 +78,7 @@ export interface ApiContext {
   /** Mutual authentication with other peers. Default: none. */
   readonly securityToPeers?: () => Security | undefined;
   /** The text of a secret; undefined if this peer cannot open it. Default: it opens none. */
-  readonly openSecret?: (name: string) => string | undefined;
+  readonly openSecret?: (use: SecretUse) => string | undefined;
   /** Sends a test message, and resolves to the reason if that fails. */
   readonly testChannel?: (channel: Channel) => Promise<string | undefined>;
   /** Loads it. Only on the leader. */
@@ -88,10 +97,9 @@ export interface ApiContext {
   readonly locking: Locking;
 }
 
-/** `role` decides which logs the text may include. */
 export interface Assistant {
-  facts(body: FactsBody, role: Role): Promise<string>;
-  prompt(request: PromptRequest, role: Role): Promise<ChatMessage[]>;
+  facts(body: FactsBody, viewer: Viewer): Promise<string>;
+  prompt(request: PromptRequest, viewer: Viewer): Promise<ChatMessage[]>;
   /** Throws at once if the model is unknown or out of reach. Abort `signal` after the iteration. */
   chat(body: ChatBody, signal: AbortSignal): AsyncIterable<string>;
 }
@@ -108,7 +116,7 @@ export interface Federation {
 
 export interface Monitoring {
   /** In the text format of Prometheus. */
-  clusterMetrics(): string;
+  clusterMetrics(view: View): string;
   /** Connects to a port of a replica, by its name, until `signal` aborts. */
   openPort(replica: Assignment, port: string, signal: AbortSignal): Promise<Duplex>;
 }
@@ -145,15 +153,16 @@ export function sendJson(reply: FastifyReply, status: number, value: unknown): F
 /** An object's version as its ETag. */
 export const etagOf = (version: string): string => `"${version}"`;
 
-/** `version`: the version for this response, if the object may have changed since. */
+/** Redacts `object` for the caller. `version`: the version for this response, if the object may have changed since. */
 export function sendObject(
   reply: FastifyReply,
   status: number,
   object: OrionObject,
   version: string = object.metadata.resourceVersion,
 ): FastifyReply {
+  const shown = present(redact(viewerOf(reply.request.raw), object), 'the role of a route reads its kind');
   reply.header('etag', etagOf(version));
-  return sendJson(reply, status, object);
+  return sendJson(reply, status, shown);
 }
 
 /** Returns the result of an accepted command; throws the error of a rejected one. */

@@ -35,10 +35,10 @@ export function submit(context: ApiContext, request: Submitted, body: CommandBod
 }
 
 /** Lets the trace of a deployment start with the client's work, such as an upload. A duration needs no common clock. */
-function withClientTime({ controlPlane }: ApiContext, { headers }: FastifyRequest, origin: Origin): Origin {
+function withClientTime({ viewOf }: ApiContext, { headers, raw }: FastifyRequest, origin: Origin): Origin {
   const text = headers['orion-client-ms'];
   if (typeof text !== 'string' || !/^\d{1,7}$/.test(text)) return origin;
-  const { level, settings } = controlPlane.view;
+  const { level, settings } = viewOf(raw);
   return level >= 3 && settings.get(otelSetting) !== undefined
     ? { ...origin, clientMs: Number(text) }
     : origin;

@@ -1,4 +1,4 @@
-// Tracks connections by token, and closes them, with their watches and log streams, when the token becomes invalid.
+// Tracks connections by their token or certificate, and closes them, with their watches and log streams, when that becomes invalid.
 
 import type { Clock } from '../../lib/clock.ts';
 import type { Session } from '../../model/security/sessions.ts';
@@ -32,19 +32,19 @@ export async function sparing<T>(socket: object, request: () => Promise<T>): Pro
   }
 }
 
-export class TokenConnections {
-  readonly #isValid: (token: TokenSubject) => boolean;
+export class TokenConnections<Token = TokenSubject> {
+  readonly #isValid: (token: Token) => boolean;
   readonly #clock: Clock;
   /** The token that was used last over each of them. */
-  readonly #tokens = new Map<Socket, TokenSubject>();
+  readonly #tokens = new Map<Socket, Token>();
   #cancelLook: (() => void) | undefined;
 
-  constructor(isValid: (token: TokenSubject) => boolean, clock: Clock) {
+  constructor(isValid: (token: Token) => boolean, clock: Clock) {
     this.#isValid = isValid;
     this.#clock = clock;
   }
 
-  onRequest(socket: Socket, token: TokenSubject): void {
+  onRequest(socket: Socket, token: Token): void {
     if (!this.#tokens.has(socket)) socket.once('close', () => this.#tokens.delete(socket));
     this.#tokens.set(socket, token);
     this.#cancelLook ??= this.#clock.after(apiLimits.tokenLookMs, () => this.#look());

@@ -19,7 +19,7 @@ export function reconcileApp(name: string, view: SchedulingView, pass: Schedulin
   const app = appOf(name, view);
   const decision = pass.decisionOn(name);
   if (decision.kind === 'wait') {
-    const preemption = preemptForApp(app, decision.full, view);
+    const preemption = preemptForApp(app, decision.full, { view, pass });
     const claim = preemption && claimOfApp(app, preemption.node);
     return { commands: preemption?.commands ?? [], unplaced: true, claim };
   }

@@ -29,6 +29,7 @@ import type { Node } from '../../model/objects.ts';
 import { leadOf } from '../../model/scheduling/app.ts';
 import { isReserving, priorityOf } from '../../model/services/replica.ts';
 import { usersOf } from '../../model/volumes/operations.ts';
+import { Privileges } from '../state/privileged.ts';
 import { same } from '../state/same.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { appOfKey, keyOfApp, reconcileApp } from './app-reconciler.ts';
@@ -386,6 +387,7 @@ export class Control {
       claims: run.claims,
       standings: run.standings,
       scores: this.#options.scores,
+      mayPreempt: Privileges.in(this.#options.view).mayPreempt,
     });
   }
 

@@ -144,8 +144,9 @@ export class Liveness {
     if (status.state !== 'unknown') return 0;
     const ready = status.conditions.find(({ type }) => type === 'Ready');
     const unknownForMs = this.#startWallMs - Date.parse(ready?.lastTransitionTime ?? '');
-    // An unreachable node became unknown early, which must not shorten the wait for its lease.
-    const silentMs = (isUnreachable(node) ? 0 : limits.nodeUnknownMs) + (unknownForMs > 0 ? unknownForMs : 0);
+    // An unreachable or removed node became unknown early, which must not shorten the wait for its lease.
+    const isEarly = isUnreachable(node) || status.removing === true;
+    const silentMs = (isEarly ? 0 : limits.nodeUnknownMs) + (unknownForMs > 0 ? unknownForMs : 0);
     return Math.min(silentMs, limits.nodeDownMs - limits.nodeUnknownMs);
   }
 }

@@ -6,6 +6,8 @@ import type { TargetReport } from '../../features/backups/schema.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
+import { backupUse } from '../../model/security/secret-uses.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { hasBackupAt, identityRepository, isPath, targetProblem } from '../../model/volumes/targets.ts';
@@ -45,12 +47,13 @@ export class BackupTargets {
     this.#options = options;
   }
 
-  /** The nodes that can run restic, by name. */
+  /** The nodes that can run restic, by name. Trusted ones come first, since the chosen node gets the secrets of the target. */
   connected(): readonly string[] {
     const { view, sessionOf } = this.#options;
     return namesOfNodes(view)
       .filter((node) => sessionOf(node)?.capabilities.has('copies') === true)
-      .toSorted();
+      .toSorted()
+      .toSorted((a, b) => Number(mayEntrust(view, b)) - Number(mayEntrust(view, a)));
   }
 
   /**
@@ -221,7 +224,7 @@ export class BackupTargets {
   async #sight(target: BackupTarget, node: string, create: boolean): Promise<Sighting> {
     const { sessionOf, deliver } = this.#options;
     const name = target.spec.credentials;
-    const secret = name === undefined ? undefined : deliver?.(node, name);
+    const secret = name === undefined ? undefined : deliver?.(node, backupUse(name));
     if (name !== undefined && secret === undefined)
       return { error: `the secret "${name}" cannot be sent`, mountDepth: 0 };
     const place = {

@@ -12,6 +12,7 @@
 // G6. Bursts of connections, messages and disconnections are handled a few at a time (lib/pacer.ts), so that
 //     Raft heartbeats never wait for all of them. The backlog is bounded by the connections and the data read
 //     from each.
+// G7. A node that is removed loses its session with the entry that removes it.
 
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../../lib/clock.ts';
@@ -28,7 +29,7 @@ import {
   relayHeader,
   tunnelHeader,
 } from '../../model/capabilities.ts';
-import type { Event, Resources } from '../../model/objects.ts';
+import type { Event, Node, Resources } from '../../model/objects.ts';
 import { isUnreachable } from '../../model/services/early-failover.ts';
 import type { LookupFunction } from '../../platform/net/sockets.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/entrance.ts';
@@ -424,7 +425,9 @@ export class Dispatcher implements LogSource, SessionHost {
     for (const part of this.#network) part.onChanges(changes);
     this.volumes.onChanges(changes);
     if (this.#sessions.size === 0) return;
-    for (const { after } of changes) {
+    for (const { before, after } of changes) {
+      if (before?.kind === 'Node' && isExpelled(before, after))
+        this.#byNode.get(before.metadata.name)?.session.expel(); // G7
       if (after?.kind !== 'Node') continue;
       // G4, before the agent is sent what it lost.
       const { name } = after.metadata;
@@ -475,6 +478,11 @@ export class Dispatcher implements LogSource, SessionHost {
     this.#network[0].poll();
   }
 }
+
+const isExpelled = ({ status }: Node, after: RowChange['after']): boolean =>
+  status.state !== 'down' &&
+  status.removing !== true &&
+  (after?.kind !== 'Node' || after.status.removing === true);
 
 /** The agent's address, for messages. */
 function addressOf({ headers, socket }: Parameters<Upgrade>[0]): string {

@@ -1,6 +1,8 @@
 // Asks agents to run git for followed repositories. Calls never reject: every problem is a result of the kind `failed`.
 
 import type { GitRemote } from '../../model/git-remote.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
+import { repositoryUse } from '../../model/security/secret-uses.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import {
   type CommitStatus,
@@ -17,8 +19,17 @@ import { type AgentCalls, noResponse } from './agent-calls.ts';
 import type { Deliver } from './secrets.ts';
 import type { Session } from './session.ts';
 
+export interface GitWork {
+  readonly credentials?: string | undefined;
+  /** With which its plans are applied. */
+  readonly role?: 'developer' | 'admin' | undefined;
+}
+
+export const needsTrust = ({ credentials, role }: GitWork): boolean =>
+  credentials !== undefined || role === 'admin';
+
 /** `unstored`: the secret of `credentials`, if the cluster does not have it. */
-type Remote = GitRemote & { readonly unstored?: SealedSecret };
+type Remote = GitRemote & GitWork & { readonly unstored?: SealedSecret };
 
 interface GitCallsOptions {
   readonly view: View;
@@ -28,6 +39,8 @@ interface GitCallsOptions {
 
 /** The agent's own timeout comes first, because its message says more. */
 const graceMs = 10_000;
+
+const untrusted: GitFailure = { kind: 'failed', message: 'the node is not trusted' };
 
 export class GitCalls {
   readonly #options: GitCallsOptions;
@@ -74,16 +87,19 @@ export class GitCalls {
 
   async #call<Result>(
     node: string,
-    { url, credentials, knownHosts, ca, forge, forgeUrl, unstored }: Remote,
+    { url, credentials, knownHosts, ca, forge, forgeUrl, unstored, role }: Remote,
     ask: (
       calls: AgentCalls,
       access: Pick<GitCall, 'remote' | 'secret'>,
     ) => Promise<{ readonly result: Result } | undefined>,
   ): Promise<Result | GitFailure> {
-    const { sessionOf, deliver } = this.#options;
+    const { view, sessionOf, deliver } = this.#options;
+    const isBarred = (): boolean => needsTrust({ credentials, role }) && !mayEntrust(view, node);
+    if (isBarred()) return untrusted;
     const session = sessionOf(node);
     if (session?.capabilities.has('git') !== true) return { kind: 'failed', message: noResponse };
-    const secret = credentials === undefined ? undefined : deliver?.(node, credentials, unstored);
+    const use = repositoryUse({ credentials });
+    const secret = use && deliver?.(node, use, unstored);
     if (credentials !== undefined && secret === undefined) {
       const message = `the secret "${credentials}" is not available: set it with \`orion secret set ${credentials}\``;
       return { kind: 'failed', message };
@@ -92,6 +108,7 @@ export class GitCalls {
       remote: { url, credentials, knownHosts, ca, forge, forgeUrl },
       secret,
     });
+    if (isBarred()) return untrusted; // An admin may have decided that meanwhile.
     return response?.result ?? { kind: 'failed', message: noResponse };
   }
 }

@@ -5,6 +5,7 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { Capability } from '../../model/capabilities.ts';
 import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
 import type { LogSelection } from '../../protocol/agent/log-selection.ts';
 import type { LogSink } from '../../protocol/agent/logs.ts';
@@ -14,7 +15,12 @@ export interface StreamSink extends LogSink {
   readonly onCurrent: () => void;
 }
 
-export interface PreviousRequest {
+/** Needs `knowsSecrets`. */
+interface Withholding {
+  readonly withoutSecrets?: true;
+}
+
+export interface PreviousRequest extends Withholding {
   readonly service: string;
   /** Undefined: all. */
   readonly replica: number | undefined;
@@ -31,7 +37,7 @@ export interface AccessRequest {
   readonly select: LogSelection | undefined;
 }
 
-export interface StreamRequest {
+export interface StreamRequest extends Withholding {
   readonly assignmentId: string;
   /** Only for attempts of jobs. */
   readonly task?: number;
@@ -58,9 +64,13 @@ export class LogStreams {
   /** The agent filters lines itself, and accepts `select`. */
   readonly canSelect: boolean;
 
-  constructor(send: (message: AgentDown) => void, canSelect: boolean) {
+  /** The agent knows which of its logs may contain secrets. */
+  readonly knowsSecrets: boolean;
+
+  constructor(send: (message: AgentDown) => void, capabilities: ReadonlySet<Capability>) {
     this.#send = send;
-    this.canSelect = canSelect;
+    this.canSelect = capabilities.has('logQueries');
+    this.knowsSecrets = capabilities.has('level4');
   }
 
   get size(): number {
@@ -68,27 +78,23 @@ export class LogStreams {
   }
 
   /** Returns a function that closes the stream; the sink is not called after that. */
-  open({ assignmentId, task, index, tail, follow, select }: StreamRequest, sink: StreamSink): () => void {
+  open({ index, select, ...request }: StreamRequest, sink: StreamSink): () => void {
     return this.#begin(sink, index, (stream) => ({
       type: 'logs.open',
       ...stream,
-      assignmentId,
-      ...(task !== undefined && { task }),
-      tail,
-      follow,
+      ...request,
       ...this.#selected(select),
     }));
   }
 
   /** What the agent keeps of earlier runs and replaced replicas; as {@link open}. Only for agents with `previousLogs`. */
-  openPrevious({ service, replica, tail, select }: PreviousRequest, sink: StreamSink): () => void {
+  openPrevious({ replica, select, ...request }: PreviousRequest, sink: StreamSink): () => void {
     const one = replica === undefined ? {} : { replica };
     return this.#begin(sink, undefined, (stream) => ({
       type: 'logs.previous',
       ...stream,
-      service,
+      ...request,
       ...one,
-      tail,
       ...this.#selected(select),
     }));
   }

@@ -2,7 +2,8 @@
 
 import { jobLimits } from '../../lib/limits.ts';
 import { isActive } from '../../model/jobs/jobs.ts';
-import type { AssignmentState } from '../../model/objects.ts';
+import type { Assignment, AssignmentState } from '../../model/objects.ts';
+import { hasSecrets, hasUpstreamInput } from '../../model/security/secret-output.ts';
 import { logSubjectOf } from '../../protocol/agent/logs.ts';
 import type { View } from '../state/view.ts';
 
@@ -12,6 +13,8 @@ export interface LogTarget {
   readonly index: number;
   readonly node: string;
   readonly state: AssignmentState;
+  /** Whether it may contain secrets. Undefined for an attempt that has ended: only its agent may know. */
+  readonly hasSecrets: boolean | undefined;
   /** For a replica of a service. */
   readonly revision?: number;
   /** For an attempt: the name of its run. */
@@ -23,27 +26,32 @@ export function logTargets(view: View, subject: string): readonly LogTarget[] {
   if (kind === 'Service') {
     return view
       .assignmentsOfService(name)
-      .map(({ metadata, spec: { index, node, revision }, status: { state } }) => ({
+      .map(({ metadata, spec: { index, node, revision, workload }, status: { state } }) => ({
         id: metadata.name,
         index,
         node,
         state,
+        hasSecrets: hasSecrets(workload),
         revision,
       }));
   }
   const runs = kind === 'Job' ? view.runsOf(name) : [view.table('run').get(name)];
   return runs
-    .flatMap((run) => run?.status.history.map((attempt) => ({ run: run.metadata.name, attempt })) ?? [])
+    .flatMap((run) => run?.status.history.map((attempt) => ({ run, attempt })) ?? [])
     .slice(-jobLimits.logAttemptsMax)
     .map(({ run, attempt: { assignment: id, task: index, node } }) => ({
       id,
       index,
       node,
       state: view.assignments.get(id)?.status.state ?? 'exited',
-      run,
+      hasSecrets: hasUpstreamInput(run) || secretsIn(view.assignments.get(id)),
+      run: run.metadata.name,
     }))
     .filter(({ node }) => view.nodes.get(node)?.status.capabilities?.includes('jobs') !== false); // Unless its agent was downgraded.
 }
+
+const secretsIn = (attempt: Assignment | undefined): boolean | undefined =>
+  attempt && hasSecrets(attempt.spec.workload);
 
 /** False when no further log can come. */
 export function mayHaveMoreLogs(view: View, subject: string): boolean {

@@ -3,9 +3,11 @@
 // F1. A node uses the origin only if no node that it can reach has the file or is downloading it, and all ready nodes have reported.
 // F2. Of the nodes with an uploaded file that is in use, the first `uploadCopies` by name keep it. The order is fixed, so nodes that
 //     free space at the same time, even under different leaders, never count on each other's copy.
+// F3. A node may copy a file only for a replica of its own, or as the second node of an upload.
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { restrictsNodes } from '../../model/security/node-trust.ts';
 import type { NamedFile } from '../../model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../model/services/named-files.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
@@ -25,6 +27,8 @@ interface NodeFiles extends FileReport {
   readonly downloads: Set<string>;
   /** The digests that clients are sending to it. */
   readonly uploads: Set<string>;
+  /** The digests that it was asked to copy, and does not have yet. */
+  readonly copies: Set<string>;
 }
 
 export class FleetFiles {
@@ -45,13 +49,14 @@ export class FleetFiles {
       ({ sha256, origin }) => origin === 'active' || (origin === 'known' && before?.downloads.has(sha256)),
     );
     const downloads = new Set(active.map(({ sha256 }) => sha256));
-    const own: NodeFiles = { ...report, node, downloads, uploads: before?.uploads ?? new Set() };
+    const copies = new Set([...(before?.copies ?? [])].filter((sha256) => !held.includes(sha256)));
+    const own: NodeFiles = { ...report, node, downloads, uploads: before?.uploads ?? new Set(), copies };
     this.#nodes.set(node, own);
     void this.#record(node);
     if (controlPlane.controlTerm() === undefined || held.length + partial.length + wanted.length === 0)
       return;
     const sources = Object.fromEntries(wanted.map((file) => [file.sha256, this.#chooseSource(own, file)]));
-    sendTo(node, { type: 'files.plan', requestId, sources, ...this.#removable(own) });
+    sendTo(node, { type: 'files.plan', requestId, sources, ...this.#removable(own), ...this.#readers(own) });
     for (const sha256 of held) if (own.uploads.delete(sha256)) this.#orderCopies(sha256);
   }
 
@@ -74,8 +79,23 @@ export class FleetFiles {
 
   #orderCopies(sha256: string): void {
     const lacking = Math.max(0, namedFileLimits.uploadCopies - this.#holders(sha256).length);
-    for (const { node } of this.#receivers(sha256).slice(0, lacking))
+    for (const { node, copies } of this.#receivers(sha256).slice(0, lacking)) {
+      if (copies.size < namedFileLimits.perNodeMax) copies.add(sha256);
       this.#options.sendTo(node, { type: 'files.copy', sha256 });
+    }
+  }
+
+  /** F3. */
+  #readers({ held, partial, wanted }: NodeFiles): Pick<FilePlan, 'readers'> {
+    const { view } = this.#options.controlPlane;
+    if (!restrictsNodes(view)) return {};
+    const digests = [...held, ...partial, ...wanted.map(({ sha256 }) => sha256)];
+    const readers = new Map(digests.map((sha256) => [sha256, new Set<string>()]));
+    for (const { spec } of view.assignments.values())
+      for (const { sha256 } of spec.workload.namedFiles ?? []) readers.get(sha256)?.add(spec.node);
+    for (const { node, copies } of this.#nodes.values())
+      for (const sha256 of copies) readers.get(sha256)?.add(node);
+    return { readers: Object.fromEntries([...readers].map(([sha256, nodes]) => [sha256, [...nodes]])) };
   }
 
   /** The nodes without the file: first those that can resume, then by free space. */

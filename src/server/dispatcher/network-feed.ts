@@ -15,8 +15,9 @@ import { proxySetting } from '../../model/security/privileges.ts';
 import type { AgentDown, SetVersion } from '../../protocol/agent/agent.ts';
 import { digestOfRows } from '../../protocol/agent/network-digest.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
-import type { RowChange } from '../state/view.ts';
+import type { RowChange, SecurityView } from '../state/view.ts';
 import { dispatcherLimits } from './limits.ts';
+import { memberKeys } from './member-rows.ts';
 import { isAwaited, keysOfChange, networkKeys, networkRow } from './network.ts';
 import type { Session } from './session.ts';
 
@@ -50,6 +51,8 @@ export class NetworkFeed {
   /** A broadcast is in progress, a few sessions at a time (G6 of dispatcher.ts). */
   #isSending = false;
   #notBeforeMs = 0;
+  /** The records and the level from which the rows of members were last derived. */
+  #members: { readonly security: SecurityView; readonly level: number } | undefined;
 
   constructor(options: FeedOptions) {
     this.#options = options;
@@ -68,6 +71,7 @@ export class NetworkFeed {
   onChanges(changes: readonly RowChange[]): void {
     if (this.#rows === undefined) return;
     for (const change of changes) for (const key of keysOfChange(change)) this.#touched.add(key);
+    this.#touchMembers();
     if (changes.some(isAwaited)) {
       this.#cancel?.();
       this.#cancel = undefined;
@@ -82,7 +86,19 @@ export class NetworkFeed {
     for (const key of ['api/peers', 'keys/all'] as const) if (this.#rows.has(key)) this.#touched.add(key);
     if (!this.#rows.has('trust/proxies') && settings.get(proxySetting) !== undefined)
       this.#touched.add('trust/proxies');
+    this.#touchMembers();
     if (this.#touched.size > 0) this.#pumpLater();
+  }
+
+  /** Credentials are no objects, so they are not among the changes. */
+  #touchMembers(): void {
+    const { view } = this.#options.controlPlane;
+    const { security, level } = view;
+    if (security.cluster === undefined) return;
+    if (this.#members?.security === security && this.#members.level === level) return;
+    this.#members = { security, level };
+    const sent = [...(this.#rows?.keys() ?? [])].filter((key) => key.startsWith('member/')) as NetworkKey[];
+    for (const key of [...sent, ...memberKeys(view)]) this.#touched.add(key);
   }
 
   /** The control term has changed. */

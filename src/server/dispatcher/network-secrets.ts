@@ -8,15 +8,20 @@
 import type { Clock } from '../../lib/clock.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import { certificateSecret } from '../../model/network/network-rows.ts';
+import { secretPurposes, type SecretUse } from '../../model/security/secret-uses.ts';
 import type { DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
+import { sealedFor } from '../security/own-secret.ts';
+import { rowsOf } from '../state/rows.ts';
+import { secretUsersIn } from '../state/secret-users.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { dispatcherLimits } from './limits.ts';
 import type { Deliver } from './secrets.ts';
 import type { Session } from './session.ts';
 
 type Recipient = Pick<Session, 'isWritable' | 'send'>;
+
+type Wanted = ReadonlyMap<string, { readonly use: SecretUse; readonly version: string }>;
 
 interface NetworkSecretsOptions {
   readonly pacer: Pacer;
@@ -39,7 +44,7 @@ export class NetworkSecrets {
   /** Sessions that still need the secrets. */
   readonly #waiting = new Set<Recipient>();
   /** Names and versions, as they were looked up last. */
-  #wanted: ReadonlyMap<string, string> | undefined;
+  #wanted: Wanted | undefined;
   /** `#wanted` as text, as last sent or queued. */
   #sent = '';
   #cancel: (() => void) | undefined;
@@ -88,7 +93,7 @@ export class NetworkSecrets {
     const { controlPlane, pacer } = this.#options;
     if (controlPlane.controlTerm() === undefined) return this.#pumpLater(limits.leaderRetryMs); // S1 of session.ts
     this.#wanted ??= proxySecrets(controlPlane.view);
-    const text = JSON.stringify([...this.#wanted]);
+    const text = JSON.stringify([...this.#wanted].map(([name, { version }]) => [name, version]));
     if (text !== this.#sent) for (const session of this.#deliveries.keys()) this.#waiting.add(session);
     this.#sent = text;
     this.#isSending = true;
@@ -104,18 +109,18 @@ export class NetworkSecrets {
   }
 
   /** Yields after each expensive step (N1). */
-  *#broadcast(wanted: ReadonlyMap<string, string>): Generator<void> {
+  *#broadcast(wanted: Wanted): Generator<void> {
     for (const session of Array.from(this.#waiting)) {
       const delivery = this.#deliveries.get(session);
       if (delivery === undefined || !session.isWritable) continue; // N2
       const { node, secrets } = delivery;
       const box = this.#boxOf(node);
       for (const [name, { version }] of secrets)
-        if (box !== delivery.box || version !== wanted.get(name)) secrets.delete(name);
+        if (box !== delivery.box || version !== wanted.get(name)?.version) secrets.delete(name);
       delivery.box = box;
-      for (const name of wanted.keys()) {
+      for (const [name, { use }] of wanted) {
         if (secrets.has(name) || !this.#deliveries.has(session)) continue;
-        const secret = this.#options.deliver(node, name);
+        const secret = this.#options.deliver(node, use);
         if (secret === undefined) continue;
         secrets.set(name, secret);
         yield;
@@ -139,17 +144,13 @@ const isRelevant = ({ before, after }: RowChange): boolean =>
 const modelSecretOf = (object: RowChange['after']): string | undefined =>
   object?.kind === 'Service' ? object.spec.model?.secret : undefined;
 
-/** Versions by name. */
-function proxySecrets(view: Pick<View, 'table' | 'services' | 'security'>): ReadonlyMap<string, string> {
-  const names = new Set<string>();
-  for (const { spec } of view.table('route').values()) if (spec.auth !== undefined) names.add(spec.auth);
-  for (const { spec } of view.services.values())
-    if (spec.model?.secret !== undefined) names.add(spec.model.secret);
-  for (const { metadata } of view.table('certificate').values()) names.add(certificateSecret(metadata.name));
+/** By the name of the secret. */
+function proxySecrets(view: View): Wanted {
+  const users = secretUsersIn(rowsOf(view), ({ purpose }) => secretPurposes[purpose].recipient === 'proxy');
   return new Map(
-    [...names].flatMap((name) => {
-      const secret = view.security.secret(name);
-      return secret === undefined ? [] : [[name, secret.version] as const];
+    users.flatMap(({ use }) => {
+      const version = sealedFor(view, use)?.version;
+      return version === undefined ? [] : [[use.secret, { use, version }] as const];
     }),
   );
 }

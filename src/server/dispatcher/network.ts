@@ -3,11 +3,12 @@
 import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
-import { namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
+import { membersKey, namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
+import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { proxySetting } from '../../model/security/privileges.ts';
 import { wakeSecondsOf } from '../../model/services/models.ts';
 import { resultOf } from '../../model/services/progress.ts';
@@ -16,12 +17,13 @@ import { isAsleep, isOnDemand } from '../../model/services/sleep.ts';
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { RowChange, View } from '../state/view.ts';
 import { keysRow, usageRow } from './key-rows.ts';
+import { memberKeys, memberRow } from './member-rows.ts';
 import { apiRow, routeRow, trustRow } from './route-rows.ts';
 
 type Row = NetworkRowOf[NetworkKind];
 type NetworkView = Pick<
   View,
-  'level' | 'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService' | 'revisionsOf'
+  'level' | 'security' | 'services' | 'nodes' | 'settings' | 'table' | 'assignmentsOfService' | 'revisionsOf'
 >;
 
 /** The keys of everything that may have a row. */
@@ -34,6 +36,7 @@ export function networkKeys(view: NetworkView): readonly NetworkKey[] {
     ...keysIn('address', view.table('address').values()),
     ...keysIn('node', view.nodes.values()),
     ...zoneKeys(view.settings.get(dnsSetting)),
+    ...memberKeys(view),
     namesKey,
     'trust/proxies',
     'api/peers',
@@ -138,7 +141,10 @@ export function networkRow(
       return addressRow(view);
     case 'node':
       return nodeRow(name ?? '', view);
+    case 'member':
+      return memberRow(name ?? '', view);
     case 'feature':
+      if (key === membersKey) return restrictsNodes(view) ? {} : undefined;
       return key === namesKey && usesNames(view) ? {} : undefined;
     case 'zone':
       return zoneRow(name ?? '', view);
@@ -273,8 +279,8 @@ function addressRow(view: NetworkView): NetworkRowOf['address'] | undefined {
 }
 
 function nodeRow(name: string, view: NetworkView): NetworkRowOf['node'] | undefined {
-  const { address, proxy, state } = view.nodes.get(name)?.status ?? {};
-  if (address === undefined || proxy?.port === undefined || state === 'down') return undefined;
+  const { address, proxy, state, removing } = view.nodes.get(name)?.status ?? {};
+  if (address === undefined || proxy?.port === undefined || state === 'down' || removing) return undefined;
   return { address, port: proxy.port };
 }
 

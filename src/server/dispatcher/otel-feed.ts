@@ -1,5 +1,6 @@
 // Sends agents the configuration of the OpenTelemetry export, and collects the statistics of all exporters.
 
+import { otelUse } from '../../model/security/secret-uses.ts';
 import type { ExportStats, OtelConfig } from '../../protocol/agent/otel.ts';
 import type { View } from '../state/view.ts';
 import type { Deliver } from './secrets.ts';
@@ -51,7 +52,7 @@ export class OtelFeed {
       const inputs = shared + (view.security.credential('agent', node)?.box ?? '');
       if (session?.capabilities.has('otel') !== true || this.#sent.get(session) === inputs) continue;
       this.#sent.set(session, inputs);
-      const secret = name === undefined ? undefined : { name, sealed: deliver?.(node, name) };
+      const secret = name === undefined ? undefined : { name, sealed: deliver?.(node, otelUse(name)) };
       session.send({ type: 'otel.config', config: config && { ...config, secret } });
     }
   }

@@ -1,6 +1,7 @@
 // Describes the repositories of a backup target to an agent, with secrets that only that agent can open.
 
 import type { BackupTarget } from '../../model/objects.ts';
+import { backupUse } from '../../model/security/secret-uses.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { hasBackupAt, identityRepository, targetLevel } from '../../model/volumes/targets.ts';
 import { stateRepository } from '../../platform/pki/sealed-backup.ts';
@@ -36,7 +37,7 @@ export function sealedRepository(
   const target = view.table('backupTarget').get(name);
   if (target === undefined) return undefined;
   const sealed = (secret: string): Repository['credentials'] => {
-    const delivered = deliver?.(node, secret);
+    const delivered = deliver?.(node, backupUse(secret));
     return delivered && { ...delivered, name: secret };
   };
   const { spec, status } = target;

@@ -3,14 +3,16 @@
 
 import { isOrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { type SecretUse, workloadUses } from '../../model/security/secret-uses.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import { passOnKey } from '../../platform/pki/secrets.ts';
 import type { Assigned, DeliveredSecret } from '../../protocol/agent/agent.ts';
 import type { ClusterSecurity } from '../security/cluster-security.ts';
+import { sealedFor } from '../security/own-secret.ts';
 import type { View } from '../state/view.ts';
 
 /** A secret for the agent of `node`; undefined if there is none of that name, or the agent has no box key. */
-export type Deliver = (node: string, name: string, unstored?: SealedSecret) => DeliveredSecret | undefined;
+export type Deliver = (node: string, use: SecretUse, unstored?: SealedSecret) => DeliveredSecret | undefined;
 
 /**
  * Adds the secrets that a replica uses, for the agent of `node`. An unavailable one is left out, and the
@@ -24,8 +26,8 @@ export function deliverer(options: {
   readonly log: Log;
 }): Deliver {
   const { view, security, log } = options;
-  return (node, name, unstored) => {
-    const sealed = unstored ?? view.security.secret(name);
+  return (node, use, unstored) => {
+    const sealed = unstored ?? sealedFor(view, use);
     const box = view.security.credential('agent', node)?.box;
     const opened = security.secrets.find(({ generation }) => generation === sealed?.generation);
     if (sealed === undefined || box === undefined || opened === undefined) return undefined;
@@ -34,7 +36,7 @@ export function deliverer(options: {
       return { version, data, key: passOnKey(sealed, opened.keys.box, box) };
     } catch (error) {
       if (!isOrionError(error, 'FORBIDDEN')) throw error;
-      log({ secret: name }, 'cannot decrypt a secret with the cluster keys: set it again');
+      log({ secret: use.secret }, 'cannot decrypt a secret with the cluster keys: set it again');
       return undefined;
     }
   };
@@ -43,11 +45,11 @@ export function deliverer(options: {
 export const secretDelivery =
   (deliver: Deliver): WithSecrets =>
   (node, assigned) => {
-    const { usedSecrets } = assigned.workload;
-    if (usedSecrets === undefined || assigned.desired === 'stopped') return assigned;
-    const secrets = Object.keys(usedSecrets.versions).flatMap((name) => {
-      const secret = deliver(node, name);
-      return secret === undefined ? [] : [[name, secret] as const];
+    const { workload } = assigned;
+    if (workload.usedSecrets === undefined || assigned.desired === 'stopped') return assigned;
+    const secrets = workloadUses(workload).flatMap((use) => {
+      const secret = deliver(node, use);
+      return secret === undefined ? [] : [[use.secret, secret] as const];
     });
     return { ...assigned, secrets: Object.fromEntries(secrets) };
   };

@@ -8,11 +8,12 @@
 // L3. A disconnected node delays no other log: orion inserts a line that says what is missing, once per
 //     replica and node.
 // L4. Lines are in time order (log-merge.ts).
+// L5. A reader who may not see secrets gets a log only if the state or its agent knows that it has none. A note replaces the others.
 
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { LogLine, LogRequest, LogSink } from '../../protocol/agent/logs.ts';
+import { type LogLine, type LogRequest, type LogSink, withheldNote } from '../../protocol/agent/logs.ts';
 import { SeenLines } from '../../protocol/agent/seen-lines.ts';
 import type { View } from '../state/view.ts';
 import { LogMerge } from './log-merge.ts';
@@ -181,6 +182,10 @@ class Reader {
     const { id, index, node, state, run } = target;
     const streams = state === 'lost' ? undefined : this.#options.streamsOf(node);
     if (streams === undefined) return this.#reportMissing(id, target);
+    if (!this.#request.maySeeSecrets && (target.hasSecrets ?? !streams.knowsSecrets)) {
+      this.#finished.add(id);
+      return this.#withhold(`the log of ${id}`, { index, ...(run !== undefined && { run }) });
+    }
     if (this.#options.openStreams() >= limits.logStreamsMax) {
       this.#failure ??= new OrionError('BUSY', `The logs of replica ${index} are currently unavailable.`);
       return;
@@ -198,7 +203,15 @@ class Reader {
       streams,
       (sink) =>
         streams.open(
-          { assignmentId: id, index, ...(run !== undefined && { task: index }), tail, follow, select },
+          {
+            assignmentId: id,
+            index,
+            ...(run !== undefined && { task: index }),
+            tail,
+            follow,
+            select,
+            ...this.#withholding(streams),
+          },
           sink,
         ),
       (lines) =>
@@ -214,10 +227,26 @@ class Reader {
       const streams = this.#options.previousStreamsOf(metadata.name);
       if (streams === undefined) continue;
       const place = { node: metadata.name, index: replica ?? 0 };
+      if (!this.#request.maySeeSecrets && !streams.knowsSecrets) {
+        this.#withhold(`what the older agent of ${place.node} keeps`, { index: place.index });
+        continue;
+      }
       this.#begin(metadata.name, place, streams, (sink) =>
-        streams.openPrevious({ service, replica, tail, select }, sink),
+        streams.openPrevious({ service, replica, tail, select, ...this.#withholding(streams) }, sink),
       );
     }
+  }
+
+  // L5
+  #withholding({ knowsSecrets }: LogStreams): { readonly withoutSecrets?: true } {
+    return knowsSecrets && !this.#request.maySeeSecrets ? { withoutSecrets: true } : {};
+  }
+
+  // L5
+  #withhold(what: string, source: Pick<LogLine, 'index' | 'run'>): void {
+    if (this.#state === 'ended') return;
+    const time = new Date(this.#options.clock.wallMs()).toISOString();
+    void this.#sink.onLines([{ ...source, time, line: withheldNote(what) }]);
   }
 
   #openAccess(isFirst: boolean): void {

@@ -24,6 +24,7 @@ import type { Pacer } from '../../lib/pacer.ts';
 import { type Capability, parseTolerant } from '../../model/capabilities.ts';
 import type { Event, Resources } from '../../model/objects.ts';
 import { devicesMatter } from '../../model/scheduling/devices.ts';
+import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
 import {
@@ -57,6 +58,8 @@ import type { VolumeFeed } from './volume-feed.ts';
 import { VolumeReports } from './volumes.ts';
 
 type Hello = Extract<AgentUp, { type: 'hello' }>;
+
+const removedReason = 'its node was removed from the cluster';
 
 /** What a session needs from the dispatcher. */
 export interface SessionHost {
@@ -149,7 +152,7 @@ export class Session {
   ) {
     this.term = of.term;
     this.capabilities = of.capabilities;
-    this.logs = new LogStreams((message) => this.send(message), of.capabilities.has('logQueries'));
+    this.logs = new LogStreams((message) => this.send(message), of.capabilities);
     this.build = of.build;
     this.address = of.address;
     this.node = of.node;
@@ -307,6 +310,22 @@ export class Session {
     this.#host.log({ reason }, 'an agent was refused');
     this.send({ type: 'refused', reason });
     this.end('refused');
+  }
+
+  /** Ends the session of a node that was removed. The empty set also stops the replicas of an agent before 0.4.0. */
+  expel(): void {
+    const version = this.#host.controlPlane.view.appliedIndex;
+    if (this.isLive) this.#sendAssignments({ version, previous: 0, complete: true, set: [] });
+    const removal = this.capabilities.has('level4') && { isRemoved: true as const };
+    this.send({ type: 'refused', reason: removedReason, ...removal });
+    this.end('its node was removed');
+  }
+
+  /** The connection may have been admitted before the node was removed. */
+  get #hasLostCredentials(): boolean {
+    const { view } = this.#host.controlPlane;
+    if (this.node === undefined || !restrictsNodes(view)) return false;
+    return view.security.credential('agent', this.node) === undefined;
   }
 
   end(reason: string): void {
@@ -492,6 +511,7 @@ export class Session {
         `its certificate is that of node "${this.node}", but it claims to be "${hello.nodeId}": ${hint}`,
       );
     }
+    if (this.#hasLostCredentials) return this.refuse(removedReason);
     this.network = hello.network;
     const agent = { nodeId: hello.nodeId, agentId: hello.agentId };
     const reports = this.#reportQueue(agent.nodeId);
@@ -517,6 +537,7 @@ export class Session {
       this.#host.pacer.take(() => {
         if (this.#state.kind !== 'registering') return; // it ended meanwhile
         if (result.kind === 'refused') this.refuse(result.message);
+        else if (this.#hasLostCredentials) this.refuse(removedReason);
         else this.#welcome(agent, reports);
       });
     } catch (error) {

@@ -20,6 +20,8 @@ export function nodeOf({ socket, headers }: Request, isConverting: boolean): str
   if (verdict?.kind === 'trusted') {
     const { role, name } = verdict.identity;
     if (role === 'agent') return name;
+    if (role !== 'peer')
+      throw new OrionError('UNAUTHENTICATED', 'The certificate of a proxy opens no session.');
     const node = headers[relayedNodeHeader];
     if (typeof node === 'string') return node; // F1
     if (isConverting) return undefined;

@@ -1,11 +1,12 @@
 // Texts that the cluster seals for its own use, like service secrets (secrets.ts): every peer can decrypt
 // them.
 
+import type { OwnKey } from '../../model/security/own-secrets.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import { sealSecretFor } from '../../platform/pki/secrets.ts';
 import type { View } from '../state/view.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
-import { openOwnSecret } from './own-secret.ts';
+import { openSealed } from './own-secret.ts';
 
 export interface KeptTextsOptions {
   readonly view: Pick<View, 'security'>;
@@ -35,7 +36,7 @@ export class KeptTexts {
   }
 
   /** Undefined if there is none of that name, or this peer lacks the key. */
-  open(name: string): string | undefined {
-    return openOwnSecret(name, this.#options)?.toString();
+  open(name: OwnKey): string | undefined {
+    return openSealed(this.#options.view.security.secret(name), this.#options.security);
   }
 }

@@ -53,7 +53,7 @@ export interface LockingOptions {
 }
 
 /** What an agent gets. */
-export type AgentCredentials = Required<RenewResponse>;
+export type AgentCredentials = Required<Omit<RenewResponse, 'proxyCertificate'>>;
 
 const pollMs = 2_000;
 /** The caller gets a response within this time. */

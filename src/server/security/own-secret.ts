@@ -1,24 +1,29 @@
-// Service secrets that the cluster itself uses, such as tokens of DNS providers. They are decrypted on the
-// leader.
+// Finds and decrypts the secrets that a peer needs itself, such as the token of a DNS provider.
 
 import { isOrionError } from '../../lib/errors.ts';
+import { isOwnName } from '../../model/security/own-secrets.ts';
+import type { SecretUse } from '../../model/security/secret-uses.ts';
+import type { SealedSecretRow } from '../../model/security/security.ts';
 import { openSecret } from '../../platform/pki/secrets.ts';
 import type { View } from '../state/view.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 
+/** U3 of secret-uses.ts: a name from a user never finds a key of the cluster. */
+export const sealedFor = (
+  { security }: Pick<View, 'security'>,
+  { secret, purpose }: SecretUse,
+): SealedSecretRow | undefined =>
+  isOwnName(secret) && purpose !== 'certificate' ? undefined : security.secret(secret);
+
 /** Undefined if there is none, or this peer lacks the key. */
-export function openOwnSecret(
-  name: string,
-  {
-    view,
-    security,
-  }: { readonly view: Pick<View, 'security'>; readonly security: Pick<ClusterSecurity, 'secrets'> },
-): Buffer | undefined {
-  const sealed = view.security.secret(name);
-  const opened = security.secrets.find(({ generation }) => generation === sealed?.generation);
+export function openSealed(
+  sealed: SealedSecretRow | undefined,
+  { secrets }: Pick<ClusterSecurity, 'secrets'>,
+): string | undefined {
+  const opened = secrets.find(({ generation }) => generation === sealed?.generation);
   if (sealed === undefined || opened === undefined) return undefined;
   try {
-    return openSecret(name, sealed, opened.keys.box);
+    return openSecret(sealed.name, sealed, opened.keys.box).toString();
   } catch (error) {
     if (isOrionError(error, 'FORBIDDEN')) return undefined;
     throw error;

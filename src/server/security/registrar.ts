@@ -6,6 +6,10 @@
 // M3. Only a joining peer gets an invitation for the next machine, because it could create one itself.
 // M4. The keys of service secrets are sealed again after the cluster secret is replaced. The old secret is
 //     kept until then.
+// M5. An agent gets its proxy's certificate with its own, because the old CA is dropped as soon as the last machine has renewed.
+//     Peers before level 4 would not take forwarded requests from it.
+// M6. Only the cluster that an agent ran in tells it that it was removed, which stops its replicas. A restored cluster may just
+//     not know it.
 
 import { X509Certificate } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
@@ -14,6 +18,7 @@ import { OrionError } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { CommandBody, Origin } from '../../model/command.ts';
+import { restrictsNodes } from '../../model/security/node-trust.ts';
 import {
   type CredentialRow,
   type JoinedMachine,
@@ -38,6 +43,7 @@ import { provedKey } from '../../platform/pki/proved-machine.ts';
 import { keyHashOf } from '../../platform/pki/public-key.ts';
 import { passOnKey, sealSecretFor } from '../../platform/pki/secrets.ts';
 import type {
+  AgentRenewalBody,
   InviteResponse,
   JoinBody,
   JoinResponse,
@@ -50,6 +56,7 @@ import type { ControlPlane } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 import { plainMachines } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
+import { certifyProxy } from './proxy-certificates.ts';
 import { isGood } from './validity.ts';
 
 export interface RegistrarOptions {
@@ -154,8 +161,13 @@ export class Registrar {
     };
   }
 
-  /** For the machine at the other end of `socket`. Throws FORBIDDEN for one that does not belong to the cluster. */
-  async renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewResponse> {
+  /** For the machine at the other end of `socket`. Throws FORBIDDEN or REMOVED for one that does not belong to the cluster. */
+  async renew(
+    socket: object,
+    addresses: readonly string[],
+    origin: Origin,
+    agent?: AgentRenewalBody,
+  ): Promise<RenewResponse> {
     const signer = this.#signer();
     const leaf = socket instanceof TLSSocket ? presentedBy(socket)?.leaf : undefined;
     const key = leaf && keyHashOf(leaf.publicKey);
@@ -163,26 +175,33 @@ export class Registrar {
       this.#options.controlPlane.view.security.credentials().find((one) => one.key === key);
     if (find() === undefined) await this.#options.controlPlane.readBarrier(); // it may have joined a moment ago
     const row = find();
+    const { view } = this.#options.controlPlane;
     if (leaf === undefined || row === undefined) {
       const message =
         'This machine does not belong to the cluster, or was removed: let it join again with `orion cluster join`.';
-      throw new OrionError('FORBIDDEN', message); // M2
+      const isRemoved = leaf !== undefined && restrictsNodes(view) && agent?.clusterId === view.clusterId; // M6
+      throw new OrionError(isRemoved ? 'REMOVED' : 'FORBIDDEN', message); // M2
     }
     const nowMs = this.#options.wallMs();
     const { role, name } = row;
     const own = { ...origin, actor: `${role}/${name}` }; // also while the cluster is being locked, when callers are anonymous
+    const proxyCertificate =
+      agent !== undefined && role === 'agent' && view.level >= 4
+        ? await certifyProxy(signer, row, agent, { nowMs, issue: this.#options.issue }) // M5
+        : undefined;
+    const proxy = proxyCertificate !== undefined && { proxyCertificate };
     if (isGood(leaf, { signer, addresses, nowMs })) {
       if (row.isWaiting === true) {
         const issued = issuedOf(leaf, signer.fingerprint);
         await this.#propose({ kind: 'machine.renew', role, name, key: row.key, ...issued }, own);
       }
-      return this.#trust();
+      return { ...proxy, ...this.#trust() };
     }
     const publicKey = leaf.publicKey.export({ type: 'spki', format: 'pem' }).toString();
     const subject = { identity: { role, name }, publicKey, addresses };
     const { certificate, issued } = await certify(signer, subject, { nowMs, issue: this.#options.issue });
     await this.#propose({ kind: 'machine.renew', role, name, key: row.key, ...issued }, own);
-    return { certificate, ...this.#trust() };
+    return { certificate, ...proxy, ...this.#trust() };
   }
 
   /**

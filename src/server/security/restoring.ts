@@ -60,7 +60,7 @@ export async function enrolRestoredAgent(
   const id = randomHex(32);
   return [
     { kind: 'machine.remove', ...identity },
-    { kind: 'invite.create', invite: { id, role: 'agent', seconds: 1 } },
+    { kind: 'invite.create', invite: { id, role: 'peer', seconds: 1 } }, // The agent is on the machine of the peer.
     { kind: 'machine.join', invite: id, machines: [machine], sealed: {} },
   ];
 }

@@ -74,6 +74,7 @@ export function createPeerSecurity(options: {
         const verdict = verdictOf(socket);
         if (verdict?.kind !== 'trusted') return undefined;
         const { role, name } = verdict.identity;
+        if (role === 'proxy') return undefined;
         // A removed machine still has its certificate.
         return view.security.credential(role, name)?.key === verdict.key ? { role, name } : undefined;
       },

@@ -11,6 +11,7 @@ import { supportedLevel } from '../../model/level.ts';
 import type { OwnPlace } from '../../platform/discovery/own-place.ts';
 import { Peer } from '../peer/peer.ts';
 import { compactionDefaults } from '../peer/snapshots/compactor.ts';
+import { isStranger } from '../security/peer-keys.ts';
 import { createTcpTransport } from '../transport/tcp-transport.ts';
 import type { PeerStorage, Site } from './site.ts';
 
@@ -33,9 +34,10 @@ export async function openPeer(
     random: () => random.fraction(),
     lookup: resolver.lookup,
     security: ports,
+    isStranger: (name, key) => isStranger(peer, name, key),
     log,
   });
-  const peer = await Peer.open({
+  const peer: Peer = await Peer.open({
     clusterName: config.name,
     founders: config.peers.map((one) => {
       const { api, raft } = one === listed ? place : one;

@@ -2,8 +2,8 @@
 
 import type { CommandBody, CommandResult } from '../../model/command.ts';
 import type { CommandOf } from './apply/validate.ts';
+import type { CommandRoles } from './command-roles.ts';
 import type { Overlay } from './overlay.ts';
-import type { View } from './view.ts';
 
 /** An apply function for each of these commands. */
 export type Appliers<Body extends CommandBody> = {
@@ -25,9 +25,6 @@ export interface FeatureState<Body extends CommandBody> {
   readonly sections?: Readonly<Record<string, SectionApplier>>;
   /** Runs after every command that was not refused, to update rows that derive from others. It must return early if none changed. */
   readonly afterCommand?: (overlay: Overlay) => void;
-  /**
-   * Why the role `developer` may not run `command`, or undefined. For rules that depend on the state; the route has the fixed role.
-   * The reason is stored in the audit.
-   */
-  needsAdmin?(view: View, command: Body): string | undefined;
+  /** The role of each command that a user can send, and of each of its fields. */
+  readonly roles?: CommandRoles<Body>;
 }

@@ -54,7 +54,7 @@ export class Encryption {
     if (verdict === undefined) return 'it presented no certificate';
     if (verdict.kind === 'refused') return verdict.reason;
     const { role, name } = verdict.identity;
-    return role === 'peer' ? undefined : `its certificate is that of the agent of ${name}, not of a peer`;
+    return role === 'peer' ? undefined : `its certificate is that of the ${role} of ${name}, not of a peer`;
   }
 
   /**

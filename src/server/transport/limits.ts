@@ -37,6 +37,8 @@ export const transportLimits = {
   probeMs: 500,
   /** Between two pings on each connection of a link, in milliseconds. */
   linkPingMs: 1_000,
+  /** Between two checks that the keys of linked peers are still those of members, in milliseconds. */
+  keyReviewMs: 1_000,
   /** Consecutive pings sent without receiving a byte, after which a link is closed. */
   linkSilentPingsMax: 5,
   /** The same for one connection, while the others of its link are alive and offer detours. */

@@ -9,6 +9,7 @@
 // T3. A store id has at most one link, whichever peer id claims it.
 // T4. Admission is checked again when a link comes up: if two copies of a disk handshake at the same moment,
 //     the one whose link is up first is recorded, and the other refused.
+// T5. A key that is not a member's gets no link, and loses the one that it has.
 
 import { createServer, isIP, type LookupFunction, type Server, type Socket } from 'node:net';
 import { asPeerId, type PeerId, type StoreId } from '../../../raft/types.ts';
@@ -19,6 +20,7 @@ import type { RaftEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import { noSecurity, type PortSecurity } from '../../platform/pki/entrance.ts';
+import { verdictOf } from '../../platform/pki/tls.ts';
 import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../peer/ports.ts';
 import { Connection } from './connection.ts';
 import { Encryption, isEncrypted } from './encryption.ts';
@@ -42,6 +44,8 @@ export interface TcpTransportOptions {
   readonly lookup: LookupFunction;
   /** Default: plain text. */
   readonly security?: PortSecurity;
+  /** Whether the peer of this name and key is known to be no member. Default: none is. */
+  readonly isStranger?: (name: string, key: string) => boolean;
   readonly log?: Log;
 }
 
@@ -101,6 +105,7 @@ class TcpPeerTransport implements TcpTransport {
   #stopped = false;
   #attempts = 0;
   #drops = 0;
+  #cancelReview: (() => void) | undefined;
 
   constructor(options: TcpTransportOptions) {
     this.#options = options;
@@ -174,6 +179,7 @@ class TcpPeerTransport implements TcpTransport {
 
   async stop(): Promise<void> {
     this.#stopped = true;
+    this.#cancelReview?.();
     this.#forgetCredentials();
     this.#encryption.close();
     const closed = this.#servers.map(
@@ -288,8 +294,12 @@ class TcpPeerTransport implements TcpTransport {
       onHello: ({ clusterName, peerId, raft }) => {
         if (clusterName === self().clusterName) this.hint(peerId, raft);
       },
-      admit: (identity) => this.#admit(identity, dial === undefined),
-      onJoined: (joined) => this.#remote(joined.identity.peerId).offer(joined),
+      // The other reasons come first: a removed peer acts on its own.
+      admit: (identity) => this.#admit(identity, dial === undefined) ?? this.#refusalOfKey(socket),
+      onJoined: (joined) => {
+        if (isEncrypted(socket)) this.#reviewKeysLater();
+        this.#remote(joined.identity.peerId).offer(joined);
+      },
       onRefused: (...refusal) => this.#onRefused(...refusal),
       onEnd: (reason) => {
         for (const remote of this.#remotes.values()) {
@@ -324,6 +334,28 @@ class TcpPeerTransport implements TcpTransport {
       return `${peerId} has the store of ${holder}: one data directory is a copy of the other`;
     }
     return refuse(identity) ?? this.#remotes.get(peerId)?.refuse(identity);
+  }
+
+  /** T5. */
+  #refusalOfKey(socket: Socket): string | undefined {
+    const verdict = verdictOf(socket);
+    if (verdict?.kind !== 'trusted') return undefined;
+    const { name } = verdict.identity;
+    return this.#options.isStranger?.(name, verdict.key) === true
+      ? `the key of ${name} is not that of a member: let its machine join again with \`orion cluster join\``
+      : undefined;
+  }
+
+  /** T5. */
+  #reviewKeysLater(): void {
+    const { clock, isStranger } = this.#options;
+    if (this.#stopped || isStranger === undefined) return;
+    const review = (): void => {
+      this.#cancelReview = undefined;
+      for (const socket of this.#sockets) if (this.#refusalOfKey(socket) !== undefined) socket.destroy();
+      if (this.#sockets.size > 0) this.#reviewKeysLater();
+    };
+    this.#cancelReview ??= clock.after(transportLimits.keyReviewMs, review, 'periodic');
   }
 
   #onRefused(peerId: PeerId | undefined, reason: string, identity?: PeerIdentity): void {

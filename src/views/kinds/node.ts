@@ -221,6 +221,16 @@ function placeFact(node: Node): Fact {
   return { title, value, tone: 'bad' };
 }
 
+function trustText({ spec, status }: Node): string {
+  if (spec.trusted !== undefined) return `${spec.trusted ? 'yes' : 'no'}, set by an admin`;
+  const texts = {
+    voter: 'yes, as a voter',
+    inherited: 'yes, since it is from before the upgrade or the lock',
+    none: 'no',
+  };
+  return status.defaultTrust === undefined ? '' : texts[status.defaultTrust];
+}
+
 function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
   const { spec, status } = node;
   const { capacity, allocated } = status;
@@ -228,9 +238,11 @@ function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
   const drain = drainText(node, nowMs);
   return [
     { title: 'State', value: state.text, tone: state.tone },
+    { title: 'Removal', value: status.removing ? 'it is deleted within seconds' : '', tone: 'warn' },
     { title: 'Drain', value: [drain?.left, drain?.deadline].filter(Boolean).join('; ') },
     { title: 'Blocked by', value: drain?.obstacles.join('\n') ?? '', tone: 'bad' },
     { title: 'Deadline', value: timeText(spec.drain?.deadline) },
+    { title: 'Trusted', value: trustText(node) },
     { title: 'Address', value: status.address },
     { title: 'DNS server', value: status.proxy?.dns ?? '' },
     { title: 'Runtimes', value: runtimesText(status) },

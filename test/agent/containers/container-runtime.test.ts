@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import type { Answer } from '../../../agent/hooks/command.ts';
@@ -270,6 +271,9 @@ describe.skipIf(obstacle !== undefined)(
       expect(await runtime.isFolder(assigned, '/etc/passwd')).toBe(false);
       await runtime.writePath(assigned, '/tmp', await runtime.readPath(assigned, '/etc/group'));
       expect(await text(await runtime.readPath(assigned, '/tmp/group'))).toContain('app:x:1000:');
+      const device = Readable.from([execFileSync('tar', ['-C', '/dev', '-cf', '-', 'null'])]);
+      await expect(runtime.writePath(assigned, '/tmp', device)).rejects.toMatchObject({ code: 'INVALID' });
+      await expect(runtime.readPath(assigned, '/tmp/null')).rejects.toMatchObject({ code: 'NOT_FOUND' });
       await expect(runtime.readPath(assigned, '/nothing')).rejects.toThrow('/nothing does not exist');
     });
 

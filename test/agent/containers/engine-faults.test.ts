@@ -67,7 +67,9 @@ const saying =
 test('an agent fetches the image of a service before a replica starts, and tells why it cannot', async () => {
   const { socket } = await play({
     '/containers/json': saying([]),
-    '/images/create?fromImage=me%2Fweb&tag=3': saying({ errorDetail: { message: 'manifest unknown' } }),
+    '/images/create?fromImage=docker.io%2Fme%2Fweb&tag=3': saying({
+      errorDetail: { message: 'manifest unknown' },
+    }),
   });
   process.env['CONTAINER_HOST'] = `unix://${socket}`;
   const leader = await gateway();
@@ -76,6 +78,19 @@ test('an agent fetches the image of a service before a replica starts, and tells
   const { message } = await leader.status('a', { state: 'failed' });
   expect(message).toBe('there is no image me/web:3: check its name and its tag (manifest unknown)');
 });
+
+test.each(['localhost/web:3', 'orion.invalid/stored-image:3', 'oci-archive:/srv/web'])(
+  'the engine is never asked to pull %s',
+  async (image) => {
+    const pull = vi.fn<(response: ServerResponse) => void>(saying({}));
+    const { socket } = await play({ '/containers/json': saying([]), '/images/create': pull });
+    const make = (options: RuntimeRig['options']): ContainerRuntime =>
+      new ContainerRuntime(options, () => [socket]);
+    const rig = new RuntimeRig(make, { ...workload, image });
+    expect(await make(rig.options).obtain(rig.assigned, () => true)).toContain(image);
+    expect(pull).not.toHaveBeenCalled();
+  },
+);
 
 test('a replica says that it waits for its image', async () => {
   const { socket } = await play({

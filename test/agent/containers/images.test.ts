@@ -6,6 +6,7 @@ import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
 import { ContainerRuntime } from '../../../agent/runtimes/containers/container-runtime.ts';
 import type { RuntimeOptions } from '../../../agent/runtimes/runtime.ts';
+import { storeLocalImage } from '../../../src/cli/commands/images/local-image.ts';
 import { present } from '../../../src/lib/assert.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
@@ -105,6 +106,23 @@ describe.skipIf(obstacle !== undefined)(
       expect([await make(rig.options).pulledImages.remove(ids), has()]).toEqual([[], true]);
       engine().podman('untag', image, 'localhost/mine:1');
       expect([await make(rig.options).pulledImages.remove(ids), has()]).toEqual([ids, false]);
+    });
+
+    test('a short name is a local build, but neither the end of another name nor the beginning of an id', async () => {
+      const other = 'registry.invalid/team/short:1';
+      engine().build(other, 'ENV BUILD=other');
+      const id = engine().podman('inspect', '--format={{.Id}}', other).trim();
+      const runAs = (image: string): Promise<string | undefined> =>
+        run(new RuntimeRig(make, shell('echo $BUILD', { image, container: { pull: 'never' } })));
+      for (const image of ['short:1', 'team/short:1', id.slice(0, 12)])
+        expect(await runAs(image)).toContain('does not have the image');
+      await expect(
+        storeLocalImage('short:1', () => expect.unreachable(), {
+          CONTAINER_HOST: `unix://${engine().socket}`,
+        }),
+      ).rejects.toMatchObject({ code: 'NOT_FOUND' });
+      engine().build('localhost/short:1', 'ENV BUILD=own');
+      expect([await runAs('short:1'), await runAs(`sha256:${id}`)]).toEqual(['own', 'other']);
     });
 
     test('a second container does not start on the volume of one that runs', async () => {

@@ -6,6 +6,9 @@ import { namedFileStep } from '../../../agent/named-files/file-step.ts';
 import type { NamedFiles } from '../../../agent/named-files/named-files.ts';
 import type { Launch } from '../../../agent/replicas/step.ts';
 import { until } from '../../e2e/until.ts';
+import { testCluster } from '../../security/test-cluster.ts';
+import { applying } from '../../state/lab.ts';
+import { lockedLab } from '../../state/locked-lab.ts';
 import { Fleet } from './fleet.ts';
 import { MiB, Origin } from './origin.ts';
 
@@ -107,4 +110,20 @@ test('a missing upload names the node that had it', async () => {
   await until('it is recorded', () => fleet.lab.state.nodes.get('a')?.status.files);
   fleet.lose('a');
   await expect(b.get({ sha256 })).rejects.toThrow('it is on a, which the leader cannot reach');
+});
+
+test('in a secure cluster, a node copies a file only for a replica of its own', async () => {
+  const [fleet, origin, home] = [new Fleet(lockedLab()), await Origin.start(1), await testCluster()];
+  fleet.lab.raiseLevel(4);
+  const add = async (name: string): Promise<NamedFiles> =>
+    fleet.add(name, await home.credentialsOf({ role: 'agent', name }));
+  const [a, b] = [await add('a'), await add('b')];
+  const { sha256 } = origin;
+  await a.get(origin);
+  await a.report();
+  await expect(b.get({ sha256 })).rejects.toThrow('404');
+  fleet.lab.run(applying('ai', { model: { namedFiles: [{ name: 'weights', sha256 }] } }));
+  fleet.lab.place('model', 0, 'b');
+  await b.get({ sha256 });
+  expect(b.store.has(sha256)).toBe(true);
 });

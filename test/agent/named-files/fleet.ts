@@ -6,16 +6,19 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { NamedFiles } from '../../../agent/named-files/named-files.ts';
+import type { Credentials } from '../../../src/platform/pki/credentials.ts';
 import type { AgentDown } from '../../../src/protocol/agent/agent.ts';
 import { FleetFiles } from '../../../src/server/dispatcher/named-files.ts';
 import { Lab, ownCapabilities } from '../../state/lab.ts';
 
 export class Fleet {
-  readonly lab = new Lab();
-  leader = this.newLeader();
+  readonly lab: Lab;
+  leader: FleetFiles;
   readonly #agents = new Map<string, NamedFiles>();
 
-  constructor() {
+  constructor(lab = new Lab()) {
+    this.lab = lab;
+    this.leader = this.newLeader();
     this.lab.raiseLevel(3);
   }
 
@@ -33,12 +36,13 @@ export class Fleet {
     });
   }
 
-  async add(node: string): Promise<NamedFiles> {
+  async add(node: string, credentials?: Credentials): Promise<NamedFiles> {
     this.lab.register(node, { capabilities: ownCapabilities });
     const directory = mkdtempSync(join(tmpdir(), 'orion-files-'));
     const agent = new NamedFiles({
       directory,
-      credentials: { current: undefined, onChange: () => () => {} },
+      credentials: { current: credentials, onChange: () => () => {} },
+      members: () => undefined,
       insecure: false,
       lookup,
       assigned: () => [],

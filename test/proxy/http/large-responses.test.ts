@@ -8,7 +8,7 @@ import https from 'node:https';
 import type { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
-import { certificateSecret } from '../../../src/model/network/network-rows.ts';
+import { certificateSecret } from '../../../src/model/security/own-secrets.ts';
 import { type Rig, startRig } from './rig.ts';
 import { selfSigned } from './self-signed.ts';
 

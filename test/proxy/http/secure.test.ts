@@ -7,7 +7,7 @@ import { text } from 'node:stream/consumers';
 import tls from 'node:tls';
 import { expect, test } from 'vitest';
 import { type RawData, WebSocket, WebSocketServer } from 'ws';
-import { certificateSecret } from '../../../src/model/network/network-rows.ts';
+import { certificateSecret } from '../../../src/model/security/own-secrets.ts';
 import { type Rig, startRig } from './rig.ts';
 import { selfSigned } from './self-signed.ts';
 

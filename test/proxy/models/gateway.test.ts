@@ -1,9 +1,11 @@
+import { generateKeyPairSync } from 'node:crypto';
 import { once } from 'node:events';
-import { get, type IncomingMessage } from 'node:http';
+import { get, request as send, type IncomingMessage } from 'node:http';
 import { createServer } from 'node:https';
 import { json } from 'node:stream/consumers';
 import { describe, expect, test } from 'vitest';
 import { gatewayLimits } from '../../../src/proxy/models/limits.ts';
+import { AccessTokens } from '../../../src/server/security/tokens.ts';
 import { until } from '../../e2e/until.ts';
 import { listening } from '../http/rig.ts';
 import { selfSigned } from '../http/self-signed.ts';
@@ -220,6 +222,57 @@ test('a route offers only its models, and the socket of the agents offers all', 
     IncomingMessage,
   ];
   expect(await json(response)).toMatchObject({ data: [{ id: 'b' }, { id: 'org/a:8b' }] });
+});
+
+test('only the paths of inference reach a server, however another one is spelled', async () => {
+  const server = await says('ok');
+  const { urlOf } = await gateways({ a: { on: { near: server } } });
+  const statusOf = async (path: string): Promise<number | undefined> => {
+    const sent = send(urlOf('/'), { method: 'POST', path }).end('{"model":"a"}');
+    const [response] = (await once(sent, 'response')) as [IncomingMessage];
+    return response.resume().statusCode;
+  };
+  for (const path of [
+    '/v1/fine_tuning/jobs',
+    '/v1/load_lora_adapter',
+    '/v1/responses/id/cancel',
+    '/v1/completions/../files',
+    '/v1/completions/%2e%2e/files',
+    '/v1/completions%2f..%2ffiles',
+    '/v1/files;/completions',
+    '/v1/files?/v1/completions',
+    '/v1/files#/../completions/x',
+    '/v1/completions?a=1&%6Dodel=b',
+  ])
+    expect([path, await statusOf(path)]).toEqual([path, expect.toBeOneOf([400, 404])]);
+  const allowed = ['/v1/embeddings', '/v1/messages?beta=true'];
+  for (const path of allowed) expect(await statusOf(path)).toBe(200);
+  expect(server.received.map(({ request }) => request.url)).toEqual(allowed);
+});
+
+test('a key gets only the fallbacks that it may use, also those that the route does not list', async () => {
+  const signer = { ...generateKeyPairSync('ed25519'), generation: 1 };
+  const keys = {
+    publicKeys: [String(signer.publicKey.export({ type: 'spki', format: 'pem' }))],
+    tokens: {
+      one: { name: 'one', models: ['a'] },
+      two: { name: 'two', models: ['a', 'c'] },
+      all: { name: 'all' },
+    },
+  };
+  const failing = await modelServer(({ response }) => response.writeHead(500).end('a'));
+  const models = {
+    a: { fallback: 'b', on: { near: failing } },
+    b: { fallback: 'c', on: { near: await says('b') } },
+    c: { on: { near: await says('c') } },
+  };
+  const { post } = await gateways(models, { models: ['a'], public: undefined }, keys);
+  const texts = Object.keys(keys.tokens).map(async (name) => {
+    const subject = { name, uid: name, role: 'model', expiresMs: undefined };
+    const key = await new AccessTokens(() => [signer]).sign(subject, undefined);
+    return textOf(post({ model: 'a' }, { headers: { authorization: `Bearer ${key}` } }));
+  });
+  expect(await Promise.all(texts)).toEqual(['a', 'c', 'b']);
 });
 
 test('a body above the limit is refused, with or without a length', async () => {

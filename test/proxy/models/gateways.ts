@@ -43,7 +43,11 @@ type Model = Partial<NetworkRowOf['model']> &
     readonly on?: Partial<Record<Place, { readonly port: number }>>;
   };
 
-export async function gateways(first: Readonly<Record<string, Model>>, route: Partial<RouteSpec> = {}) {
+export async function gateways(
+  first: Readonly<Record<string, Model>>,
+  route: Partial<RouteSpec> = {},
+  keys?: NetworkRowOf['keys'],
+) {
   const machines = await twoMachines({});
   const { near, far, relay } = machines;
   const set = async (models: Readonly<Record<string, Model>>): Promise<void> => {
@@ -51,6 +55,7 @@ export async function gateways(first: Readonly<Record<string, Model>>, route: Pa
       'route/ai': { path: '/', tls: 'off', models: '*', public: true, ...route },
       'node/near': { address: '127.0.0.1', port: near.listening.port ?? 0 },
       'node/far': relay,
+      ...(keys && { 'keys/all': keys }),
     };
     const all = Object.entries(models).flatMap(([service, { on = {}, onDemand, ...model }]) => {
       const row = serviceRow(

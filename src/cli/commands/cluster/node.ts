@@ -147,24 +147,34 @@ export class NodeLabelCommand extends NodeCommand {
   }
 }
 
-export class NodeRemoveCommand extends NodeCommand {
-  static override paths = [['node', 'remove']];
+export class NodeTrustCommand extends NodeCommand {
+  static override paths = [['node', 'trust']];
   static override usage = {
     category: 'Cluster',
-    description: 'Remove a node that is down.',
-    details: 'Drain the node first, then stop its agent. If the agent starts again, the node comes back.',
-    examples: [['Remove a retired node', '$0 node remove pi-2']] as [string, string][],
+    description: 'Let a node do the work that leads to admin rights.',
+    details:
+      'In a secure cluster, only trusted nodes fetch and plan followed repositories that have credentials or the role admin, and build images of privileged services. Voters are trusted by default, and so are nodes from before release 0.4.0.',
+    examples: [['pi-4 is the only arm64 machine', '$0 node trust pi-4']] as [string, string][],
   };
 
-  force = Option.Boolean('--force', false, {
-    description: 'Remove it even if it has volumes',
-  });
+  protected override async run(): Promise<void> {
+    this.outputFormat();
+    await this.report(this.client().trust(this.name), 'is trusted');
+  }
+}
+
+export class NodeUntrustCommand extends NodeCommand {
+  static override paths = [['node', 'untrust']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Keep the work that leads to admin rights away from a node.',
+    details:
+      'Undoes `node trust`, and overrides the default. The node still runs every service that is placed on it. Replace the credentials that it has had if you doubt it.',
+    examples: [['pi-4 is in the garden shed', '$0 node untrust pi-4']] as [string, string][],
+  };
 
   protected override async run(): Promise<void> {
-    const format = this.outputFormat();
-    await this.client().delete('nodes', this.name, { force: this.force });
-    const name = objectName('node', this.name);
-    const response = { kind: 'Node', name: this.name, action: 'deleted' };
-    await this.show(format, response, { table: () => `${name} removed\n`, names: () => [name] });
+    this.outputFormat();
+    await this.report(this.client().untrust(this.name), 'is not trusted');
   }
 }

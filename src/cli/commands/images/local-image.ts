@@ -10,10 +10,12 @@ import { parseImageName } from '../../../model/services/image-name.ts';
 import type { StoredImage } from '../../../model/services/stored-image.ts';
 import { engineSockets } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
+import { referencesOf } from '../../../platform/engine/image-references.ts';
 import { type BlobUpload, storeImage, storeSavedImage } from '../../../platform/engine/store-image.ts';
 
 interface LocalEngine {
   readonly name: string;
+  readonly isPodman: () => Promise<boolean>;
   /** Rejects if it does not have the image. */
   readonly inspect: (image: string) => Promise<unknown>;
   readonly store: (image: string, upload: BlobUpload) => Promise<StoredImage>;
@@ -29,14 +31,15 @@ export async function storeLocalImage(
   const image = `${name}:${version}`; // Without a tag, Docker exports all tags.
   const problems: string[] = [];
   for (const engine of enginesIn(env)) {
+    let exact: string;
     try {
-      await engine.inspect(image);
+      exact = await findIn(engine, image);
     } catch (error) {
       const problem = messageOf(error).trim().split('\n').at(-1) ?? '';
       if (!problem.includes('ENOENT')) problems.push(`\n  ${engine.name}: ${problem}`);
       continue;
     }
-    return engine.store(image, upload).catch((error: unknown) => {
+    return engine.store(exact, upload).catch((error: unknown) => {
       if (isOrionError(error)) throw error;
       const hint = messageOf(error).includes('ENOSPC') ? '; set TMPDIR to a larger disk' : '';
       throw new OrionError('CONFLICT', `cannot export ${image}: ${messageOf(error)}${hint}`, {
@@ -52,6 +55,20 @@ export async function storeLocalImage(
   );
 }
 
+/** The exact reference under which `engine` has `image`. Rejects with the engine's response if there is none. */
+async function findIn(engine: LocalEngine, image: string): Promise<string> {
+  let failure: unknown = new Error('it is not the name of an image');
+  for (const reference of referencesOf(image, await engine.isPodman())) {
+    try {
+      await engine.inspect(reference);
+      return reference;
+    } catch (error) {
+      failure = error;
+    }
+  }
+  throw failure;
+}
+
 function enginesIn(env: NodeJS.ProcessEnv): readonly LocalEngine[] {
   const sockets = engineSockets(env).map(bySocket);
   if (!env['CONTAINER_HOST'] && !env['DOCKER_HOST'])
@@ -63,6 +80,7 @@ function bySocket(socket: string): LocalEngine {
   const engine = new Engine(() => socket);
   return {
     name: socket,
+    isPodman: () => engine.isPodman(),
     inspect: (image) => engine.ask({ path: `/images/${encodeURIComponent(image)}/json` }),
     store: (image, upload) => storeImage(engine, image, upload),
   };
@@ -70,6 +88,8 @@ function bySocket(socket: string): LocalEngine {
 
 const byProgram = (program: string, env: NodeJS.ProcessEnv): LocalEngine => ({
   name: program,
+  // Podman also installs itself as `docker`.
+  isPodman: async () => /podman/i.test((await promisify(execFile)(program, ['--version'], { env })).stdout),
   inspect: (image) => promisify(execFile)(program, ['image', 'inspect', image], { env }),
   store: (image, upload) => storeSavedImage(saved(program, image, env), upload),
 });

@@ -8,27 +8,33 @@ import { pathText } from '../../../model/documents/value-path.ts';
 import type { ValuePath } from '../../../model/documents/yaml-value.ts';
 import { describeIssue } from '../../../views/issue-text.ts';
 import { errorIn } from '../../validation.ts';
-import type { Disk } from './disk.ts';
+import type { ProjectDisk } from './budget.ts';
 import { errorAt, Field, type Origin } from './field.ts';
 import { interpolate, type Scope } from './interpolation.ts';
 import { plainText } from './scalars.ts';
 
 const mergeTags = ['!reset', '!override'] as const;
 
-/** Throws `USAGE`, and MALFORMED with file and line. Adds the invisible characters in its values to `oddities`. */
-export function documentsIn(disk: Disk, file: string, oddities?: Set<string>): readonly SourceDocument[] {
+/** Throws `USAGE`, TOO_LARGE, and MALFORMED with file and line. Adds the invisible characters in its values to `oddities`. */
+export function documentsIn(
+  disk: ProjectDisk,
+  file: string,
+  oddities?: Set<string>,
+): readonly SourceDocument[] {
+  const text = disk.textOf(file);
+  const size = { parts: 0, bytes: 0 };
+  let documents: readonly SourceDocument[];
   try {
-    const text = disk.textOf(file);
-    const documents = parseDocuments(text, 'yaml', mergeTags);
+    documents = parseDocuments(text, 'yaml', mergeTags, size);
     const { inKeys, inValues } = strayCharactersIn(text);
     if (inKeys.length > 0)
       throw new OrionError('MALFORMED', 'A key contains a stray character.', { issues: inKeys });
     for (const issue of inValues) oddities?.add(describeIssue(issue, file));
-    return documents;
   } catch (error) {
-    if (!isOrionError(error) || error.code === 'USAGE') throw error;
-    throw errorIn(file, error);
+    throw isOrionError(error) ? errorIn(file, error) : error;
   }
+  disk.spend(file, { values: size.parts, chars: size.bytes });
+  return documents;
 }
 
 /** The value at `root` in `document`. */
@@ -39,6 +45,7 @@ export function fieldOf(
 ): Field {
   const read = (value: unknown, path: ValuePath): Field => {
     const place = { origin, line: document.lineOf(path), path: pathText(path) };
+    origin.disk.spend(origin.file, { values: 0, chars: place.path.length });
     const given = document.tagAt(path);
     const tag = mergeTags.find((one) => one === given);
     if (tag === '!reset' || value === null || value === undefined) return new Field(null, place, { tag });

@@ -4,7 +4,7 @@
 import { OrionError } from '../../../lib/errors.ts';
 import { oddCharacterIn } from '../../../lib/odd-characters.ts';
 import { withLineFeeds } from '../../../lib/text-encoding.ts';
-import type { Disk } from './disk.ts';
+import type { ProjectDisk } from './budget.ts';
 import { interpolate, type Scope } from './interpolation.ts';
 
 interface Options extends Omit<Scope, 'errorOf'> {
@@ -19,7 +19,12 @@ const restOfLine = /[^\n]*/y;
 const quoted = /[^\S\n]*(?:"((?:[^"\\]|\\.)*)"|'((?:[^'\\]|\\.)*)'|(["']))/sy;
 
 /** Adds the variables of `file` to `variables`. Their values may refer to those of `valueOf`, then to earlier ones. */
-export function readDotenv(disk: Disk, file: string, variables: Map<string, string>, options: Options): void {
+export function readDotenv(
+  disk: ProjectDisk,
+  file: string,
+  variables: Map<string, string>,
+  options: Options,
+): void {
   const { isRaw = false, whenUnset } = options;
   const text = withLineFeeds(disk.textOf(file));
   let at = 0;
@@ -53,6 +58,7 @@ export function readDotenv(disk: Disk, file: string, variables: Map<string, stri
         variables.set(name, interpolate(value.trimEnd(), scope));
       }
     }
+    disk.spend(file, { values: 1, chars: variables.get(name)?.length ?? 0 });
   }
 }
 

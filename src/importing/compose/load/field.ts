@@ -2,16 +2,17 @@
 //
 // F1. Every scalar is a text, because any of them may come from a variable. Readers convert it.
 // F2. Each accessor marks its field as read. `unread` lists the rest, so that no key can be dropped unnoticed.
+// F3. Each field is paid for when it is created (budget.ts), so no way to copy or merge fields escapes the budget.
 
 import { OrionError } from '../../../lib/errors.ts';
 import { join, resolve } from '../../../lib/posix-path.ts';
 import { describeIssue } from '../../../views/issue-text.ts';
-import type { Disk } from './disk.ts';
+import type { Cost, ProjectDisk } from './budget.ts';
 import type { Variables } from './interpolation.ts';
 
 /** What the fields of one file have in common. */
 export interface Origin {
-  readonly disk: Disk;
+  readonly disk: ProjectDisk;
   /** For messages. */
   readonly file: string;
   /** Absolute: where its relative paths begin. */
@@ -53,6 +54,20 @@ export class Field {
     this.content = content;
     this.place = place;
     this.marks = marks;
+    this.spend(costOf(content)); // F3
+  }
+
+  /** Pays for something that is made of this field. Throws TOO_LARGE. */
+  spend(cost: Cost): void {
+    const { disk, file } = this.place.origin;
+    disk.spend(file, cost);
+  }
+
+  /** The value of a variable in the file of this field. */
+  variable(name: string): string | undefined {
+    const value = this.place.origin.variables.get(name);
+    this.spend({ values: 1, chars: value?.length ?? 0 });
+    return value;
   }
 
   get isRead(): boolean {
@@ -163,6 +178,15 @@ export class Field {
     if (Array.isArray(this.content)) return this.content.map((item) => [undefined, item]);
     return this.content instanceof Map ? [...this.content] : [];
   }
+}
+
+/** Without its parts, which are fields themselves. */
+function costOf(content: Content): Cost {
+  if (Array.isArray(content)) return { values: 1 + content.length, chars: 0 };
+  if (!(content instanceof Map)) return { values: 1, chars: content?.length ?? 0 };
+  let chars = 0;
+  for (const key of content.keys()) chars += key.length;
+  return { values: 1 + content.size, chars };
 }
 
 const present = (map: ReadonlyMap<string, Field>): readonly (readonly [string, Field])[] =>

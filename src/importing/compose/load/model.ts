@@ -2,7 +2,7 @@
 
 import { dirname, join } from '../../../lib/posix-path.ts';
 import { nestingMax } from '../../../model/documents/yaml-value.ts';
-import type { Disk } from './disk.ts';
+import type { ProjectDisk } from './budget.ts';
 import { documentsIn, fieldOf } from './document.ts';
 import { readDotenv } from './dotenv.ts';
 import { Field, type Origin } from './field.ts';
@@ -18,11 +18,13 @@ type Context = Omit<Origin, 'file' | 'disk'>;
 export class ModelReader {
   /** Invisible characters in values, each with file and line. */
   readonly oddities = new Set<string>();
-  readonly #disk: Disk;
+  readonly #disk: ProjectDisk;
   readonly #whenUnset: Scope['whenUnset'];
+  /** The services of the files that `extends` names, by the variables that they were read with. */
+  readonly #bases = new Map<Variables, Map<string, Field | undefined>>();
   #filesRead = 0;
 
-  constructor(disk: Disk, whenUnset: Scope['whenUnset']) {
+  constructor(disk: ProjectDisk, whenUnset: Scope['whenUnset']) {
     this.#disk = disk;
     this.#whenUnset = whenUnset;
   }
@@ -86,6 +88,7 @@ export class ModelReader {
           ? [join(directory, '.env')].filter(this.#disk.isFile)
           : itemsOf(envFiles).map((path) => path.filePath());
       const variables = this.withDotenv(own.place.origin.variables, dotenv);
+      item.spend({ values: variables.size, chars: 0 });
       const model = this.read(files, { directory, variables }, chain).copy();
       included = included === undefined ? model : merge(model, included);
     }
@@ -114,9 +117,14 @@ export class ModelReader {
 
   #servicesIn(reference: Field): Field | undefined {
     const file = this.#fileAt(reference);
-    const context = { directory: dirname(file), variables: reference.place.origin.variables };
-    const documents = this.#documents(file, context);
-    return documents.reduce((base, over) => merge(base, over)).get('services');
+    const { variables } = reference.place.origin;
+    const known = this.#bases.get(variables) ?? new Map<string, Field | undefined>();
+    this.#bases.set(variables, known);
+    if (!known.has(file)) {
+      const documents = this.#documents(file, { directory: dirname(file), variables });
+      known.set(file, documents.reduce((base, over) => merge(base, over)).get('services'));
+    }
+    return known.get(file);
   }
 
   #fileAt(reference: Field): string {

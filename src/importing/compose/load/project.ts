@@ -1,7 +1,9 @@
 // Loads a Compose project as `docker compose` does: chooses its files, variables, name and profiles.
 
 import { OrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
 import { basename, dirname, join } from '../../../lib/posix-path.ts';
+import { type ProjectDisk, withBudget } from './budget.ts';
 import type { Disk } from './disk.ts';
 import { documentsIn, fieldOf } from './document.ts';
 import type { Field } from './field.ts';
@@ -25,7 +27,7 @@ export interface LoadOptions {
 
 export interface Project {
   readonly name: string;
-  readonly disk: Disk;
+  readonly disk: ProjectDisk;
   /** Those that were merged, in their order. */
   readonly files: readonly string[];
   /** Absolute. */
@@ -41,13 +43,14 @@ export interface Project {
   readonly oddities: readonly string[];
 }
 
-/** `paths`: files, or one directory. Throws `USAGE`, MALFORMED or INVALID, with file and line. */
+/** `paths`: files, or one directory. Throws `USAGE`, TOO_LARGE, MALFORMED or INVALID, with file and line. */
 export function loadProject(
-  disk: Disk,
+  source: Disk,
   paths: readonly string[],
   options: LoadOptions,
   whenUnset: Scope['whenUnset'],
 ): Project {
+  const disk = withBudget(source);
   const reader = new ModelReader(disk, whenUnset);
   const [first = '.'] = paths;
   const shell = new Map(
@@ -78,6 +81,11 @@ export function loadProject(
   }
   if (services.size + inactive.size === 0)
     throw new OrionError('USAGE', `${files.join(', ')} lists no services`);
+  if (services.size > limits.manifestServicesMax)
+    throw new OrionError(
+      'TOO_LARGE',
+      `${files.join(', ')} lists more than ${limits.manifestServicesMax} services: split it`,
+    );
   return {
     name,
     disk,

@@ -40,7 +40,7 @@ function sharedBuild({ name, services }: Project, image: string): Field | undefi
 export function setBuild(member: Member, { field, source, file }: Build, app: App): void {
   const args = (field.get('args')?.entries() ?? []).map(([name, value]) => [
     name,
-    value.content === null ? value.place.origin.variables.get(name) : value.text(),
+    value.content === null ? value.variable(name) : value.text(),
   ]);
   const secrets = (field.get('secrets')?.items() ?? []).map((item) => {
     const isShort = typeof item.content === 'string';
@@ -53,7 +53,9 @@ export function setBuild(member: Member, { field, source, file }: Build, app: Ap
     args: withoutAbsent(Object.fromEntries(args)),
     secrets: withoutAbsent(Object.fromEntries(secrets)),
   });
-  app.unset.checkText(JSON.stringify(args), app);
+  const text = JSON.stringify(args);
+  field.spend({ values: args.length, chars: text.length }); // Many services may share one build.
+  app.unset.checkText(text, app);
   member.service.get('pull_policy')?.accept();
   if (field.get('pull')?.flag() === true) member.container['pull'] = 'always';
   member.draft.set('source', source);
@@ -75,7 +77,7 @@ function secretFor({ draft }: Member, reference: Field, app: App): string | unde
   const name = external === undefined ? valueNames.of(key) : validName(external);
   const data =
     file === undefined
-      ? definition.place.origin.variables.get(variable)
+      ? definition.variable(variable)
       : project.disk.smallTextAt(file, limits.secretBytesMax);
   if (cluster !== undefined && data !== undefined) stored.set(name, { kind: 'secret', name, data });
   else findings.say(`A build needs the secret ${name}. Unless it exists: orion secret set ${name} -f FILE`);

@@ -149,7 +149,7 @@ export class UnsetVariables {
   /** A service gets a route by listing an address without a value or with a path. */
   addRoutes(member: Member, labels: ReadonlyMap<string, string>, app: App): void {
     const guard = [...labels.keys()].find((label) => /middlewares|auth/i.test(label));
-    const valueOf = (name: string): string | undefined => app.project.variables.get(name);
+    const valueOf = (name: string): string | undefined => app.project.model.variable(name);
     const declared = (member.service.get('environment')?.entries() ?? []).flatMap(([name, field]) => {
       const [, , id, port] = addressName.exec(name) ?? [];
       const path = field.content === null ? '/' : field.text();

@@ -10,8 +10,8 @@ import type { App, Member } from './app.ts';
 export function readEnvironment({ service, draft, env }: Member, { project, unset }: App): void {
   const own = new Map<string, string | undefined>();
   for (const [name, field] of service.get('environment')?.entries() ?? []) {
-    const value = field.content === null ? field.place.origin.variables.get(name) : field.text();
-    own.set(name, value ?? unset.generated(name, (other) => project.variables.get(other)));
+    const value = field.content === null ? field.variable(name) : field.text();
+    own.set(name, value ?? unset.generated(name, (other) => project.model.variable(other)));
     const { written } = field.marks;
     if (written !== undefined) {
       draft.note(
@@ -32,7 +32,10 @@ export function readEnvironment({ service, draft, env }: Member, { project, unse
     else if (given !== undefined) draft.note('The given variables stand in for its env_file.');
     else if (isRequired) throw item.error(`there is no file ${file}`);
     else draft.note(`Its optional env_file ${file} does not exist.`);
-    for (const [name, value] of Object.entries(given ?? {})) env.set(name, value);
+    for (const [name, value] of Object.entries(given ?? {})) {
+      item.spend({ values: 1, chars: name.length + value.length });
+      env.set(name, value);
+    }
   }
   for (const [name, value] of own) {
     if (value !== undefined) env.set(name, value);

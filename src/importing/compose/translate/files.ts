@@ -61,10 +61,7 @@ function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: 
     return hostMount(member, app, file, { target: path, readOnly: true }, { maySend: !isSecret });
   }
   const variable = definition.get('environment')?.text();
-  const data =
-    variable === undefined
-      ? definition.get('content')?.text()
-      : definition.place.origin.variables.get(variable);
+  const data = variable === undefined ? definition.get('content')?.text() : definition.variable(variable);
   if (data === undefined) {
     throw definition.error(
       variable === undefined
@@ -72,6 +69,7 @@ function fileOf(member: Member, app: App, section: 'secrets' | 'configs', item: 
         : `the variable ${variable} is not set`,
     );
   }
+  item.spend({ values: 1, chars: data.length });
   unset.checkText(data, app);
   // Variables may have put passwords into a config.
   const fitsSecret = cluster !== undefined && data !== '' && utf8Bytes(data) <= limits.secretBytesMax;

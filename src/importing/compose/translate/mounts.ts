@@ -55,6 +55,7 @@ function volumesOf(member: Member, app: App): ReadonlyMap<string, Volume> {
   for (const reference of member.service.get('volumes_from')?.texts() ?? []) {
     const [title = '', mode] = reference.split(':');
     const other = app.members.get(title);
+    member.service.spend({ values: 1, chars: reference.length });
     if (other === undefined)
       member.draft.todo(`Left out: volumes_from: ${reference}, which is not part of this app.`);
     else
@@ -63,6 +64,7 @@ function volumesOf(member: Member, app: App): ReadonlyMap<string, Volume> {
         'mounts',
       );
     for (const [target, volume] of other === undefined ? [] : volumesOf(other, app)) {
+      volume.item.spend({ values: 1, chars: JSON.stringify(volume.item).length });
       volumes.set(target, { ...volume, isReadOnly: volume.isReadOnly || mode === 'ro' });
     }
   }

@@ -4,6 +4,9 @@ import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
 
+/** How often the services of a project contain each word. */
+const wordCounts = new WeakMap<App['project'], Map<string, number>>();
+
 /** With their options. */
 function networksOf({ service }: Member): readonly (readonly [string, Field])[] {
   const listed = service.get('networks')?.entries() ?? [];
@@ -47,8 +50,14 @@ export function setNames(member: Member, app: App): void {
 
 /** Whether the services contain `word` at least `times`. */
 function isMentioned({ project }: App, word: string, times = 1): boolean {
-  const words = JSON.stringify([...project.services.values()]).split(/[^\w.-]+/);
-  return words.filter((one) => one === word).length >= times;
+  let counts = wordCounts.get(project);
+  if (counts === undefined) {
+    counts = new Map();
+    wordCounts.set(project, counts);
+    for (const [one] of JSON.stringify([...project.services.values()]).matchAll(/[\w.-]+/g))
+      counts.set(one, (counts.get(one) ?? 0) + 1);
+  }
+  return (counts.get(word) ?? 0) >= times;
 }
 
 function hostsOf(field: Field): readonly string[] {

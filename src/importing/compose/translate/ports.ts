@@ -105,6 +105,7 @@ function numbersOf(field: Field): readonly number[] {
   const [first, last] = [Number(from), Number(to)];
   if (!(first >= 1 && last >= first && last <= 65_535))
     throw field.error(`"${field.text()}" is not a port from 1 to 65535, or a range of them`);
+  field.spend({ values: last - first + 1, chars: 0 });
   return Array.from({ length: last - first + 1 }, (_, at) => first + at);
 }
 

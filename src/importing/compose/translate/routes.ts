@@ -25,6 +25,8 @@ export function addRoute(
 ): boolean {
   const { routes, cluster, findings, members } = app;
   const place = `${host ?? '*'}${path}`;
+  // Many hosts may share the options of one router.
+  member.service.spend({ values: 1 + routes.length, chars: place.length + JSON.stringify(options).length });
   const leaveOut = (why: string): false => {
     member.draft.todo(`Left out: the route ${place}, because ${why}.`);
     return false;

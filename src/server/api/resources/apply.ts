@@ -4,7 +4,7 @@ import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { CommandBody, CommandResult, Origin } from '../../../model/command.ts';
+import type { CommandBody, CommandResult } from '../../../model/command.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
@@ -13,6 +13,7 @@ import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
 import { deployBodySchema } from '../../../protocol/api/deploy.ts';
 import type { Applied } from '../../peer/control-plane.ts';
+import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';
 import { restrictedRoleOf } from '../callers.ts';
 import { type ApiContext, accepted, sendJson } from '../context.ts';
@@ -59,25 +60,26 @@ async function apply(
   const preconditions = preconditionsOf(request, { match: true, create: true });
   const { body, ...more } = await read();
   const parsed = await context.bodies.manifests(body);
-  const manifests = context.controlPlane.view.level < 3 ? parsed.map(releasedManifest) : parsed;
+  const view = context.viewOf(request.raw);
+  const manifests = view.level < 3 ? parsed.map(releasedManifest) : parsed;
   const command: ApplyCommand = {
     kind: 'manifest.apply',
     manifests,
     prune,
-    ...candidatesFor(context, manifests),
+    ...candidatesFor({ view, registrar: context.registrar }, manifests),
     ...preconditions,
     ...more,
   };
-  if (dryRun) return sendJson(reply, 200, await tried(context, command, body, restrictedRoleOf(request.raw)));
+  if (dryRun) return sendJson(reply, 200, await tried(context, request, command, body));
   await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
   const { index, result } = await submit(context, request, command);
   const located = await withLines(context.bodies, body, result);
   const response = responseOf('accepted', { index, result: located });
   const warnings = [
-    ...stopped(context, response),
-    ...idleRoutes(context, response),
+    ...stopped(view, response),
+    ...idleRoutes(view, response),
     ...plainModelRoutes(command),
-    ...volumeWriterWarnings(context.controlPlane.view, manifests),
+    ...volumeWriterWarnings(view, manifests),
     ...directoryWriterWarnings(manifests),
     ...mistakesOf(command),
   ];
@@ -106,14 +108,15 @@ async function withLines(bodies: Bodies, body: BodyText, result: CommandResult):
 }
 
 async function tried(
-  { controlPlane, bodies, planner, turns }: ApiContext,
+  { controlPlane, viewOf, bodies, planner, turns }: ApiContext,
+  { raw }: FastifyRequest,
   command: ApplyCommand,
   body: BodyText,
-  role: Origin['role'],
 ): Promise<ApplyResponse> {
-  const { result, changes } = await controlPlane.dryRun(command, leftMs(body), role);
+  const view = viewOf(raw);
+  const { result, changes } = await controlPlane.dryRun(command, leftMs(body), restrictedRoleOf(raw));
   const located = await withLines(bodies, body, result);
-  const response = responseOf('dryRun', { index: controlPlane.view.appliedIndex, result: located });
+  const response = responseOf('dryRun', { index: view.appliedIndex, result: located });
   const { placement, warnings } = await turns.run(planner.dryRun(changes));
   return {
     ...response,
@@ -121,8 +124,8 @@ async function tried(
     placement,
     warnings: [
       ...warnings,
-      ...stopped({ controlPlane }, response),
-      ...idleRoutes({ controlPlane }, response),
+      ...stopped(view, response),
+      ...idleRoutes(view, response),
       ...plainModelRoutes(command),
       ...directoryWriterWarnings(command.manifests),
       ...mistakesOf(command),
@@ -131,26 +134,20 @@ async function tried(
 }
 
 /** Services that stay stopped: an apply starts none. */
-const stopped = (
-  { controlPlane }: Pick<ApiContext, 'controlPlane'>,
-  { changes }: ApplyResponse,
-): readonly string[] =>
+const stopped = (view: View, { changes }: ApplyResponse): readonly string[] =>
   changes.flatMap(({ kind, name, action }) =>
-    kind === 'Service' && action !== 'deleted' && controlPlane.view.services.get(name)?.spec.stopped === true
+    kind === 'Service' && action !== 'deleted' && view.services.get(name)?.spec.stopped === true
       ? [`service "${name}" is stopped and stays so: \`orion start ${name}\` runs it`]
       : [],
   );
 
 /** Routes that lose their service: those of other owners, which stay. */
-function idleRoutes(
-  { controlPlane }: Pick<ApiContext, 'controlPlane'>,
-  { changes }: ApplyResponse,
-): readonly string[] {
+function idleRoutes(view: View, { changes }: ApplyResponse): readonly string[] {
   const gone = changes.filter(({ action }) => action === 'deleted');
   const isGone = (kind: 'Service' | 'Route', name: string | undefined): boolean =>
     gone.some((one) => one.kind === kind && one.name === name);
   if (!gone.some(({ kind }) => kind === 'Service')) return [];
-  return [...controlPlane.view.table('route').values()].flatMap(({ metadata: { name }, spec }) =>
+  return [...view.table('route').values()].flatMap(({ metadata: { name }, spec }) =>
     isGone('Service', spec.service) && !isGone('Route', name)
       ? [`route "${name}" returns 503 from now on: its service "${spec.service}" is deleted`]
       : [],

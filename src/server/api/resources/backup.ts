@@ -12,15 +12,13 @@ import type { BackupSource, ControlPlane } from '../../peer/control-plane.ts';
 import type { ApiContext } from '../context.ts';
 import { viewFor } from './reading.ts';
 
-export function backupRoutes(
-  app: FastifyInstance,
-  { controlPlane, archives, clients, log }: ApiContext,
-): void {
+export function backupRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { controlPlane, archives, clients, log } = context;
   let isTaken = false; // A1
 
   app.get('/api/backup', async (request, reply) => {
     if (request.method === 'HEAD') {
-      await viewFor(request, reply, controlPlane);
+      await viewFor(request, reply, context);
       return reply.header('content-type', 'application/octet-stream').send();
     }
     if (isTaken) {
@@ -31,7 +29,7 @@ export function backupRoutes(
     }
     isTaken = true;
     try {
-      await viewFor(request, reply, controlPlane);
+      await viewFor(request, reply, context);
       const { socket } = request.raw;
       clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
       clients.onWaiting(socket, true); // A2: it is never silent by itself
@@ -52,7 +50,7 @@ export function backupRoutes(
 
 /** The bytes of a backup of the current state. The caller must close it. Throws BUSY. */
 export async function openBackupFile(
-  controlPlane: ControlPlane,
+  controlPlane: Pick<ControlPlane, 'openBackup'>,
   archives: Archives,
 ): Promise<{ readonly content: AsyncIterable<Uint8Array>; readonly close: () => Promise<void> }> {
   const before = archives.named();

@@ -5,6 +5,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import { sharedAddressIn, sharedApiOf } from '../../../model/network/shared-address.ts';
 import { holdsLastAdminToken } from '../../../model/security/machine-tokens.ts';
 import type { ClusterView, MembersResponse, ReadyResponse } from '../../../protocol/api/api.ts';
+import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { bodyTextOf, invalid, optionalBodyOf, queryOf } from '../request.ts';
@@ -16,7 +17,10 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
 
   app.get('/api/cluster', async (request, reply) => {
     queryOf(request, []);
-    return sendJson(reply, 200, { ...controlPlane.cluster(), ...addressOf(context) });
+    return sendJson(reply, 200, {
+      ...controlPlane.cluster(),
+      ...addressOf(context, context.viewOf(request.raw)),
+    });
   });
 
   app.get('/api/cluster/stats', async (request, reply) => {
@@ -68,9 +72,9 @@ export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
   }
 }
 
-function addressOf({ controlPlane }: ApiContext): Pick<ClusterView, 'address'> {
-  const shared = sharedAddressIn(controlPlane.view);
-  const api = sharedApiOf(controlPlane);
+function addressOf({ controlPlane }: ApiContext, view: View): Pick<ClusterView, 'address'> {
+  const shared = sharedAddressIn(view);
+  const api = sharedApiOf({ view, peerApis: () => controlPlane.peerApis() });
   if (shared === undefined || api === undefined) return {};
   const { address } = shared.spec;
   const { state, holder = null, standby } = shared.status;
@@ -80,9 +84,8 @@ function addressOf({ controlPlane }: ApiContext): Pick<ClusterView, 'address'> {
 }
 
 /** Throws CONFLICT if removing the peer `id` would revoke the last admin token. */
-async function assertAdminRemains({ controlPlane }: ApiContext, id: string): Promise<void> {
-  const isLast = (): boolean =>
-    holdsLastAdminToken(controlPlane.view.table('token').values(), id, Date.now());
+async function assertAdminRemains({ controlPlane, unredactedView }: ApiContext, id: string): Promise<void> {
+  const isLast = (): boolean => holdsLastAdminToken(unredactedView.table('token').values(), id, Date.now());
   if (!isLast()) return;
   await controlPlane.readBarrier(); // Another token may be just a moment old.
   if (!isLast()) return;

@@ -10,7 +10,6 @@ import { servingLimits } from '../limits.ts';
 import type { Query } from '../request.ts';
 import { fellBehind } from '../watch/watcher.ts';
 import { fieldSelector, labelSelector, type Selector } from './selectors.ts';
-import type { Sight } from './visible.ts';
 
 export const listKeys = ['consistency', 'limit', 'continue', 'labelSelector', 'fieldSelector', 'at'] as const;
 
@@ -23,18 +22,12 @@ export interface ListRequest {
   readonly limit: number | undefined;
   /** Undefined: every object is selected. */
   readonly selects: Selector | undefined;
-  /** What its caller sees of an object. Undefined: all of it. */
-  readonly sight: Sight | undefined;
   /** What the next page is asked for with. */
   continueAfter(name: string, index: number): string;
 }
 
 /** Throws MALFORMED. */
-export function listRequestOf(
-  collection: Collection,
-  query: Query<(typeof listKeys)[number]>,
-  sight?: Sight,
-): ListRequest {
+export function listRequestOf(collection: Collection, query: Query<(typeof listKeys)[number]>): ListRequest {
   const { labelSelector: labels, fieldSelector: fields } = query;
   const selectors: Selector[] = [];
   if (labels !== undefined) selectors.push(labelSelector(labels));
@@ -52,7 +45,6 @@ export function listRequestOf(
     after: page?.after ?? '',
     limit: limitOf(query.limit),
     selects: selectors.length === 0 ? undefined : (object) => selectors.every((selects) => selects(object)),
-    sight,
     continueAfter: (name, index) => Buffer.from(`${index} ${selection} ${name}`).toString('base64url'),
   };
 }

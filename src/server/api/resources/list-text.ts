@@ -11,17 +11,18 @@ import { servingLimits } from '../limits.ts';
 import type { Turns } from '../turns.ts';
 import { itemBytes, ListItems } from './list-items.ts';
 import type { ListRequest } from './list-request.ts';
+import { redact, type Viewer, viewerOf } from './visible.ts';
 
 const listed = new ListItems(servingLimits);
 
-/** `rows`: in the order of their names, all of one version, which is `index`. */
+/** `rows`: in the order of their names, all of one version, which is `index`. It redacts them for the caller. */
 export async function sendList(
   reply: FastifyReply,
   request: ListRequest,
   list: { readonly rows: readonly OrionObject[]; readonly index: number; readonly turns: Turns },
 ): Promise<FastifyReply> {
   const { rows, index, turns } = list;
-  const page = await turns.run(selectPage(request, rows, index));
+  const page = await turns.run(selectPage(request, viewerOf(reply.request.raw), rows, index));
   if (isKnown(reply, page.tag)) return sendNotModified(reply);
   const rest = `"resourceVersion":"${index}"${page.end}}`;
   return sendPieces(
@@ -79,17 +80,17 @@ interface Page {
 /** The objects of one page; a step for each few that are looked at. */
 function* selectPage(
   request: ListRequest,
+  viewer: Viewer,
   rows: readonly OrionObject[],
   index: number,
 ): Generator<void, Page> {
-  const { after, limit, selects, sight } = request;
+  const { after, limit, selects } = request;
   const objects: OrionObject[] = [];
   let end = '';
   let versions = '';
   let looked = 0;
   for (let at = firstBehind(rows, after); at < rows.length; at += 1) {
-    const whole = rows[at] as OrionObject;
-    const row = sight === undefined ? whole : sight(whole);
+    const row = redact(viewer, rows[at] as OrionObject);
     if (row !== undefined && (selects === undefined || selects(row))) {
       const last = objects.at(-1)?.metadata.name;
       if (objects.length === limit && last !== undefined) {

@@ -9,24 +9,24 @@ import { forwardedHeader } from '../pass-on.ts';
 
 /** Whether the leader has more to say about the rows of `table`, and can be asked. A stale read is always served locally. */
 export function needsLeader(
-  { controlPlane }: ApiContext,
+  { controlPlane, viewOf }: ApiContext,
   request: FastifyRequest,
   table: TableName,
 ): boolean {
   const { consistency } = request.query as { readonly consistency?: string };
   const mayForward = consistency === undefined && request.headers[forwardedHeader] === undefined;
   const isFollower = controlPlane.controlTerm() === undefined && controlPlane.leaderApi() !== undefined;
-  return mayForward && isFollower && controlPlane.view.table(table).size > 0;
+  return mayForward && isFollower && viewOf(request.raw).table(table).size > 0;
 }
 
 /** `row` itself, unless it is the current row of a volume or repository on the leader. */
 export function withLive(
-  { controlPlane, volumes: states, repositories }: ApiContext,
+  { controlPlane, viewOf, volumes: states, repositories }: ApiContext,
   request: FastifyRequest,
   row: ObjectRow,
 ): ObjectRow {
-  const { view } = controlPlane;
   if (row.kind !== 'Volume' && row.kind !== 'Repository') return row;
+  const view = viewOf(request.raw);
   const { name } = row.metadata;
   if (row !== view.table(tableOf(row)).get(name) || controlPlane.controlTerm() === undefined) return row;
   const live =

@@ -7,17 +7,19 @@ import { limits } from '../../../lib/limits.ts';
 import { parseMoment } from '../../../lib/moment.ts';
 import { kinds } from '../../../model/kinds.ts';
 import { askedOf } from '../../../model/scheduling/every-node.ts';
+import { includes } from '../../../model/security/roles.ts';
+import { secretsOf } from '../../../model/security/secret-references.ts';
 import { lineTestOf } from '../../../platform/logging/line-filter.ts';
 import { type LogLevel, logLevels } from '../../../protocol/agent/log-level.ts';
 import type { LogSelection } from '../../../protocol/agent/log-selection.ts';
 import { type LogLine, type LogRequest, logSubjectOf } from '../../../protocol/agent/logs.ts';
 import type { View } from '../../state/view.ts';
-import { callerOf } from '../callers.ts';
 import type { ApiContext } from '../context.ts';
 import { passOn } from '../pass-on.ts';
 import { ReplyStream } from '../reply-stream.ts';
 import { count, flag, type Query, queryOf } from '../request.ts';
 import { absent } from './reading.ts';
+import { viewerOf } from './visible.ts';
 
 const ndjson = 'application/x-ndjson';
 const plain = 'text/plain; charset=utf-8';
@@ -33,25 +35,22 @@ function logRoute(
   context: ApiContext,
   { collection, prefix }: { readonly collection: string; readonly prefix: string },
 ): void {
-  const { controlPlane, logs } = context;
+  const { controlPlane, viewOf, logs } = context;
 
   app.get<{ Params: { name: string } }>(`/api/${collection}/:name/logs`, async (request, reply) => {
     const logRequest = logRequestOf(request, `${prefix}${request.params.name}`);
     const isHead = request.method === 'HEAD'; // Whether there would be lines any peer knows.
     if (!isHead && controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();
-    assertExists(controlPlane.view, logRequest);
-    const isReadonly = callerOf(request.raw).role === 'readonly';
-    const isHidden = (): boolean => isReadonly && mayContainSecrets(controlPlane.view, logRequest);
-    if (isHidden()) throw hidden();
+    const view = viewOf(request.raw);
+    assertExists(view, logRequest);
+    if (!logRequest.maySeeSecrets && usesSecretsNow(view, logRequest)) throw hidden();
     const asJson = wantsJson(request.headers.accept);
     const type = asJson ? ndjson : plain;
     if (isHead) return reply.header('content-type', type).send();
     const stream = new ReplyStream(request, reply, context.clients);
     const close = logs.open(logRequest, {
-      // A rollout may add secrets while the stream is open.
-      onLines: async (lines) =>
-        isHidden() ? stream.end(hidden()) : stream.write(lines.map(asJson ? jsonLine : textLine).join('')),
+      onLines: (lines) => stream.write(lines.map(asJson ? jsonLine : textLine).join('')),
       onEnd: (error) => stream.end(error),
     });
     stream.start(200, { 'content-type': type }, close);
@@ -94,6 +93,7 @@ function logRequestOf(request: FastifyRequest, service: string): LogRequest {
     replica: count(query, 'replica', limits.replicasMax, undefined),
     tail: count(query, 'tail', limits.logTailLinesMax, tail),
     follow: flag(query, 'follow'),
+    maySeeSecrets: includes(viewerOf(request.raw).role, 'developer'), // A developer can have a service print them.
   };
 }
 
@@ -139,19 +139,16 @@ function assertExists(view: View, { service, replica, previous }: LogRequest): v
   throw new OrionError('NOT_FOUND', message);
 }
 
-/** Logs are not masked. A developer can get the secrets of a service anyway. */
-export function mayContainSecrets(
+/** Only for a clear refusal. Whether a log is withheld depends on the replica that wrote it (dispatcher/service-logs.ts, L5). */
+export function usesSecretsNow(
   view: View,
   { service, access }: Pick<LogRequest, 'service' | 'access'>,
 ): boolean {
   if (access === true) return false;
   const { kind, name } = logSubjectOf(service);
-  if (kind !== 'Service') {
-    const job = view.table('job').get(kind === 'Job' ? name : (view.table('run').get(name)?.spec.job ?? ''));
-    return job === undefined || job.spec.secrets !== undefined;
-  }
-  const row = view.services.get(name); // Of a deleted one, nothing is known.
-  return row === undefined || [row, ...view.revisionsOf(name)].some(({ spec }) => spec.secrets !== undefined);
+  const job = kind === 'Run' ? (view.table('run').get(name)?.spec.job ?? '') : name;
+  const owner = kind === 'Service' ? view.services.get(name) : view.table('job').get(job);
+  return owner !== undefined && secretsOf(owner.spec).size > 0;
 }
 
 const hidden = (): OrionError =>

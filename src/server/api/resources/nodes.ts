@@ -1,4 +1,4 @@
-// Node maintenance: cordon, drain, labels, and the plan for the loss of a node.
+// Node maintenance: cordon, drain, labels, trust, and the plan for the loss of a node.
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
@@ -26,17 +26,20 @@ async function leaderView(
 }
 
 export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, planner, turns } = context;
+  const { planner, turns } = context;
 
   app.get<{ Params: { name: string } }>('/api/nodes/:name/loss', async (request, reply) => {
-    const view = await viewFor(request, reply, controlPlane);
+    const view = await viewFor(request, reply, context);
     const { name } = request.params;
     const node = view.nodes.get(name);
     if (node === undefined) throw absent('nodes', name);
     if (needsLeader(context, request, 'volume')) return passOn(context, request, reply);
     const cluster = await leaderView(context, request);
     const quorum = cluster && quorumWithout(node, [...view.nodes.values()], cluster);
-    const { volumes, failovers } = planVolumeLoss(name, { view, states: context.volumes });
+    const { volumes, failovers } = planVolumeLoss(name, {
+      view: context.unredactedView,
+      states: context.volumes,
+    });
     const placement = await turns.run(planner.loss(name, failovers));
     const response: LossResponse = {
       placement,
@@ -48,17 +51,16 @@ export function nodeRoutes(app: FastifyInstance, context: ApiContext): void {
     return sendJson(reply, 200, response);
   });
 
-  for (const [verb, schedulable] of [
-    ['cordon', false],
-    ['uncordon', true],
+  for (const [verb, command] of [
+    ['cordon', { kind: 'node.schedule', schedulable: false }],
+    ['uncordon', { kind: 'node.schedule', schedulable: true }],
+    ['trust', { kind: 'node.trust', trusted: true }],
+    ['untrust', { kind: 'node.trust', trusted: false }],
   ] as const) {
     app.post<Named>(`/api/nodes/:name/${verb}`, async (request, reply) => {
       const target = targetOf(request);
       await context.bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
-      return sendWritten(
-        reply,
-        await submit(context, request, { kind: 'node.schedule', schedulable, ...target }),
-      );
+      return sendWritten(reply, await submit(context, request, { ...command, ...target }));
     });
   }
 

@@ -12,9 +12,10 @@ import { count, queryOf } from '../request.ts';
 import { sendItems } from './list-text.ts';
 import { viewAs, viewFor } from './reading.ts';
 
-export function operationRoutes(app: FastifyInstance, { controlPlane, turns }: ApiContext): void {
+export function operationRoutes(app: FastifyInstance, context: ApiContext): void {
+  const { turns } = context;
   app.get<{ Params: { id: string } }>('/api/operations/:id', async (request, reply) => {
-    const view = await viewFor(request, reply, controlPlane);
+    const view = await viewFor(request, reply, context);
     const row = view.operation(request.params.id);
     if (row === undefined) {
       const known = `the last ${limits.operationsMax} writes are remembered`;
@@ -30,7 +31,7 @@ export function operationRoutes(app: FastifyInstance, { controlPlane, turns }: A
     const query = queryOf(request, ['consistency', 'limit', 'continue']);
     const limit = count(query, 'limit', apiLimits.auditPageMax, apiLimits.auditPage, 1);
     const below = query.continue === undefined ? Number.POSITIVE_INFINITY : indexOf(query.continue);
-    const view = await viewAs(query.consistency, reply, controlPlane);
+    const view = await viewAs(query.consistency, reply, context);
     const items = view.operationsBefore(below, limit).map(operationView);
     const last = items.at(-1);
     const remaining = last === undefined ? 0 : view.operationCountBefore(last.index);

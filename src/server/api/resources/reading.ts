@@ -3,7 +3,6 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { type Collection, kinds, type TableName } from '../../../model/kinds.ts';
-import type { ControlPlane } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import { type ApiContext, etagOf, sendObject } from '../context.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
@@ -12,7 +11,6 @@ import { queryOf } from '../request.ts';
 import { assertKnown, listKeys, listRequestOf, versionOf } from './list-request.ts';
 import { sendList } from './list-text.ts';
 import { needsLeader, withLive } from './live-status.ts';
-import { sightOf } from './visible.ts';
 
 /** `GET /api/COLLECTION` and `GET /api/COLLECTION/:name`, for every kind. */
 export function readRoutes(app: FastifyInstance, context: ApiContext): void {
@@ -25,12 +23,13 @@ function readRoutesOf(
   collection: Collection,
   table: TableName,
 ): void {
-  const { controlPlane, turns } = context;
+  const { turns } = context;
   const isLive = table === 'volume' || table === 'repository';
   app.get(`/api/${collection}`, async (request, reply) => {
     const query = queryOf(request, listKeys);
-    const list = listRequestOf(collection, query, sightOf(request.raw));
-    const view = await viewAs(query.consistency, reply, controlPlane);
+    const list = listRequestOf(collection, query);
+    await viewAs(query.consistency, reply, context);
+    const view = context.unredactedView; // `sendList` redacts in steps: a long list would block the peer.
     if (isLive && needsLeader(context, request, table)) return passOn(context, request, reply);
     const index = list.at ?? view.appliedIndex;
     assertKnown(view, index, query.consistency !== undefined);
@@ -42,13 +41,11 @@ function readRoutesOf(
   app.get<{ Params: { name: string } }>(`/api/${collection}/:name`, async (request, reply) => {
     const query = queryOf(request, ['consistency', 'at']);
     const at = versionOf(query.at);
-    const view = await viewAs(query.consistency, reply, controlPlane);
+    const view = await viewAs(query.consistency, reply, context);
     if (isLive && needsLeader(context, request, table)) return passOn(context, request, reply);
     if (at !== undefined) assertKnown(view, at, query.consistency !== undefined);
     const { name } = request.params;
-    const whole = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
-    const sight = sightOf(request.raw);
-    const object = whole === undefined || sight === undefined ? whole : sight(whole);
+    const object = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
     if (object === undefined) throw absent(collection, request.params.name);
     const shown = withLive(context, request, object);
     if (isKnown(reply, etagOf(object.metadata.resourceVersion))) return sendNotModified(reply);
@@ -64,16 +61,16 @@ export function absent(collection: Collection, name: string): OrionError {
 export async function viewFor(
   request: FastifyRequest,
   reply: FastifyReply,
-  controlPlane: ControlPlane,
+  context: Pick<ApiContext, 'controlPlane' | 'viewOf'>,
 ): Promise<View> {
-  return viewAs(queryOf(request, ['consistency']).consistency, reply, controlPlane);
+  return viewAs(queryOf(request, ['consistency']).consistency, reply, context);
 }
 
 /** The same, where the query holds more: `consistency` is what it says of that. */
 export async function viewAs(
   consistency: string | undefined,
   reply: FastifyReply,
-  controlPlane: ControlPlane,
+  { controlPlane, viewOf }: Pick<ApiContext, 'controlPlane' | 'viewOf'>,
 ): Promise<View> {
   if (consistency === undefined) await controlPlane.readBarrier();
   else if (consistency !== 'stale')
@@ -83,5 +80,5 @@ export async function viewAs(
   reply.header('x-orion-index', index);
   reply.header('x-orion-leader', leader ?? '');
   if (lastContactMs !== undefined) reply.header('x-orion-last-contact-ms', Math.round(lastContactMs));
-  return controlPlane.view;
+  return viewOf(reply.request.raw);
 }

@@ -9,10 +9,10 @@ import { submit } from '../submit.ts';
 import { viewFor } from './reading.ts';
 
 export function rebalanceRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { bodies, controlPlane, planner, turns } = context;
+  const { bodies, planner, turns } = context;
 
   app.get('/api/rebalance', async (request, reply) => {
-    await viewFor(request, reply, controlPlane);
+    await viewFor(request, reply, context);
     const response: RebalanceResponse = { moves: await turns.run(planner.rebalance()) };
     return sendJson(reply, 200, response);
   });

@@ -9,6 +9,7 @@ import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
 import { type SecretBody, secretBodySchema, secretBytesOf } from '../../../protocol/api/secrets.ts';
+import type { View } from '../../state/view.ts';
 import { type ApiContext, sendWritten } from '../context.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../request.ts';
 import { submit } from '../submit.ts';
@@ -40,10 +41,10 @@ export function secretRoutes(app: FastifyInstance, context: ApiContext): void {
  */
 export function candidatesFor(
   {
-    controlPlane,
+    view,
     registrar,
   }: {
-    readonly controlPlane: Pick<ApiContext['controlPlane'], 'view'>;
+    readonly view: Pick<View, 'security'>;
     readonly registrar: Pick<Registrar, 'sealSecret'>;
   },
   manifests: readonly Manifest[],
@@ -56,7 +57,7 @@ export function candidatesFor(
       `One request generates at most ${limits.generatedSecretsMax} secrets: split it.`,
     );
   }
-  if (controlPlane.view.security.cluster === undefined) {
+  if (view.security.cluster === undefined) {
     const message =
       'The manifest has spec.secrets, and only a secure cluster stores secrets: run `orion cluster lock`, or use a setting and ${settings.NAME} instead.';
     throw new OrionError('CONFLICT', message);

@@ -6,6 +6,7 @@ import type { Origin } from '../../../model/command.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import type { MachineRole, SealedSecret } from '../../../model/security/security.ts';
 import {
+  type AgentRenewalBody,
   inviteBodySchema,
   type InviteResponse,
   type JoinBody,
@@ -29,7 +30,12 @@ export interface Registrar {
   invite(role: MachineRole, origin: Origin): Promise<InviteResponse>;
   join(body: JoinBody, origin: Origin): Promise<JoinResponse>;
   /** For the machine at the other end of `socket`. */
-  renew(socket: object, addresses: readonly string[], origin: Origin): Promise<RenewResponse>;
+  renew(
+    socket: object,
+    addresses: readonly string[],
+    origin: Origin,
+    agent?: AgentRenewalBody,
+  ): Promise<RenewResponse>;
   /** For the state. Throws CONFLICT unless the cluster is locked. */
   sealSecret(name: string, secret: Uint8Array): SealedSecret;
   rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;
@@ -37,7 +43,7 @@ export interface Registrar {
 
 export function securityRoutes(
   app: FastifyInstance,
-  { registrar, bodies, controlPlane, access }: ApiContext,
+  { registrar, bodies, viewOf, access }: ApiContext,
 ): void {
   app.get('/api/security', async (request, reply) => {
     queryOf(request, []);
@@ -64,10 +70,10 @@ export function securityRoutes(
   app.post('/api/certificates/renew', async (request, reply) => {
     const origin = keylessOrigin(request);
     queryOf(request, []);
-    const fields = await bodies.fields(bodyTextOf(request), { required: ['addresses'], optional: [] });
-    const { addresses } = parseFields(renewBodySchema, fields);
+    const fields = await bodies.fields(bodyTextOf(request), { required: ['addresses'], optional: ['agent'] });
+    const { addresses, agent } = parseFields(renewBodySchema, fields);
     allowResponse(request, limits.joinMs);
-    return sendJson(reply, 200, await registrar.renew(request.raw.socket, addresses, origin));
+    return sendJson(reply, 200, await registrar.renew(request.raw.socket, addresses, origin, agent));
   });
 
   app.post('/api/security/rotate', async (request, reply) => {
@@ -78,7 +84,7 @@ export function securityRoutes(
     allowResponse(request, limits.rotateMs);
     return sparing(request.raw.socket, async () => {
       const response = await registrar.rotate(asked, origin);
-      const own = controlPlane.view.table('token').get(callerOf(request.raw).name);
+      const own = viewOf(request.raw).table('token').get(callerOf(request.raw).name);
       const token = asked.finish && own !== undefined ? await access.tokenSigner()?.(own) : undefined;
       return sendJson(reply, 200, { ...response, ...(token !== undefined && { token }) });
     });

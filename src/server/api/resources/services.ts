@@ -28,10 +28,10 @@ export function serviceRoutes(app: FastifyInstance, context: ApiContext): void {
 }
 
 function revisionRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, bodies, turns } = context;
+  const { bodies, turns } = context;
 
   app.get<{ Params: { name: string } }>('/api/services/:name/revisions', async (request, reply) => {
-    const view = await viewFor(request, reply, controlPlane);
+    const view = await viewFor(request, reply, context);
     const { name } = request.params;
     if (view.services.get(name) === undefined) throw absent('services', name);
     const items = view.revisionsOf(name).map(revisionView).toReversed();

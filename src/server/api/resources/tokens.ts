@@ -32,7 +32,7 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     // A peer that has just restarted may not have applied the locking of its cluster yet.
     if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
     const sign = context.access.tokenSigner();
-    if (sign === undefined && context.controlPlane.view.security.cluster !== undefined) {
+    if (sign === undefined && context.viewOf(request.raw).security.cluster !== undefined) {
       throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');
     }
     if (sign === undefined) {

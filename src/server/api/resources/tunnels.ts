@@ -127,7 +127,7 @@ function upgradeOnLeader(app: FastifyInstance, context: ApiContext, admit: Admit
       }
     }
     await controlPlane.readBarrier();
-    accept(admit(request, controlPlane.view));
+    accept(admit(request, context.unredactedView));
   };
 }
 

@@ -11,8 +11,7 @@ import { absent } from './reading.ts';
 type Named = { Params: { name: string } };
 
 export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, usage } = context;
-  const { view } = controlPlane;
+  const { controlPlane, viewOf, usage } = context;
 
   /** `read` is asked on the leader alone. */
   const serve = async (
@@ -33,7 +32,7 @@ export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
     const range = rangeOf(request);
     return serve(request, reply, () => {
       const { name } = request.params;
-      if (view.services.get(name) === undefined) throw absent('services', name);
+      if (viewOf(request.raw).services.get(name) === undefined) throw absent('services', name);
       return usage.ofService(name, range);
     });
   });
@@ -42,7 +41,7 @@ export function usageRoutes(app: FastifyInstance, context: ApiContext): void {
     const range = rangeOf(request);
     return serve(request, reply, async () => {
       const { name } = request.params;
-      if (view.nodes.get(name) === undefined) throw absent('nodes', name);
+      if (viewOf(request.raw).nodes.get(name) === undefined) throw absent('nodes', name);
       const history = await usage.ofNode(name, range);
       if (history !== undefined) return history;
       const message = `Node ${name} has no usage history: it is not connected, or its agent is too old.`;

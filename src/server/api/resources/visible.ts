@@ -1,42 +1,91 @@
-// Redacts objects by role. `readonly` sees no values of settings (in any object), no inputs or outputs of runs and no secrets.
-// Only admins see tokens. A hub does not see the members of its member.
+// What each caller sees of each kind. Reads, watches and the views of routes (redacted-view.ts) derive from this table.
 //
 // V1. Selectors match the redacted object, so a caller cannot discover a hidden value by filtering on it.
+// V2. A kind without an entry does not compile.
 
 import type { IncomingMessage } from 'node:http';
-import type { Assignment, OrionObject, Run } from '../../../model/objects.ts';
+import { isKind, type ObjectKind } from '../../../model/kinds.ts';
+import type { Assignment, Event, ObjectOf, OrionObject, Run } from '../../../model/objects.ts';
+import { includes, type Role } from '../../../model/security/roles.ts';
+import { hasUpstreamInput } from '../../../model/security/secret-output.ts';
 import { callerOf } from '../callers.ts';
 
-/** The object as it may be seen; undefined when it may not be. */
-export type Sight = (object: OrionObject) => OrionObject | undefined;
-
-/** In the place of a value that may not be seen. */
-const hiddenText = '(hidden)';
-
-/** One for each role. Undefined: everything is seen as it is. */
-export function sightOf(request: IncomingMessage): Sight | undefined {
-  const { kind, role } = callerOf(request);
-  if (kind === 'hub') return role === 'developer' ? hubDeveloperSight : hubReadonlySight;
-  return role === 'readonly' ? readonlySight : role === 'developer' ? developerSight : undefined;
+export interface Viewer {
+  readonly role: Role;
+  /** A hub does not see the members of its member. */
+  readonly isHub: boolean;
 }
 
-const developerSight: Sight = (object) => (object.kind === 'Token' ? undefined : object);
-const readonlySight: Sight = (object) =>
-  object.kind === 'Token' || object.kind === 'Secret' ? undefined : withoutValues(object);
-const hubDeveloperSight: Sight = (object) => (object.kind === 'Cluster' ? undefined : developerSight(object));
-const hubReadonlySight: Sight = (object) => (object.kind === 'Cluster' ? undefined : readonlySight(object));
+/** Machines have no role, and see what `readonly` sees. */
+export function viewerOf(request: IncomingMessage): Viewer {
+  const caller = callerOf(request);
+  return { role: caller.kind === 'machine' ? 'readonly' : caller.role, isHub: caller.kind === 'hub' };
+}
 
-function withoutValues(object: OrionObject): OrionObject {
-  switch (object.kind) {
-    case 'Setting':
-      return { ...object, spec: { data: hiddenText } };
-    case 'Assignment':
-      return withoutSettings(object);
-    case 'Run':
-      return withoutData(object);
-    default:
-      return object;
-  }
+type Visibility<T> = {
+  /** Hides single objects from a viewer who may read their kind. */
+  readonly isHidden?: (object: T, viewer: Viewer) => boolean;
+} & (
+  | { readonly role: 'readonly'; readonly readonlySees: 'all' | ((object: T) => T) }
+  | { readonly role: 'developer' | 'admin' }
+);
+
+/** In the place of a value that may not be seen. */
+export const hiddenText = '(hidden)';
+
+const open = { role: 'readonly', readonlySees: 'all' } as const;
+
+/** V2. `role` is the lowest that reads the kind. */
+const visibilities: { readonly [Kind in ObjectKind]: Visibility<ObjectOf[Kind]> } = {
+  Service: open,
+  Node: open,
+  Assignment: { role: 'readonly', readonlySees: withoutSettings },
+  Setting: { role: 'readonly', readonlySees: (setting) => ({ ...setting, spec: { data: hiddenText } }) },
+  Event: { ...open, isHidden: isAboutHidden },
+  Token: { role: 'admin' },
+  Secret: { role: 'developer' },
+  Route: open,
+  Certificate: open,
+  Job: open,
+  Run: { role: 'readonly', readonlySees: withoutData },
+  Plugin: open,
+  Volume: open,
+  BackupTarget: open,
+  Address: open,
+  Channel: open,
+  Image: open,
+  Release: open,
+  Upgrade: open,
+  Backup: open,
+  Alert: { ...open, isHidden: ({ metadata }, { isHub }) => isHub && metadata.name === 'cluster-away' },
+  Silence: open,
+  Repository: open,
+  ModelUsage: open,
+  Cluster: { ...open, isHidden: (_cluster, { isHub }) => isHub },
+  Hub: open,
+};
+
+export const readerOf = (kind: ObjectKind): Role => visibilities[kind].role;
+
+/** Whether `viewer` sees each object of `kind` as it is. */
+export function seesAll(viewer: Viewer, kind: ObjectKind): boolean {
+  const visibility = visibilities[kind];
+  if (!includes(viewer.role, visibility.role) || visibility.isHidden !== undefined) return false;
+  return viewer.role !== 'readonly' || (visibility.role === 'readonly' && visibility.readonlySees === 'all');
+}
+
+/** The object as `viewer` sees it; undefined if it is hidden. */
+export function redact<T extends OrionObject>(viewer: Viewer, object: T): T | undefined {
+  const visibility = visibilities[object.kind] as unknown as Visibility<T>;
+  if (!includes(viewer.role, visibility.role) || visibility.isHidden?.(object, viewer) === true)
+    return undefined;
+  if (viewer.role !== 'readonly' || visibility.role !== 'readonly') return object;
+  return visibility.readonlySees === 'all' ? object : visibility.readonlySees(object);
+}
+
+function isAboutHidden({ spec: { regarding } }: Event, { role, isHub }: Viewer): boolean {
+  const { kind } = regarding;
+  return (isHub && kind === 'Cluster') || (isKind(kind) && !includes(role, readerOf(kind)));
 }
 
 const hiddenValues = (env: object): Record<string, string> =>
@@ -44,13 +93,18 @@ const hiddenValues = (env: object): Record<string, string> =>
 
 function withoutData(run: Run): Run {
   const { env, input } = run.spec;
+  const { output, lastLines = [] } = run.status;
   return {
     ...run,
-    ...(run.status.output !== undefined && { status: { ...run.status, output: { data: hiddenText } } }),
     spec: {
       ...run.spec,
       ...(env !== undefined && { env: hiddenValues(env) }),
       ...(input !== undefined && { input: { data: hiddenText } }),
+    },
+    status: {
+      ...run.status,
+      ...(output !== undefined && { output: { data: hiddenText } }),
+      ...(lastLines.length > 0 && hasUpstreamInput(run) && { lastLines: [hiddenText] }),
     },
   };
 }

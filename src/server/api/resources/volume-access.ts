@@ -2,7 +2,7 @@
 
 import { OrionError } from '../../../lib/errors.ts';
 import type { Volume } from '../../../model/objects.ts';
-import { protectionOfVolumes } from '../../state/authorization.ts';
+import { Privileges } from '../../state/privileged.ts';
 import type { View } from '../../state/view.ts';
 import { restrictedRoleOf } from '../callers.ts';
 import { absent } from './reading.ts';
@@ -20,6 +20,6 @@ export function assertUnprotected(
   request: Parameters<typeof restrictedRoleOf>[0],
   { metadata }: Volume,
 ): void {
-  const protection = restrictedRoleOf(request) && protectionOfVolumes(view, [metadata.name]);
+  const protection = restrictedRoleOf(request) && Privileges.in(view).protectionOfVolumes([metadata.name]);
   if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
 }

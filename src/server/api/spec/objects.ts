@@ -5,6 +5,7 @@ import { collectionOf, objectKinds, type ObjectKind } from '../../../model/kinds
 import { logLevels } from '../../../protocol/agent/log-level.ts';
 import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
 import { apiLimits } from '../limits.ts';
+import { readerOf } from '../resources/visible.ts';
 import { deletion } from './object-writes.ts';
 import {
   at,
@@ -56,9 +57,6 @@ export const selectingLines: readonly Parameter[] = [
   },
 ];
 
-const readersOf = (kind: ObjectKind): Route['access'] =>
-  kind === 'Token' ? 'admin' : kind === 'Secret' ? 'developer' : 'readonly';
-
 /** A list of them, and one of them. */
 function reads(kind: ObjectKind): readonly Route[] {
   const collection = collectionOf(kind);
@@ -68,7 +66,7 @@ function reads(kind: ObjectKind): readonly Route[] {
     {
       method: 'get',
       path,
-      access: readersOf(kind),
+      access: readerOf(kind),
       tag: collection,
       summary: `List ${collection}`,
       query: [consistency, at, labelSelector, fieldSelector, ...paging],
@@ -82,7 +80,7 @@ function reads(kind: ObjectKind): readonly Route[] {
     {
       method: 'get',
       path: `${path}/{name}`,
-      access: readersOf(kind),
+      access: readerOf(kind),
       tag: collection,
       summary: `Read one of the ${collection}`,
       query: [consistency, at],
@@ -299,10 +297,15 @@ const nodes: readonly Route[] = [
   {
     ...deletion(
       'Node',
-      { summary: 'Delete a node that is down' },
+      { summary: 'Delete a node, and revoke the credentials of its agent' },
       { access: 'admin', outcome: 'the node was deleted' },
     ),
-    query: [flagParameter('force', 'delete it even if it has volumes')],
+    query: [
+      flagParameter(
+        'force',
+        'delete it even if it has volumes or is not down; one that has replicas or volumes stays with `status.removing` until it is down',
+      ),
+    ],
   },
   {
     method: 'get',
@@ -343,6 +346,17 @@ const nodes: readonly Route[] = [
     description:
       'It accepts no new replicas until it is uncordoned. Its Drained condition shows the progress.',
     body: { schema: 'DrainBody', required: false },
+  }),
+  maintaining('trust', {
+    summary: 'Trust a node',
+    description:
+      'It may then fetch and plan followed repositories that have credentials or the role admin, and build images of privileged services.',
+    body: { schema: 'CordonBody', required: false },
+  }),
+  maintaining('untrust', {
+    summary: 'Stop trusting a node',
+    description: 'This also overrides the default for a voter.',
+    body: { schema: 'CordonBody', required: false },
   }),
   maintaining('labels', {
     summary: 'Set and remove labels of a node',

@@ -39,10 +39,11 @@ export const routesOfSecurity: readonly Route[] = [
     access: 'public',
     tag: 'security',
     summary: 'Renew a certificate for the same key',
-    description: 'Requires TLS with the previous certificate, which may have expired.',
+    description:
+      'Requires TLS with the previous certificate, which may have expired. An agent also gets the certificate of its proxy.',
     body: { schema: 'RenewBody', required: true },
     responses: { 200: jsonResponse('RenewAnswer', 'the certificate, if it needed renewal') },
-    errors: ['INVALID', 'CONFLICT', ...writing],
+    errors: ['INVALID', 'CONFLICT', 'REMOVED', ...writing],
   },
   {
     method: 'post',

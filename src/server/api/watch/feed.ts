@@ -6,7 +6,7 @@ import type { OrionObject } from '../../../model/objects.ts';
 import type { WatchChange, WatchMessage } from '../../../protocol/api/watch.ts';
 import type { Change } from '../../state/view.ts';
 import type { Selector } from '../resources/selectors.ts';
-import type { Sight } from '../resources/visible.ts';
+import { redact, type Viewer } from '../resources/visible.ts';
 import type { Selection } from './request.ts';
 import type { TextsOfFeed, WatchTexts } from './texts.ts';
 
@@ -54,15 +54,15 @@ export class WatchFeed {
   /** Watchers of this selection. */
   readers = 0;
   readonly #selects: Selector;
-  readonly #sight: Sight | undefined;
+  readonly #viewer: Viewer;
   readonly #kept: WatchTexts;
   /** Of the changes that are being sent; none while a single reader would look at each only once. */
   readonly #texts: TextsOfFeed = new Map();
 
-  constructor({ key, selects, sight }: Selection, kept: WatchTexts) {
+  constructor({ key, selects, viewer }: Selection, kept: WatchTexts) {
     this.key = key;
     this.#selects = selects;
-    this.#sight = sight;
+    this.#viewer = viewer;
     this.#kept = kept;
   }
 
@@ -96,7 +96,7 @@ export class WatchFeed {
 
   /** The object as its watchers see it, if they selected it. */
   #selected(whole: OrionObject | undefined): OrionObject | undefined {
-    const object = whole === undefined || this.#sight === undefined ? whole : this.#sight(whole);
+    const object = whole && redact(this.#viewer, whole);
     return object !== undefined && this.#selects(object) ? object : undefined;
   }
 }

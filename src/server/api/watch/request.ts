@@ -5,7 +5,7 @@ import { firstKinds, isKind, objectKinds } from '../../../model/kinds.ts';
 import type { View } from '../../state/view.ts';
 import { flag, type Query } from '../request.ts';
 import { fieldSelector, labelSelector, type Selector } from '../resources/selectors.ts';
-import type { Sight } from '../resources/visible.ts';
+import type { Viewer } from '../resources/visible.ts';
 import { fellBehind } from './watcher.ts';
 
 export const watchKeys = ['kind', 'from', 'cluster', 'labelSelector', 'fieldSelector', 'stats'] as const;
@@ -14,8 +14,7 @@ export interface Selection {
   /** The same text selects and shows the same. */
   readonly key: string;
   readonly selects: Selector;
-  /** What the watcher sees of an object. Undefined: all of it. */
-  readonly sight: Sight | undefined;
+  readonly viewer: Viewer;
 }
 
 export interface WatchRequest {
@@ -30,11 +29,11 @@ export function watchRequestOf(
   query: Query<(typeof watchKeys)[number]>,
   lastEventId: string | undefined,
   view: View,
-  sight?: Sight,
+  viewer: Viewer,
 ): WatchRequest {
   const wantsStats = query.stats === undefined || flag(query, 'stats');
   const from = versionOf(lastEventId, 'Last-Event-ID') ?? versionOf(query.from, 'from') ?? view.appliedIndex;
-  const selection = selectionOf(query, sight);
+  const selection = selectionOf(query, viewer);
   if (query.cluster !== undefined && query.cluster !== view.clusterId) throw foreign(query.cluster, view);
   if (from < view.windowStart) throw fellBehind(view.windowStart, 'EXPIRED');
   return { selection, from, wantsStats };
@@ -54,16 +53,16 @@ function foreign(cluster: string, { clusterId }: View): OrionError {
   );
 }
 
-function selectionOf(query: Query<(typeof watchKeys)[number]>, sight: Sight | undefined): Selection {
+function selectionOf(query: Query<(typeof watchKeys)[number]>, viewer: Viewer): Selection {
   const { kind, labelSelector: labels, fieldSelector: fields } = query;
   const tests: Selector[] = [];
   if (kind !== '*') tests.push(kindSelector(kind));
   if (labels !== undefined) tests.push(labelSelector(labels));
   if (fields !== undefined) tests.push(fieldSelector(fields));
   return {
-    key: JSON.stringify([kind, labels, fields, sight?.name]),
+    key: JSON.stringify([kind, labels, fields, viewer]),
     selects: (object) => tests.every((test) => test(object)),
-    sight,
+    viewer,
   };
 }
 

@@ -5,7 +5,7 @@ import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { WebSocketServer } from 'ws';
 import type { ApiContext } from '../context.ts';
 import { queryOf } from '../request.ts';
-import { sightOf } from '../resources/visible.ts';
+import { viewerOf } from '../resources/visible.ts';
 import type { Upgrade } from '../upgrades.ts';
 import type { WatchHub } from './hub.ts';
 import { watchKeys, type WatchRequest, watchRequestOf } from './request.ts';
@@ -16,14 +16,14 @@ import type { Watcher } from './watcher.ts';
 const messageBytesMax = 1_024;
 
 /** Throws MALFORMED, EXPIRED or NO_LEADER. */
-function asked(request: FastifyRequest['raw'], { controlPlane }: ApiContext): WatchRequest {
+function asked(request: FastifyRequest['raw'], { controlPlane, viewOf }: ApiContext): WatchRequest {
   const query = queryOf(request, watchKeys);
   controlPlane.assertReadable();
   return watchRequestOf(
     query,
     request.headers['last-event-id']?.toString(),
-    controlPlane.view,
-    sightOf(request),
+    viewOf(request),
+    viewerOf(request),
   );
 }
 

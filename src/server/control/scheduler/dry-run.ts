@@ -13,6 +13,7 @@ import { sharesData } from '../../../model/services/binding.ts';
 import { isRecreated } from '../../../model/services/recreate.ts';
 import { isEnded, isLive } from '../../../model/services/replica.ts';
 import type { DryRunPlan, PlannedReplica } from '../../../protocol/api/dry-run.ts';
+import { Privileges } from '../../state/privileged.ts';
 import type { RowChange, View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { type Slot, slotsOf } from '../services/slots.ts';
@@ -41,6 +42,7 @@ export function* planDryRun(
     reservations: [],
     claims,
     wallMs,
+    mayPreempt: Privileges.in(view).mayPreempt,
   });
   const placement: PlannedReplica[] = [];
   const warnings: string[] = [];

@@ -21,6 +21,9 @@ export function forecastApp(name: string, view: SchedulingView, pass: Scheduling
   const decision = now.kind === 'stay' && now.node === undefined ? chooseNode(app, pass.sitesFor(app)) : now;
   if (decision.kind !== 'wait') return { node: decision.node ?? null };
   return (
-    preemptForApp(app, decision.full, view) ?? { node: null, reason: waitText(name, decision.explanation) }
+    preemptForApp(app, decision.full, { view, pass }) ?? {
+      node: null,
+      reason: waitText(name, decision.explanation),
+    }
   );
 }

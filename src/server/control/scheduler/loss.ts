@@ -12,6 +12,7 @@ import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { isEnded, isLive, priorityOf } from '../../../model/services/replica.ts';
 import type { PlannedReplica } from '../../../protocol/api/dry-run.ts';
+import { Privileges } from '../../state/privileged.ts';
 import type { View } from '../../state/view.ts';
 import { controlLimits } from '../limits.ts';
 import { type Forecast, forecastApp } from './forecast.ts';
@@ -44,8 +45,9 @@ export function* planLoss(
   const ready = [...left.nodes.values()].filter(({ status }) => status.state === 'ready');
   const live = liveNodes ?? new Set(ready.map(({ metadata }) => metadata.name));
   const placed: Reservation[] = [];
+  const { mayPreempt } = Privileges.in(view);
   const newPass = (): SchedulingPass =>
-    new SchedulingPass({ view: left, liveNodes: live, reservations: placed, wallMs });
+    new SchedulingPass({ view: left, liveNodes: live, reservations: placed, wallMs, mayPreempt });
   const planned: PlannedReplica[] = [];
   let pass = newPass();
   let evaluated = 0;

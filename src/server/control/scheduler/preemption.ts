@@ -7,6 +7,7 @@
 // P4. The freed capacity is reserved until the replica is placed (scheduler.ts, D8), so a preempted replica
 //     does not return to it.
 // P5. An app preempts and is preempted as one, with the highest priority of its services.
+// P6. Only a privileged service preempts a privileged one (src/server/state/privileged.ts).
 
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { type App, effectivePriority, leadOf, needsOf, sumOf } from '../../../model/scheduling/app.ts';
@@ -27,6 +28,11 @@ interface Victim {
   readonly priority: number;
 }
 
+interface Context {
+  readonly view: SchedulingView;
+  readonly pass: SchedulingPass;
+}
+
 interface Preemption {
   readonly node: string;
   /** All replicas that the commands stop. */
@@ -38,33 +44,37 @@ interface Preemption {
 export function preempt(
   service: Service,
   { index, own }: { readonly index: number; readonly own: readonly Assignment[] },
-  { view, pass }: { readonly view: SchedulingView; readonly pass: SchedulingPass },
+  { view, pass }: Context,
 ): Preemption | undefined {
   const nodes = pass.fullNodes(service, index).map(({ node, free, assignments }) => ({
     node,
     assignments,
     free: own.filter(({ spec }) => spec.node === node).reduce(freeWithout, free),
   }));
-  return preemptions(service, nodes, view)
+  return preemptions(service, nodes, { view, pass })
     .slice(0, triesMax)
     .find(({ stopped }) => pass.wouldPlace(service, index, [...own, ...stopped]).kind === 'placed');
 }
 
 /** Frees capacity for all of `app` on one of the `full` nodes. */
-export function preemptForApp(app: App, full: readonly Site[], view: SchedulingView): Preemption | undefined {
+export function preemptForApp(app: App, full: readonly Site[], context: Context): Preemption | undefined {
   const sum = leadOf(app) && sumOf(app, needsOf(app, true));
   const nodes = full.map(({ node, free, assignments }) => ({ node: node.metadata.name, free, assignments }));
-  return sum && preemptions(sum, nodes, view)[0];
+  return sum && preemptions(sum, nodes, context)[0];
 }
 
 /** The best first (P2). */
 function preemptions(
   service: Service,
   nodes: readonly FullNode[],
-  view: SchedulingView,
+  { view, pass }: Context,
 ): readonly Preemption[] {
   const found = nodes.flatMap(({ node, free, assignments }) => {
-    const lower = victimsAmong(assignments, view).filter(({ priority }) => priority < priorityOf(service)); // P1
+    const lower = victimsAmong(assignments, view)
+      .filter(({ priority }) => priority < priorityOf(service)) // P1
+      .filter((victim) =>
+        victim.assignments.every(({ spec }) => pass.mayPreempt(service, view.services.get(spec.service))),
+      ); // P6
     const levels = [...new Set(lower.map((victim) => victim.priority))].sort((a, b) => a - b);
     for (const level of levels) {
       const victims = victimsIn(

@@ -128,6 +128,8 @@ export interface SchedulingOptions {
   readonly standings?: Standings;
   /** D10. Default: the strategy decides alone. */
   readonly scores?: Pick<PluginScores, 'of'> | undefined;
+  /** P6 of preemption.ts. Default: priorities decide alone. */
+  readonly mayPreempt?: (preemptor: Service, victim: Service | undefined) => boolean;
 }
 
 export class SchedulingPass {
@@ -150,6 +152,10 @@ export class SchedulingPass {
   /** Milliseconds since 1970. */
   get wallMs(): number {
     return this.#options.wallMs;
+  }
+
+  mayPreempt(preemptor: Service, victim: Service | undefined): boolean {
+    return this.#options.mayPreempt?.(preemptor, victim) ?? true;
   }
 
   /** Chooses a node for replica `index` of `service`, which replaces `replaced`. It then counts as placed. */

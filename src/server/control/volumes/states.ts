@@ -128,10 +128,10 @@ export class VolumeStates {
     if (this.#current.delete(node)) this.#notify();
   }
 
+  /** Its last contact stays: an automatic failover of its volumes counts the delay and the lost writes from then. */
   onNodeDeleted(node: string): void {
     this.#last.delete(node);
     this.#faultsMs.delete(node);
-    this.#contactMs.delete(node);
     this.#downMs.delete(node);
     this.times.forget(node);
   }

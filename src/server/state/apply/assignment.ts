@@ -44,6 +44,7 @@ import {
 } from '../../../model/services/replica.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import type { Overlay } from '../overlay.ts';
+import { Privileges } from '../privileged.ts';
 import { evictApp, moveApp } from './app.ts';
 import { bindReported, knownDataFor } from './binding.ts';
 import { builtVariants } from './built-images.ts';
@@ -124,7 +125,11 @@ export function placeReplica(
       desired: 'running',
       workload: currentWorkload(overlay, service),
       ...pinFor(currentOf(overlay, service), node),
-      ...storedImageFor(overlay, currentOf(overlay, service)?.pushed ?? builtVariants(overlay, spec), node),
+      ...storedImageFor(
+        overlay,
+        currentOf(overlay, service)?.pushed ?? builtVariants(overlay, service),
+        node,
+      ),
       ...supervisionOf(spec),
       ...(spec.hooks?.beforeStart !== undefined && { hooks: { beforeStart: spec.hooks.beforeStart } }),
       ...(replaces !== undefined && { replaces }),
@@ -312,6 +317,7 @@ export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignme
   if (priority <= effectivePriority(victim, overlay)) {
     return stale(`service "${name}" has as high a priority`);
   }
+  if (!new Privileges(overlay).mayPreempt(preemptor, victim)) return stale(`service "${name}" is privileged`);
   const app = victim?.spec.app === undefined ? undefined : appOf(victim.spec.app, overlay);
   if (app?.replicas.some(runsOnce) === true)
     return stale(`app "${app.name}" has a replica that runs only once`);

@@ -7,6 +7,7 @@ import { hash128 } from '../../../lib/hash.ts';
 import type { Image, Workload } from '../../../model/objects.ts';
 import { mayUseLayerCache, type Program } from '../../../model/security/privileges.ts';
 import type { Overlay } from '../overlay.ts';
+import { type Owner, Privileges } from '../privileged.ts';
 
 type Inputs = Program & Pick<Workload, 'source' | 'dockerfile'>;
 
@@ -27,8 +28,13 @@ export function withBuiltImage(workload: Workload): Workload {
   return image === undefined ? workload : { ...workload, image };
 }
 
-export const builtVariants = (overlay: Overlay, spec: Inputs): Image['spec']['variants'] | undefined =>
-  overlay.get('image', builtImageName(spec) ?? '')?.spec.variants;
+/** A privileged service or job waits for a build of its own if the image was built for an unprivileged one. */
+export function builtVariants(overlay: Overlay, owner: Owner): Image['spec']['variants'] | undefined {
+  const variants = overlay.get('image', builtImageName(owner.spec) ?? '')?.spec.variants;
+  return variants?.filter(
+    ({ byDeveloper }) => byDeveloper !== true || new Privileges(overlay).of(owner) === undefined,
+  );
+}
 
 /** `users`: all services, revisions and jobs. A replica has its own copy of the list of layers. */
 export function unusedBuilds(

@@ -90,7 +90,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
       ...knownDataFor(owner, command),
       ...storedImageFor(
         overlay,
-        findPushed(overlay, job.spec.image)?.spec.variants ?? builtVariants(overlay, job.spec),
+        findPushed(overlay, job.spec.image)?.spec.variants ?? builtVariants(overlay, job),
         command.node,
       ),
       ...mountRulesFor(overlay, job),

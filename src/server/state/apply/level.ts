@@ -8,6 +8,7 @@ import { beginBindings } from './binding.ts';
 import { beginMaintenance } from './maintenance.ts';
 import { inheritAtUpgrade } from './privileges.ts';
 import { labelMachineTokens } from './token.ts';
+import { inheritTrust } from './trust.ts';
 import { type CommandOf, stale } from './validate.ts';
 
 export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>): CommandResult {
@@ -20,5 +21,6 @@ export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>
     inheritAtUpgrade(overlay);
   }
   overlay.raiseLevel(level);
+  if (overlay.level < 4) inheritTrust(overlay);
   return { kind: 'done' };
 }

@@ -29,7 +29,7 @@ export function beginMaintenance(overlay: Overlay): void {
   }
 }
 
-type MaintenanceCommand = CommandOf<'node.schedule' | 'node.drain' | 'node.label'>;
+type MaintenanceCommand = CommandOf<'node.schedule' | 'node.drain' | 'node.label' | 'node.trust'>;
 
 export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): CommandResult {
   return change(overlay, command, (node) => {
@@ -80,6 +80,10 @@ export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): C
       status: { ...node.status, labels: agentLabels },
     };
   });
+}
+
+export function trustNode(overlay: Overlay, command: CommandOf<'node.trust'>): CommandResult {
+  return change(overlay, command, (node) => ({ ...node, spec: { ...node.spec, trusted: command.trusted } }));
 }
 
 function change(

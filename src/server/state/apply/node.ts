@@ -13,6 +13,8 @@
 //     it, so from level 2 on it stays until the agent reports (A3 of assignment.ts).
 // N8. A lost replica never returns on a node that its app has left.
 // N9. An unreachable node loses only the replicas that may run twice. Like a node that is down, it returns by registering.
+// N10. A node that is removed while it is not down loses its credentials and its session at once. If it has replicas or volumes, its
+//     row stays until it is down, so that nothing replaces them before its lease has ended.
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandResult } from '../../../model/command.ts';
@@ -28,15 +30,18 @@ import { type ConditionUpdate, withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { mayRunAgain, slotHolder } from './assignment.ts';
 import { bindAssumed } from './binding.ts';
+import { recordEvent } from './event.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';
 import { expelMachine } from './security.ts';
 import { withdrawn } from './succession.ts';
+import { defaultTrustOf } from './trust.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function registerNode(overlay: Overlay, command: CommandOf<'node.register'>): CommandResult {
   const { node: name, address, capacity, capabilities, facts } = command;
   const labels = facts === undefined ? command.labels : { arch: facts.arch, ...command.labels }; // N6
   const existing = overlay.get('node', name);
+  if (existing?.status.removing === true) return refused('CONFLICT', `node "${name}" is being removed`); // N10
   const conditions = withConditions(
     existing?.status.conditions ?? [],
     [readyCondition('ready', 'SessionOpened')],
@@ -49,6 +54,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   const allLabels = { ...labels, ...spec.labels };
   const wasLost = existing !== undefined && (existing.status.state === 'down' || isUnreachable(existing));
   const returnedAt = wasLost ? overlay.time : existing?.status.returnedAt;
+  const defaultTrust = existing === undefined ? defaultTrustOf(overlay, name) : existing.status.defaultTrust;
   const node: Node = {
     kind: 'Node',
     metadata: existing
@@ -68,6 +74,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
       ...(overlay.level >= 3 && facts?.git !== undefined && { git: facts.git }),
       ...(!isPlain && { ...(capabilities !== undefined && { capabilities: [...capabilities] }), labels }),
       ...(proxy !== undefined && { proxy }),
+      ...(defaultTrust !== undefined && { defaultTrust }),
       ...(overlay.level >= 3 && returnedAt !== undefined && { returnedAt }),
       ...(existing?.status.leftData !== undefined && { leftData: existing.status.leftData }),
       ...(existing?.status.places !== undefined && { places: existing.status.places }),
@@ -151,9 +158,11 @@ export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>)
   if (node.status.state === 'down' && state !== 'down') {
     return stale(`node "${command.node}" is down, and comes back by registering`);
   }
+  if (node.status.removing === true && state === 'ready') return stale(`node "${command.node}" was removed`);
   const conditions = withConditions(node.status.conditions, [readyCondition(state, reason)], overlay.time);
   overlay.put('node', { ...node, status: { ...node.status, state, conditions } });
   if (state === 'down') for (const row of overlay.assignmentsOfNode(command.node)) lose(overlay, row);
+  if (state === 'down' && node.status.removing === true) deleteRow(overlay, node); // N10
   return { kind: 'done' };
 }
 
@@ -192,7 +201,8 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
   }
   const unmet = unmetPrecondition(command, node);
   if (unmet !== undefined) return unmet;
-  if (node.status.state !== 'down') {
+  const isDown = node.status.state === 'down';
+  if (!isDown && (command.force !== true || overlay.level < 4)) {
     return refused('CONFLICT', isInUse(command.name, node.status.state, overlay.level));
   }
   const volumes = overlay
@@ -200,25 +210,53 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
     .filter(({ status }) => status.phase === 'ready' && status.node === command.name);
   if (volumes.length > 0 && command.force !== true)
     return refused('CONFLICT', hasVolumes(command.name, volumes));
-  overlay.delete(node);
   expelMachine(overlay, 'agent', command.name);
-  for (const assignment of overlay.assignmentsOfNode(command.name)) {
+  const isIdle = volumes.length + overlay.assignmentsOfNode(command.name).length === 0;
+  if (isDown || isIdle) deleteRow(overlay, node);
+  else beginRemoval(overlay, node, volumes);
+  return { kind: 'deleted' };
+}
+
+/** N10. */
+function beginRemoval(overlay: Overlay, node: Node, volumes: readonly Volume[]): void {
+  const { kind, metadata, status } = node;
+  if (status.removing === true) return;
+  const updates = status.state === 'ready' ? [readyCondition('unknown', 'Removed')] : [];
+  const conditions = withConditions(status.conditions, updates, overlay.time);
+  overlay.put('node', { ...node, status: { ...status, state: 'unknown', removing: true, conditions } });
+  const data = volumes.length === 0 ? '' : `, and still has the files of ${namesOf(volumes)}`;
+  recordEvent(overlay, {
+    regarding: { kind, name: metadata.name, uid: metadata.uid },
+    type: 'Warning',
+    reason: 'NodeRemoved',
+    message: `it was removed by force: its machine may still run its replicas${data}`,
+    source: 'node',
+  });
+}
+
+function deleteRow(overlay: Overlay, node: Node): void {
+  overlay.delete(node);
+  for (const assignment of overlay.assignmentsOfNode(node.metadata.name)) {
     if (assignment.status.state !== 'lost') continue;
     if (overlay.level < 2 || isAttempt(assignment) || !isUnknown(assignment)) overlay.delete(assignment);
     else overlay.put('assignment', withoutOutcome(assignment, 'was deleted')); // N4
   }
-  return { kind: 'deleted' };
+}
+
+function namesOf(volumes: readonly Volume[]): string {
+  const names = volumes.slice(0, 10).map(({ metadata }) => metadata.name);
+  return `the volume${names.length > 1 ? 's' : ''} ${names.join(', ')}`;
 }
 
 function hasVolumes(name: string, volumes: readonly Volume[]): string {
-  const names = volumes.slice(0, 10).map(({ metadata }) => metadata.name);
-  return `The node "${name}" has the volume${names.length > 1 ? 's' : ''} ${names.join(', ')}: run \`orion volume failover\`, \`orion volume restore\` or \`orion delete volume\` first, or \`orion node remove ${name} --force\`.`;
+  return `The node "${name}" has ${namesOf(volumes)}: run \`orion volume failover\`, \`orion volume restore\` or \`orion delete volume\` first, or \`orion node remove ${name} --force\`.`;
 }
 
 function isInUse(name: string, state: NodeState, level: number): string {
   const what = `The node "${name}" is ${state}, and only one that is down can be deleted:`;
   if (level < 2) return `${what} stop its agent.`;
-  return `${what} run \`orion node drain ${name} --wait\`, then stop its agent.`;
+  const force = level < 4 ? '' : ` \`orion node remove ${name} --force\` throws it out now.`;
+  return `${what} run \`orion node drain ${name} --wait\`, then stop its agent.${force}`;
 }
 
 /** `event`: what happened to its node. */

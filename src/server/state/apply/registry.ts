@@ -2,12 +2,12 @@
 
 import { unreachable } from '../../../lib/assert.ts';
 import { mergeParts } from '../../../lib/merge-parts.ts';
-import type { CommandBody, CommandResult, FeatureCommand } from '../../../model/command.ts';
+import type { CommandResult, FeatureCommand } from '../../../model/command.ts';
 import type { SectionName } from '../../../model/manifest/sections.ts';
+import type { CommandRoles } from '../command-roles.ts';
 import type { Appliers, FeatureState, SectionApplier } from '../feature.ts';
 import * as features from '../features.ts';
 import type { Overlay } from '../overlay.ts';
-import type { View } from '../view.ts';
 
 /** Does not compile if a command in src/model/features.ts has no apply function. */
 const appliers: Appliers<FeatureCommand> = mergeParts(features, 'appliers');
@@ -16,7 +16,10 @@ const sections: Readonly<Record<SectionName, SectionApplier>> = mergeParts(featu
 
 export const sectionAppliers: readonly SectionApplier[] = Object.values(sections);
 
-const states: readonly (Pick<FeatureState<FeatureCommand>, 'needsAdmin' | 'afterCommand'> & {
+/** Does not compile if a command that a user can send has no role. */
+export const featureRoles: CommandRoles<FeatureCommand> = mergeParts(features, 'roles');
+
+const states: readonly (Pick<FeatureState<FeatureCommand>, 'afterCommand'> & {
   readonly appliers: object;
 })[] = Object.values(features);
 
@@ -28,10 +31,4 @@ export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): 
 
 export function afterCommand(overlay: Overlay): void {
   for (const state of states) state.afterCommand?.(overlay);
-}
-
-/** Why the feature that owns `command` reserves it for admins; undefined if none does. */
-export function featureNeedsAdmin(view: View, command: CommandBody): string | undefined {
-  const owner = states.find((state) => Object.hasOwn(state.appliers, command.kind));
-  return owner?.needsAdmin?.(view, command as FeatureCommand);
 }

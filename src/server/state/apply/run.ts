@@ -19,7 +19,7 @@ import { placeAttempt } from './job-attempt.ts';
 import { cancelRun, expireRun, runJob, setRunWaiting } from './job-run.ts';
 import { deleteJob, tickJob } from './job.ts';
 import { raiseLevel } from './level.ts';
-import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained } from './maintenance.ts';
+import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained, trustNode } from './maintenance.ts';
 import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState, setUnreachable } from './node.ts';
 import { setProxy } from './proxy.ts';
@@ -132,6 +132,8 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
       return drainNode(overlay, command);
     case 'node.label':
       return labelNode(overlay, command);
+    case 'node.trust':
+      return trustNode(overlay, command);
     case 'node.evict':
       return evictReplicas(overlay, command);
     case 'node.proxy':

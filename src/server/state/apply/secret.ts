@@ -1,17 +1,17 @@
 // Secrets of services. Apply sees them only sealed: the object shows that one exists, and a separate record
 // holds its content.
-// E1. A secret that a service uses cannot be deleted, or made so large that the service could not run.
+// E1. A secret that is in use cannot be deleted, or made so large that a service could not run.
 // E2. Setting a secret again creates, in the same entry, a new revision of every service that uses it: apply
 //     cannot tell whether the content has changed.
 
-import { channelUsing } from '../../../model/channels.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import type { Job, Secret } from '../../../model/objects.ts';
+import { isOwnName } from '../../../model/security/own-secrets.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
 import { keepsNoSecrets, type SealedSecret } from '../../../model/security/security.ts';
-import { secretsOfTarget } from '../../../model/volumes/backups.ts';
 import { stateLimits } from '../limits.ts';
 import type { Overlay } from '../overlay.ts';
+import { describeUser, type SecretUser, secretUsersIn } from '../secret-users.ts';
 import { neededByHook } from './hook-secrets.ts';
 import { repeatRevision } from './revision.ts';
 import { routesNeeding } from './route.ts';
@@ -25,6 +25,7 @@ export function putSecret(overlay: Overlay, command: CommandOf<'secret.put'>, ow
   const { security } = overlay;
   const unopened = unopenable(overlay, sealed);
   if (unopened !== undefined) return unopened;
+  if (overlay.level >= 4 && isOwnName(name)) return refused('INVALID', 'That is not the name of a secret.');
   const existing = overlay.get('secret', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
@@ -80,37 +81,40 @@ export function deleteSecret(overlay: Overlay, command: CommandOf<'secret.delete
   if (existing === undefined) return notFound('Secret', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
-  const users = [...overlay.servicesWithSecret(name), ...jobsUsing(overlay, name)];
-  if (users.length > 0) {
-    const message = `The secret "${name}" is used by ${namesOf(users)}: take it out of there first.`;
-    return refused('CONFLICT', message); // E1
-  }
-  const routes = routesNeeding(overlay, ({ auth }) => auth === name);
-  if (routes !== undefined) {
-    return refused('CONFLICT', `The secret "${name}" is used by ${routes}: take it out of there first.`); // E1
-  }
-  const target = overlay.backupTargets().find((one) => secretsOfTarget(one).includes(name));
-  if (target !== undefined) {
-    const message = `The backup target "${target.metadata.name}" uses the secret "${name}": change or delete it first.`;
-    return refused('CONFLICT', message); // E1
-  }
-  const repository = overlay.repositories().find(({ spec }) => spec.credentials === name);
-  if (repository !== undefined) {
-    const message = `The repository "${repository.metadata.name}" uses the secret "${name}": change or remove it first.`;
-    return refused('CONFLICT', message); // E1
-  }
-  const channel = channelUsing(overlay.all('channel'), name);
-  if (channel !== undefined) {
-    const message = `The channel "${channel}" uses the secret "${name}": change or delete it first.`;
-    return refused('CONFLICT', message); // E1
-  }
-  const needed = neededByHook(overlay, existing);
-  if (needed !== undefined) return needed;
+  const users = secretUsersIn(overlay, ({ secret }) => secret === name);
+  const refusal = refusedDeletion(overlay, name, users) ?? neededByHook(overlay, existing); // E1
+  if (refusal !== undefined) return refusal;
   overlay.delete(existing);
   const sealed = overlay.security.secret(name);
   if (sealed !== undefined) overlay.security.delete(sealed);
   return { kind: 'deleted' };
 }
+
+/** Webhooks have their own rule. Below level 4, settings do not count. */
+function refusedDeletion(
+  overlay: Overlay,
+  name: string,
+  users: readonly SecretUser[],
+): CommandResult | undefined {
+  const rows = users.flatMap(({ row, use }) => (use.purpose === 'webhook' ? [] : row));
+  const owners = [...overlay.services(), ...overlay.jobs()].filter((one) => rows.includes(one));
+  const listed = owners.length > 0 ? namesOf(owners) : routesNeeding(overlay, ({ auth }) => auth === name);
+  if (listed !== undefined)
+    return refused('CONFLICT', `The secret "${name}" is used by ${listed}: take it out of there first.`);
+  const [other] = rows
+    .filter(({ kind }) => kind !== 'Setting' || overlay.level >= 4)
+    .toSorted((a, b) => rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1));
+  if (other === undefined) return undefined;
+  const verb = other.kind === 'Repository' ? 'remove' : 'delete';
+  return refused(
+    'CONFLICT',
+    `T${describeUser(other).slice(1)} uses the secret "${name}": change or ${verb} it first.`,
+  );
+}
+
+/** The order in which level 3 names them. */
+const rankOf = ({ kind }: SecretUser['row']): number =>
+  ['BackupTarget', 'Repository', 'Channel'].indexOf(kind);
 
 export function resealSecrets(overlay: Overlay, { keys }: CommandOf<'secret.reseal'>): CommandResult {
   const { security } = overlay;

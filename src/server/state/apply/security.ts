@@ -26,6 +26,7 @@ import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { inheritAtLock } from './privileges.ts';
 import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
+import { inheritTrust, reviewTrust } from './trust.ts';
 import { type CommandOf, refused, stale } from './validate.ts';
 
 const done: CommandResult = { kind: 'done' };
@@ -50,6 +51,7 @@ export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security
     recoveryKey,
   });
   for (const machine of machines) security.put(credentialOf(overlay, machine));
+  inheritTrust(overlay);
   if (invite !== undefined) putInvite(overlay, invite);
   return done;
 }
@@ -57,8 +59,10 @@ export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security
 export function lockCluster(overlay: Overlay): CommandResult {
   const { security } = overlay;
   if (security.cluster === undefined) return refusedAsInsecure();
-  if (security.cluster.mode !== 'locked') inheritAtLock(overlay);
+  const wasLocked = security.cluster.mode === 'locked';
+  if (!wasLocked) inheritAtLock(overlay);
   security.put({ ...security.cluster, mode: 'locked' });
+  if (!wasLocked) inheritTrust(overlay);
   return done;
 }
 
@@ -108,7 +112,14 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
     }
     const isReplaced = before !== undefined && before.key !== machine.key;
     if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
-    security.put(credentialOf(overlay, machine, before));
+    const isNamesake =
+      overlay.level >= 4 &&
+      invite.role === 'agent' &&
+      security.credential('peer', machine.name) !== undefined;
+    security.put({ ...credentialOf(overlay, machine, before), ...(isNamesake && { isNamesake }) });
+    reviewTrust(overlay, machine.name, {
+      hasNewKey: machine.role === 'agent' && before?.key !== machine.key,
+    });
   }
   sealFor(
     overlay,
@@ -154,6 +165,7 @@ export function restorePeer(
   }
   overlay.security.put(credentialOf(overlay, machine));
   sealFor(overlay, [machine.name], sealed);
+  reviewTrust(overlay, machine.name);
   return done;
 }
 
@@ -194,6 +206,7 @@ export function progressPeer(
   if (before?.joins === undefined) return stale(`peer "${name}" does not join any more`);
   const { joins, ...settled } = before;
   overlay.security.put(state === 'voter' ? settled : { ...settled, joins: { ...joins, isLearner: true } });
+  reviewTrust(overlay, name);
   return done;
 }
 
@@ -216,6 +229,7 @@ export function expelMachine(overlay: Overlay, role: MachineRole, name: string):
     });
     security.put({ ...cluster, secrets });
   }
+  if (role === 'peer') reviewTrust(overlay, name);
   maybeForget(overlay);
   return true;
 }

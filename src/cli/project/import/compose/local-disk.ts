@@ -3,11 +3,12 @@
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, relative, resolve } from 'node:path';
+import { projectLimits } from '../../../../importing/compose/load/budget.ts';
 import type { Disk } from '../../../../importing/compose/load/disk.ts';
 import { decodeText } from '../../../../lib/text-encoding.ts';
 import { assertInCheckout, checkoutRoot, leavesCheckout } from '../../checkout.ts';
 import { dockerfileIn } from '../../detect/dockerfile.ts';
-import { textOfFile } from '../../input-text.ts';
+import { textOfFile, unreadable } from '../../input-text.ts';
 import { textOf } from '../../project.ts';
 import { isTooBroad } from '../../sent-files.ts';
 import { pathFor } from '../directory-program.ts';
@@ -19,7 +20,7 @@ export const localDisk = (): Disk => ({
   isFile,
   isOutside: leavesCheckout,
   isPrivate: (file) => (statSync(file).mode & 0o004) === 0,
-  textOf: (file) => textOfFile(file).text,
+  textOf: boundedTextOf,
   smallTextAt,
   contentAt,
   filesBelow,
@@ -33,6 +34,13 @@ const isFile = (path: string): boolean => {
     return false;
   }
 };
+
+function boundedTextOf(file: string): string {
+  assertInCheckout(file);
+  if (isFile(file) && statSync(file).size > projectLimits.charsMax)
+    throw unreadable(file, `it has more than ${projectLimits.charsMax} bytes`);
+  return textOfFile(file).text;
+}
 
 function contentAt(path: string): 'nothing' | 'empty' | 'files' {
   try {

@@ -1,0 +1,100 @@
+// `orion node remove NAME [--force]`: deletes a node that is down, or throws out one that is not.
+
+import { Option } from 'clipanion';
+import type { OrionClient } from '../../../client/client.ts';
+import { pause } from '../../../client/pause.ts';
+import { isOrionError } from '../../../lib/errors.ts';
+import { limits } from '../../../lib/limits.ts';
+import type { Node, Volume } from '../../../model/objects.ts';
+import { confirm } from '../../confirm.ts';
+import { objectName } from '../../kinds.ts';
+import { OutputCommand } from '../../orion-command.ts';
+
+const pollMs = 250;
+/** It covers a change of the leader, which starts the wait again. */
+const goneMs = 3 * limits.nodeDownMs;
+
+export class NodeRemoveCommand extends OutputCommand {
+  static override paths = [['node', 'remove']];
+  static override usage = {
+    category: 'Cluster',
+    description: 'Remove a node, and revoke its credentials.',
+    details:
+      'Drain the node first, then stop its agent. --force also removes a node whose agent is connected: it loses its session and connections at once, and its replicas are replaced after 10 s. If that node owns volumes, or has the only copy of one whose node is down, the command asks for confirmation. No data is deleted. In an insecure cluster, the node comes back when its agent starts again.',
+    examples: [
+      ['Remove a retired node', '$0 node remove pi-2'],
+      ['Throw out a stolen one', '$0 node remove pi-2 --force'],
+    ] as [string, string][],
+  };
+
+  name = Option.String({ name: 'NAME' });
+  force = Option.Boolean('--force', false, {
+    description: 'Remove it even if it has volumes, or its agent is connected',
+  });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
+
+  protected override async run(): Promise<void> {
+    const format = this.outputFormat();
+    const client = this.client();
+    const nodes = this.force ? (await client.listAll('nodes')).items : [];
+    const live = nodes.find(({ metadata, status }) => metadata.name === this.name && status.state !== 'down');
+    if (live !== undefined) await this.#confirmLosses(client, nodes);
+    await client.delete('nodes', this.name, { force: this.force });
+    if (live !== undefined) await this.#followRemoval(client, live);
+    const name = objectName('node', this.name);
+    const response = { kind: 'Node', name: this.name, action: 'deleted' };
+    await this.show(format, response, { table: () => `${name} removed\n`, names: () => [name] });
+  }
+
+  async #confirmLosses(client: OrionClient, nodes: readonly Node[]): Promise<void> {
+    const volumes = (await client.listAll('volumes')).items;
+    const losses = volumes.flatMap((volume) => lossOf(volume, this.name, nodes) ?? []);
+    if (losses.length === 0) return;
+    const warning = `The files stay on ${this.name}. If its agent is cut off or does not obey, its services keep writing there, but no client or copy gets those writes.`;
+    this.say([...losses, warning].join('\n'));
+    if (!this.yes) await confirm(this.context, `this cuts ${this.name} off with its data`);
+  }
+
+  async #followRemoval(client: OrionClient, { metadata, status }: Node): Promise<void> {
+    const { mode, machines } = await client.security();
+    if (mode !== 'locked')
+      this.say('This cluster is insecure, so the machine can come back: `orion cluster lock` secures it.');
+    if (machines.some(({ role, name }) => role === 'peer' && name === this.name))
+      this.say(
+        `Its peer still has all keys of the cluster: \`orion cluster remove ${this.name}\` removes it.`,
+      );
+    const isListed = async (): Promise<boolean> => {
+      try {
+        return (await client.get('nodes', this.name)).metadata.uid === metadata.uid;
+      } catch (error) {
+        if (isOrionError(error, 'NOT_FOUND')) return false;
+        throw error;
+      }
+    };
+    if (!(await isListed())) return;
+    this.say(`${status.address} is cut off; waiting until its replicas may be replaced`);
+    const endMs = performance.now() + goneMs;
+    while (performance.now() < endMs && (await isListed())) await pause(pollMs);
+  }
+}
+
+function lossOf(
+  { metadata: { name }, status }: Volume,
+  node: string,
+  nodes: readonly Node[],
+): string | undefined {
+  if (status.phase !== 'ready') return undefined;
+  const copies = (status.copies ?? []).map((copy) => copy.node);
+  if (status.node !== node) {
+    const isServed = nodes.some((one) => one.metadata.name === status.node && one.status.state === 'ready');
+    return !isServed && copies.length === 1 && copies[0] === node
+      ? `${node} has the only copy of volume/${name}, whose node ${status.node} is not connected.`
+      : undefined;
+  }
+  const owns = `${node} owns volume/${name}`;
+  if (copies.length > 0)
+    return `${owns}, and writes since its last copy are lost. Afterwards, \`orion volume failover ${name}\` continues from that copy.`;
+  return status.backup === undefined
+    ? `${owns}, which has neither a copy nor a backup.`
+    : `${owns}, which has no copy. Afterwards, \`orion volume restore ${name}\` continues from a backup.`;
+}

@@ -1,0 +1,54 @@
+// The archives that the work of one node needs. Its agent can list and download no others.
+
+import { upgradeName } from '../../model/level.ts';
+import { blobsOf, type StoredImage } from '../../model/services/stored-image.ts';
+import type { Assigned } from '../../protocol/agent/agent.ts';
+import type { ArchiveName } from '../../protocol/api/archives.ts';
+import type { View } from '../../server/state/view.ts';
+import { testedReplica } from '../backups/orders.ts';
+import { isWaiting } from '../builds/controller.ts';
+import { isRunning } from '../upgrades/schema.ts';
+
+/** Their digests. */
+export function archivesNeededBy(view: View, node: string): ReadonlySet<string> {
+  const archives = [
+    ...view.assignmentsOfNode(node).flatMap(({ spec }) => ofReplica(spec)),
+    ...ofBuilds(view, node),
+    ...ofRestoreTests(view, node),
+    ...ofUpgrade(view, node),
+  ];
+  return new Set(archives.map(({ digest }) => digest));
+}
+
+const ofReplica = ({
+  workload,
+  storedImage,
+}: Pick<Assigned, 'workload'> & {
+  readonly storedImage?: StoredImage | undefined;
+}): readonly ArchiveName[] => [
+  ...(workload.source === undefined ? [] : [workload.source]),
+  ...(storedImage === undefined ? [] : blobsOf(storedImage)),
+];
+
+/** Peers do not read Dockerfiles, so any pushed image of the builder's architecture may be a base. */
+function ofBuilds(view: View, node: string): readonly ArchiveName[] {
+  const waiting = [...view.assignments.values()].filter((one) => one.spec.builder === node && isWaiting(one));
+  if (waiting.length === 0) return [];
+  const arch = view.nodes.get(node)?.status.arch;
+  const bases = [...view.table('image').values()]
+    .flatMap(({ spec }) => (spec.reference === undefined ? [] : spec.variants))
+    .filter((variant) => variant.arch === arch);
+  return [...waiting.flatMap(({ spec }) => ofReplica(spec)), ...bases.flatMap(blobsOf)];
+}
+
+const ofRestoreTests = (view: View, node: string): readonly ArchiveName[] =>
+  [...view.table('volume').values()]
+    .filter(({ status }) => status.tasks?.some((task) => task.kind === 'test' && task.node === node))
+    .flatMap((volume) => testedReplica(view, volume, node) ?? [])
+    .flatMap(ofReplica);
+
+function ofUpgrade(view: View, node: string): readonly ArchiveName[] {
+  const upgrade = view.table('upgrade').get(upgradeName);
+  const archive = upgrade?.spec.machines.find(({ name }) => name === node)?.archive;
+  return archive !== undefined && isRunning(upgrade) ? [archive] : [];
+}

@@ -1,0 +1,145 @@
+// The role that a change of an object needs, whichever command made it. So these rules also hold for manifests, commits and side effects.
+
+import type { ObjectKind } from '../../model/kinds.ts';
+import type { Image, Job, ObjectOf } from '../../model/objects.ts';
+import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
+import { isReserving } from '../../model/security/secret-uses.ts';
+import { namesPushed } from '../../model/services/image-name.ts';
+import { settingsOf } from '../../model/services/references.ts';
+import { dashboardProtection } from './dashboard-protection.ts';
+import { firstOf, needsAdmin, type Owner, type Privileges } from './privileged.ts';
+import type { ObjectRow } from './row.ts';
+import { same } from './same.ts';
+import { describeUser, secretUsersIn, secretUsesOf } from './secret-users.ts';
+import type { RowChange } from './view.ts';
+
+interface Change<Row> {
+  /** The row after the change, or before it if it was deleted. */
+  readonly row: Row;
+  readonly before: Row | undefined;
+  readonly after: Row | undefined;
+}
+
+type ChangeRule<Row> = (change: Change<Row>, privileges: Privileges) => string | undefined;
+
+/** `admin`: a developer may neither create nor delete it, nor change its spec. A new kind does not compile until it is listed. */
+const rules: { readonly [Kind in ObjectKind]: 'developer' | 'admin' | ChangeRule<ObjectOf[Kind]> } = {
+  Service: reasonForOwner,
+  Job: reasonForOwner,
+  Setting: ({ row }, privileges) => reasonForValue(privileges, 'Setting', row.metadata.name),
+  Secret: ({ row }, privileges) => reasonForValue(privileges, 'Secret', row.metadata.name),
+  Image: reasonForImage,
+  Channel: ({ row }) => directsPeers(row.metadata.name),
+  BackupTarget: ({ row }) => controlsRestic(row.metadata.name),
+  // Its spec has the command of a restore test, which runs in its service, and decides which backups stay.
+  Volume: ({ row, before, after }, privileges) =>
+    before === undefined || after === undefined || same(before.spec, after.spec)
+      ? undefined
+      : privileges.protectionOfVolumes([row.metadata.name]),
+  Route: (change, { rows }) => dashboardProtection(rows, change),
+  Certificate: (change, { rows }) => dashboardProtection(rows, change),
+  Repository: 'developer',
+  Alert: 'developer',
+  Silence: 'developer',
+  // These follow from changes that are checked.
+  Assignment: 'developer',
+  Run: 'developer',
+  Event: 'developer',
+  ModelUsage: 'developer',
+  Address: 'admin',
+  Backup: 'admin',
+  Cluster: 'admin',
+  Hub: 'admin',
+  Node: 'admin',
+  Plugin: 'admin',
+  Release: 'admin',
+  Token: 'admin',
+  Upgrade: 'admin',
+};
+
+/** Why `change` needs the role admin. Undefined if a developer may make it. */
+export function reasonForChange({ before, after }: RowChange, privileges: Privileges): string | undefined {
+  const row = after ?? before;
+  if (row === undefined) return undefined;
+  const rule = rules[row.kind] as 'developer' | 'admin' | ChangeRule<ObjectRow>;
+  const change = { row, before, after };
+  const reason = typeof rule === 'function' ? rule(change, privileges) : undefined;
+  if (reason !== undefined || privileges.rows.level < 4 || same(before?.spec, after?.spec)) return reason;
+  return rule === 'admin'
+    ? `Changing ${describeUser(row)} needs the role admin.`
+    : reasonForUses(change, privileges);
+}
+
+/** A developer may neither direct a reserved secret, nor end its reservation. */
+function reasonForUses(
+  { row, before, after }: Change<ObjectRow>,
+  privileges: Privileges,
+): string | undefined {
+  const uses = secretUsesOf(after);
+  const released = secretUsesOf(before).filter(
+    (old) => isReserving(old) && !uses.some((one) => isReserving(one) && one.secret === old.secret),
+  );
+  // The command of a repository has a finer rule, and the cluster names the key of a certificate.
+  const directed = row.kind === 'Repository' || row.kind === 'Certificate' ? [] : uses;
+  return firstOf([...released, ...directed], ({ secret }) => privileges.protectionOfSecret(secret));
+}
+
+function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges): string | undefined {
+  if (before !== undefined && after !== undefined && same(askedOf(before), askedOf(after))) return undefined;
+  const protection = privileges.protectionOf(before);
+  if (protection !== undefined || after === undefined) return protection;
+  // An inherited mount that was removed cannot be added again.
+  const inherited = (before === undefined ? [] : containerMounts(before.spec)).filter((mount) =>
+    inheritanceOf(after.metadata)?.mounts.some((one) => covers(one, mount)),
+  );
+  const privilege = privileges.ofSpec(after, inherited);
+  return privilege && needsAdmin(after, privilege);
+}
+
+const askedOf = (owner: Owner): object => [
+  owner.spec,
+  owner.metadata.labels,
+  owner.kind === 'Service' && owner.status.revision,
+];
+
+/** Services that use the value get a new revision, so they are among the changes. Jobs are not. */
+export function reasonForValue(
+  privileges: Privileges,
+  kind: 'Setting' | 'Secret',
+  name: string,
+): string | undefined {
+  const { rows } = privileges;
+  const users = kind === 'Secret' ? secretUsersIn(rows, ({ secret }) => secret === name) : [];
+  const userOf = (its: ObjectKind): string | undefined =>
+    users.find(({ row }) => row.kind === its)?.row.metadata.name;
+  const [target, channel] = [userOf('BackupTarget'), userOf('Channel')];
+  if (target !== undefined) return controlsRestic(target);
+  if (channel !== undefined) return directsPeers(channel);
+  // The secret of a webhook may be a setting.
+  const isUser = (job: Job): boolean =>
+    secretUsesOf(job).some(
+      (use) => use.secret === name && (kind === 'Secret' || use.purpose === 'webhook'),
+    ) ||
+    (kind === 'Setting' && settingsOf(job.spec).has(name));
+  return (
+    (kind === 'Secret' ? privileges.protectionOfSecret(name) : undefined) ??
+    firstOf(rows.all('job').filter(isUser), (job) => privileges.protectionOf(job))
+  );
+}
+
+/** Peers do not read Dockerfiles, so every image of an admin may be the base of a privileged build. Without it, the name would mean a registry's. */
+function reasonForImage({ row, before }: Change<Image>, privileges: Privileges): string | undefined {
+  const { rows } = privileges;
+  const mayBeBase = rows.level >= 4 && before?.spec.variants.some((one) => one.byDeveloper !== true) === true;
+  return firstOf([...rows.all('service'), ...rows.all('job')], (owner) => {
+    if (namesPushed(owner.spec, row.spec.reference)) return privileges.protectionOf(owner);
+    const protection = mayBeBase && owner.spec.dockerfile ? privileges.protectionOf(owner) : undefined;
+    return protection && `An admin pushed this image, and a build may use it. ${protection}`;
+  });
+}
+
+const controlsRestic = (target: string): string =>
+  `The backup target "${target}" and its secrets control restic, which runs as root. This needs the role admin.`;
+
+const directsPeers = (channel: string): string =>
+  `The channel "${channel}" and its secrets decide where peers send alerts and secrets. This needs the role admin.`;

@@ -1,0 +1,93 @@
+// The roles of the commands that belong to no feature (command-roles.ts). What a command changes is checked, too (change-roles.ts).
+
+import type { CommandBody, FeatureCommand } from '../../model/command.ts';
+import { overlapOf, serviceNameOf } from '../../model/jobs/jobs.ts';
+import { isAdminSetting } from '../../model/security/privileges.ts';
+import { reasonForValue } from './change-roles.ts';
+import { type CommandRoles, fromLevel4, type Rule } from './command-roles.ts';
+import type { Privileges } from './privileged.ts';
+
+type Named = { readonly name: string };
+
+const service: Rule<Named> = ({ name }, privileges) => privileges.protectionOfNamed([name]);
+
+/** The whole app moves with one of its members. */
+const app: Rule<Named> = ({ name }, privileges) => {
+  const { app: its } = privileges.ownerNamed(name)?.spec ?? {};
+  const members = its === undefined ? undefined : privileges.rows.membersOf(its);
+  return privileges.protectionOfNamed(members?.map(({ metadata }) => metadata.name) ?? [name]);
+};
+
+const job = (name: string | undefined, privileges: Privileges): string | undefined =>
+  name === undefined ? undefined : privileges.protectionOfNamed([serviceNameOf(name)]);
+
+const setting: Rule<Named> = ({ name }, { rows }) =>
+  isAdminSetting(name, rows.get('setting', name))
+    ? `The setting "${name}" configures the cluster. This needs the role admin.`
+    : undefined;
+
+export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
+  'manifest.apply': {
+    manifests: 'developer',
+    prune: 'developer',
+    candidates: 'developer',
+    values: 'developer',
+    isNew: 'developer',
+  },
+  'service.scale': { name: service, replicas: 'developer' },
+  'service.undo': { name: service, revision: 'developer' },
+  'service.restart': { name: service, pull: 'developer' },
+  'service.stop': { name: service },
+  'service.start': { name: service },
+  'service.move': { name: app, index: 'developer', node: 'developer' },
+  'service.unbind': { name: app, index: 'developer', node: 'developer' },
+  'service.rollout': { name: service, action: 'developer' },
+  'service.delete': { name: service },
+  // A developer may run a privileged job as it is, unless that cancels a run.
+  'job.run': {
+    name: fromLevel4(({ name }, privileges) => {
+      const row = privileges.rows.get('job', name);
+      const cancels = row !== undefined && overlapOf(row.spec) === 'replace' && row.status.active > 0;
+      return cancels ? job(name, privileges) : undefined;
+    }),
+    env: ({ name, env = {} }, privileges) =>
+      Object.keys(env).length > 0 ? job(name, privileges) : undefined,
+    args: ({ name, args = [] }, privileges) => (args.length > 0 ? job(name, privileges) : undefined),
+    input: fromLevel4(({ name, input }, privileges) =>
+      input?.data === '' ? undefined : job(name, privileges),
+    ),
+  },
+  'job.delete': { name: 'developer' },
+  'run.cancel': {
+    name: fromLevel4(({ name }, privileges) => job(privileges.rows.get('run', name)?.spec.job, privileges)),
+  },
+  'route.delete': { name: 'developer' },
+  'setting.put': { name: setting, data: 'developer' },
+  'setting.delete': { name: setting },
+  'secret.put': {
+    // The client chooses the version, so new content need not change the object.
+    sealed: ({ sealed }, privileges) => reasonForValue(privileges, 'Secret', sealed.name),
+    bytes: 'developer',
+  },
+  'secret.delete': { name: 'developer' },
+  'session.end': { token: 'developer', session: 'developer' },
+  'token.create': 'admin',
+  'token.delete': 'admin',
+  'node.delete': 'admin',
+  'node.schedule': 'admin',
+  'node.drain': 'admin',
+  'node.label': 'admin',
+  'node.trust': 'admin',
+  'leadership.moved': 'admin',
+  'invite.create': 'admin',
+  'security.lock': 'admin',
+  'security.rotate': 'admin',
+  'security.forget': 'admin',
+  'machine.remove': 'admin',
+  'security.found': 'peer',
+  'secret.reseal': 'peer',
+  'machine.join': 'peer',
+  'machine.admit': 'peer',
+  'machine.restore': 'peer',
+  'machine.renew': 'peer',
+};

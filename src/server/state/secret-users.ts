@@ -1,0 +1,106 @@
+// The objects that refer to each secret (src/model/security/secret-uses.ts), and the secrets that these reserve for admins.
+
+import { dnsSetting, validZones } from '../../features/dns-records/schema.ts';
+import { otelOptionsOf, otelSetting } from '../../features/otel/schema.ts';
+import { aiOptionsOf, aiSetting } from '../../model/ai-options.ts';
+import { kinds, type ObjectKind, objectKinds } from '../../model/kinds.ts';
+import type { ObjectOf, Setting } from '../../model/objects.ts';
+import { isOwnName } from '../../model/security/own-secrets.ts';
+import {
+  assistantUse,
+  certificateUse,
+  channelUses,
+  isReserving,
+  jobUses,
+  otelUse,
+  programUses,
+  repositoryUse,
+  routeUse,
+  type SecretUse,
+  secretPurposes,
+  targetUses,
+  zoneUse,
+} from '../../model/security/secret-uses.ts';
+import type { ObjectRow } from './row.ts';
+import type { Rows } from './rows.ts';
+
+type Uses<Row> = (row: Row) => readonly (SecretUse | undefined)[];
+
+function settingUses(setting: Setting): ReturnType<Uses<Setting>> {
+  const { name } = setting.metadata;
+  if (name === otelSetting) return [otelUse(otelOptionsOf(setting)?.secret)];
+  if (name === aiSetting) return [assistantUse(aiOptionsOf(setting)?.secret)];
+  if (name !== dnsSetting) return [];
+  return validZones(setting.spec.data).map((zone) => ('secret' in zone ? zoneUse(zone.secret) : undefined));
+}
+
+/** A new kind does not compile until it is listed. */
+const usesByKind: { readonly [Kind in ObjectKind]: Uses<ObjectOf[Kind]> | 'none' } = {
+  Service: ({ spec }) => programUses(spec),
+  Job: ({ spec }) => jobUses(spec),
+  Route: ({ spec }) => [routeUse(spec)],
+  Certificate: ({ metadata }) => [certificateUse(metadata.name)],
+  Setting: settingUses,
+  BackupTarget: ({ spec }) => targetUses(spec),
+  Repository: ({ spec }) => [repositoryUse(spec)],
+  Channel: ({ spec }) => channelUses(spec),
+  // A replica keeps running with the versions that it has, so it does not keep a secret from being deleted.
+  Assignment: 'none',
+  Address: 'none',
+  Alert: 'none',
+  Backup: 'none',
+  Cluster: 'none',
+  Event: 'none',
+  Hub: 'none',
+  Image: 'none',
+  ModelUsage: 'none',
+  Node: 'none',
+  Plugin: 'none',
+  Release: 'none',
+  Run: 'none',
+  Secret: 'none',
+  Silence: 'none',
+  Token: 'none',
+  Upgrade: 'none',
+  Volume: 'none',
+};
+
+/** Rows never change. */
+const known = new WeakMap<ObjectRow, readonly SecretUse[]>();
+
+export function secretUsesOf(row: ObjectRow | undefined): readonly SecretUse[] {
+  const uses = row && (usesByKind[row.kind] as Uses<ObjectRow> | 'none');
+  if (row === undefined || typeof uses !== 'function') return [];
+  const found = known.get(row) ?? uses(row).filter((one) => one !== undefined);
+  known.set(row, found);
+  return found;
+}
+
+export interface SecretUser {
+  readonly row: ObjectRow;
+  readonly use: SecretUse;
+}
+
+const purposes = Object.keys(secretPurposes);
+
+/** In the order of `secretPurposes`, and then by kind and name. */
+export const secretUsersIn = (rows: Pick<Rows, 'all'>, isWanted: (use: SecretUse) => boolean): SecretUser[] =>
+  objectKinds
+    .flatMap((kind): readonly ObjectRow[] => (usesByKind[kind] === 'none' ? [] : rows.all(kinds[kind].table)))
+    .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use) ? { row, use } : [])))
+    .sort((a, b) => purposes.indexOf(a.use.purpose) - purposes.indexOf(b.use.purpose));
+
+/** Such as `the backup target "nas"`. */
+export const describeUser = ({ kind, metadata }: ObjectRow): string =>
+  `the ${kind === 'BackupTarget' ? 'backup target' : kind.toLowerCase()} "${metadata.name}"`;
+
+/** Looks up the object that reserves a secret for admins, as text. */
+export function reservationsIn(rows: Pick<Rows, 'all' | 'level'>): (secret: string) => string | undefined {
+  let users: readonly SecretUser[] | undefined;
+  return (secret) => {
+    if (rows.level >= 4 && isOwnName(secret)) return 'the cluster itself';
+    users ??= secretUsersIn(rows, isReserving);
+    const user = users.find(({ use }) => use.secret === secret);
+    return user && describeUser(user.row);
+  };
+}

@@ -1,0 +1,58 @@
+// The view that routes get. test/e2e/marks.test.ts checks the routes themselves.
+
+import { expect, test } from 'vitest';
+import { tableNames } from '../../src/model/kinds.ts';
+import type { Event } from '../../src/model/objects.ts';
+import { redactedView } from '../../src/server/api/resources/redacted-view.ts';
+import type { View } from '../../src/server/state/view.ts';
+import { FakeControlPlane } from './fake-control-plane.ts';
+import { assignmentRow, createdAt, settingRow } from './fake-rows.ts';
+
+/** The result of each way to read objects. */
+const everything = (view: View): readonly string[] =>
+  [
+    [...view.settings.values(), view.settings.get('db')],
+    [...view.assignments.values()],
+    view.assignmentsOfService('hello'),
+    view.assignmentsOfNode('n1'),
+    tableNames.map((name) => Array.from(view.table(name).values())),
+    [...view.changesSince(view.windowStart)],
+    view.objectAt('setting', 'db', view.appliedIndex),
+    [...view.valuesAt('assignment', view.appliedIndex)],
+  ].map((result) => JSON.stringify(result));
+
+test('no way to read the state gives readonly the value of a setting', () => {
+  const peer = new FakeControlPlane();
+  const row = assignmentRow('hello-0', { node: 'n1' });
+  const workload = { ...row.spec.workload, env: { DB: 'hunter2' } };
+  peer.write({ after: settingRow('db', 'hunter2') }, { after: { ...row, spec: { ...row.spec, workload } } });
+  for (const text of everything(redactedView(peer.view, { role: 'developer', isHub: false })))
+    expect(text).toContain('hunter2');
+  for (const text of everything(redactedView(peer.view, { role: 'readonly', isHub: false }))) {
+    expect(text).toContain('(hidden)');
+    expect(text).not.toContain('hunter2');
+  }
+});
+
+test('an event is hidden with the object that it is about', () => {
+  const peer = new FakeControlPlane();
+  for (const kind of ['Cluster', 'Peer', 'Secret', 'Token']) {
+    const after: Event = {
+      kind: 'Event',
+      metadata: settingRow(kind, '').metadata,
+      spec: {
+        regarding: { kind, name: 'a', uid: '' },
+        type: 'Normal',
+        reason: '',
+        message: '',
+        source: 'peer',
+      },
+      status: { count: 1, firstSeen: createdAt, lastSeen: createdAt },
+    };
+    peer.write({ after });
+  }
+  const seenBy = (viewer: Parameters<typeof redactedView>[1]): readonly string[] =>
+    Array.from(redactedView(peer.view, viewer).events.values(), ({ metadata }) => metadata.name);
+  expect(seenBy({ role: 'readonly', isHub: false })).toEqual(['Cluster', 'Peer']);
+  expect(seenBy({ role: 'developer', isHub: true })).toEqual(['Peer', 'Secret']);
+});

@@ -1,0 +1,99 @@
+// The certificate of a node's proxy: how the agent gets it, and what it opens.
+
+import { X509Certificate } from 'node:crypto';
+import { expect, onTestFinished, test, vi } from 'vitest';
+import { Isolation } from '../../agent/network/isolation.ts';
+import { ProxyCredentials } from '../../agent/network/proxy-credentials.ts';
+import { present } from '../../src/lib/assert.ts';
+import { OrionError } from '../../src/lib/errors.ts';
+import { AgentRenewal } from '../../src/platform/pki/agent-renewal.ts';
+import { identityOf } from '../../src/platform/pki/identity.ts';
+import { newKeyPair } from '../../src/platform/pki/key-pairs.ts';
+import { askForRenewal, requestRenewal } from '../../src/platform/pki/renewal-call.ts';
+import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
+import { Trust } from '../../src/platform/pki/trust.ts';
+import { labCluster, type LabCluster } from './lab-cluster.ts';
+
+async function renewing() {
+  const cluster = await labCluster();
+  const { agent, url, lab } = cluster;
+  lab.raiseLevel(4);
+  const proxy = new ProxyCredentials(agent.directory, agent.credentials, () => {});
+  const onRemoved = vi.fn<() => void>();
+  const renewal = new AgentRenewal({
+    credentials: agent.credentials,
+    proxy,
+    clusterId: () => lab.state.clusterId,
+    onRemoved,
+    peers: () => [url],
+    log: () => {},
+  });
+  onTestFinished(() => renewal.stop());
+  const renew = async () => {
+    await new Promise<void>((resolve) => {
+      proxy.onChange(resolve);
+      renewal.start();
+    });
+    return present(proxy.current, 'it was issued');
+  };
+  return { cluster, proxy, renewal, onRemoved, renew, first: await renew() };
+}
+
+const ask = ({ agent, url }: LabCluster, more: object = {}): Promise<string | undefined> =>
+  askForRenewal(agent.credentials, [url], [], { proxyKey: newKeyPair().publicKey, ...more });
+
+test('a proxy gets a key of its own, which belongs to its node and renews nothing', async () => {
+  const { cluster, first } = await renewing();
+  const { agent, lab, url } = cluster;
+  const own = present(agent.credentials.current, 'the agent has credentials');
+  const passed = JSON.stringify(new Isolation(agent.directory, agent.credentials).facts(first));
+  for (const key of [own.privateKey, own.box.privateKey]) expect(passed).not.toContain(JSON.stringify(key));
+  const leaf = new X509Certificate(first.certificates[0] ?? '');
+  expect(new Trust(own.authorities).verify({ leaf, authorities: [] })).toMatchObject({
+    identity: { role: 'proxy', name: 'pi-1' },
+    key: lab.state.security.credential('agent', 'pi-1')?.key,
+  });
+  await expect(requestRenewal(url, { ...first, box: newBoxKeys() }, [])).rejects.toMatchObject({
+    code: 'FORBIDDEN',
+  });
+  expect(await ask(cluster, { proxyCertificate: first.certificates[0] })).toBeUndefined();
+});
+
+test('a proxy of 0.3.0 finds exactly one name that it knows in that certificate', async () => {
+  const { cluster, first } = await renewing();
+  const { domain = '' } = cluster.lab.state.security.cluster ?? {};
+  const names = new X509Certificate(first.certificates[0] ?? '').subjectAltName?.split(/,? ?DNS:/) ?? [];
+  expect(names.flatMap((name) => identityOf(name, domain) ?? [])).toEqual([{ role: 'agent', name: 'pi-1' }]);
+});
+
+test('it outlives the agent, gets a new key with each renewal, and is dropped when the machine joins again', async () => {
+  const { cluster, renew, first } = await renewing();
+  const { directory, credentials } = cluster.agent;
+  const restarted = (): ProxyCredentials => new ProxyCredentials(directory, credentials, () => {});
+  expect(restarted().current).toEqual(first);
+  cluster.wallMs += 31 * 86_400_000;
+  expect((await renew()).privateKey).not.toBe(first.privateKey);
+  credentials.replace({ ...present(credentials.current, 'it has some'), box: newBoxKeys() });
+  expect([restarted().current, restarted().wasIssued]).toEqual([undefined, true]);
+});
+
+test('there is none below level 4, and an agent still renews with a peer that refuses the request for it', async () => {
+  const cluster = await labCluster();
+  expect(await ask(cluster)).toBeUndefined();
+  const renew = vi
+    .spyOn(cluster.registrar, 'renew')
+    .mockRejectedValueOnce(new OrionError('INVALID', 'unknown key'));
+  await ask(cluster);
+  expect(renew.mock.calls.map((call) => call[3] === undefined)).toEqual([false, true]);
+});
+
+test('only the cluster that an agent ran in tells it that it was removed', async () => {
+  const { cluster, renewal, onRemoved } = await renewing();
+  cluster.lab.run({ kind: 'node.delete', name: 'pi-1' });
+  await expect(ask(cluster, { clusterId: 'before a restore' })).rejects.toMatchObject({ code: 'FORBIDDEN' });
+  await new Promise<void>((resolve) => {
+    onRemoved.mockImplementation(resolve);
+    renewal.start();
+  });
+  expect(onRemoved).toHaveBeenCalledOnce();
+});

@@ -1,0 +1,168 @@
+// What level 4 reserves for admins: commands, connections between programs, and secrets.
+
+import { expect, test } from 'vitest';
+import { type CommandBody, commandLevels } from '../../src/model/command.ts';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { localCasSecret } from '../../src/model/security/own-secrets.ts';
+import { certificateUse, repositoryUse, zoneUse } from '../../src/model/security/secret-uses.ts';
+import { sealedFor } from '../../src/server/security/own-secret.ts';
+import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
+import type { Lab } from './lab.ts';
+import { asDeveloper, secure } from './roles.ts';
+
+function manifest(owner: string, spec: object): CommandBody {
+  const text = JSON.stringify({ apiVersion: 'orion/v1', kind: 'Config', metadata: { name: owner }, spec });
+  return { kind: 'manifest.apply', manifests: parseManifests(text, 'json'), prune: false };
+}
+
+const sealed = (name: string) => ({ name, version: '1', data: '', key: '', generation: 1 });
+const secret = (name: string): CommandBody => ({ kind: 'secret.put', sealed: sealed(name), bytes: 1 });
+const setting = (name: string, data: unknown): CommandBody => ({
+  kind: 'setting.put',
+  name,
+  data: JSON.stringify(data),
+});
+
+const following = (name: string, fields: object): CommandBody => ({
+  kind: 'repository.put',
+  name,
+  spec: { url: 'https://example.org/a.git', everySeconds: 60, prune: false, ...fields },
+});
+
+const container = (name: string, fields: object = {}, ...volumes: string[]) => ({
+  name,
+  image: 'app',
+  ...(volumes.length > 0 && { mounts: volumes.map((volume) => ({ volume, target: `/${volume}` })) }),
+  ...fields,
+});
+const raised = { container: { capAdd: ['NET_ADMIN'] } };
+
+function accept(lab: Lab, ...commands: readonly CommandBody[]): void {
+  expect(commands.map((one) => lab.refusal(one))).toEqual(commands.map(() => undefined));
+}
+
+test.each([
+  [{ rtprio: 1 }, 'FORBIDDEN'],
+  [{ nice: 40 }, 'FORBIDDEN'],
+  [{ memlock: -1 }, 'FORBIDDEN'],
+  [{ memlock: { soft: 0, hard: 2 ** 40 } }, 'FORBIDDEN'],
+  [{ memlock: 2 ** 26, rtprio: 0, nice: 20, nofile: -1 }, 'OK'],
+])('a developer sets the ulimits %j: %s', (ulimits, code) => {
+  const command = manifest('shop', { services: [container('web', { container: { ulimits } })] });
+  expect([asDeveloper(secure(4), command), asDeveloper(secure(3), command)]).toEqual([code, 'OK']);
+});
+
+test.each([
+  [4, ['vpn', 'sync', 'far']],
+  [3, ['vpn', 'sync']],
+])('at level %i, a chain of volumes makes %j privileged', (level, expected) => {
+  const lab = secure(level);
+  const services = [
+    container('vpn', raised, 'a'),
+    container('sync', {}, 'a', 'b'),
+    container('far', {}, 'b', 'c'),
+    container('apart', {}, 'd'),
+  ];
+  accept(lab, manifest('ops', { services }));
+  const names = services.map(({ name }) => name);
+  expect(names.filter((name) => protectionOf(lab.state, lab.service(name)) !== undefined)).toEqual(expected);
+  const joining = manifest('mine', {
+    volumes: [{ name: 'c', external: true }],
+    services: [container('writer', {}, 'c')],
+  });
+  expect(asDeveloper(lab, joining)).toBe(level === 4 ? 'FORBIDDEN' : 'OK');
+});
+
+test('a developer neither gives input to a privileged job, nor cancels it', () => {
+  const lab = secure(4);
+  const jobs = [
+    container('first'),
+    container('second', { after: ['first'] }),
+    container('root', { ...raised, after: ['second'], overlap: 'replace' }),
+    container('later', { after: ['root'] }),
+  ];
+  accept(lab, manifest('ops', { jobs }));
+  const input = { data: 'rm -rf /' };
+  const codes = jobs.map(({ name }) => asDeveloper(lab, { kind: 'job.run', name, input }));
+  expect(codes).toEqual(['FORBIDDEN', 'FORBIDDEN', 'FORBIDDEN', 'OK']);
+  const commands: readonly CommandBody[] = [
+    { kind: 'job.run', name: 'root' },
+    { kind: 'job.run', name: 'root' },
+    { kind: 'run.cancel', name: 'root-1' },
+    { kind: 'run.cancel', name: 'later-1' },
+  ];
+  expect(commands.map((one) => asDeveloper(lab, one))).toEqual(['OK', 'FORBIDDEN', 'FORBIDDEN', 'OK']);
+});
+
+const reservations: Readonly<Record<string, CommandBody>> = {
+  'a backup target': manifest('ops', {
+    backupTargets: [{ name: 'nas', repository: '/nas', password: 'key' }],
+  }),
+  'a repository': following('home', { role: 'admin', credentials: 'key' }),
+  'orion-otel': setting('orion-otel', { endpoint: 'https://example.org', secret: 'key' }),
+  'orion-ai': setting('orion-ai', { model: 'm', url: 'https://example.org', secret: 'key' }),
+};
+
+const usesOf = (name: string): readonly CommandBody[] => [
+  setting('orion-dns', [
+    { zone: 'a.example', provider: 'webhook', secret: name, options: { url: 'https://a.example' } },
+  ]),
+  following('mine', { credentials: name }),
+  manifest('a', { routes: [{ host: 'a.example', redirect: 'https://b.example', auth: name }] }),
+  manifest('b', { jobs: [container('hook', { triggers: [{ hook: 'h', secret: name }] })] }),
+  manifest('c', { services: [container('print', { env: { KEY: `\${secrets.${name}}` } })] }),
+  manifest('d', { services: [container('pull', { container: { credentials: name } })] }),
+  manifest('e', { services: [{ name: 'model', model: { url: 'https://a.example/v1', secret: name } }] }),
+];
+
+test.each(Object.entries(reservations))('a developer cannot direct the secret of %s', (_name, reserving) => {
+  const lab = secure(4);
+  accept(lab, secret('key'), secret('plain'), reserving);
+  expect(new Set(usesOf('key').map((one) => asDeveloper(lab, one)))).toEqual(new Set(['FORBIDDEN']));
+  expect(new Set(usesOf('plain').map((one) => asDeveloper(lab, one)))).toEqual(new Set(['OK']));
+  expect(lab.refusal({ kind: 'secret.delete', name: 'key' })).toBe('CONFLICT');
+});
+
+test.each([...usesOf('key').entries()])('the use %i keeps a secret from being deleted', (_at, using) => {
+  const lab = secure(4);
+  accept(lab, secret('key'), using);
+  expect(lab.refusal({ kind: 'secret.delete', name: 'key' })).toBe('CONFLICT');
+});
+
+test('a developer cannot end a reservation', () => {
+  const lab = secure(4);
+  accept(lab, secret('key'), following('home', { role: 'admin', credentials: 'key' }));
+  const commands: readonly CommandBody[] = [
+    following('home', { credentials: 'key', branch: 'mine' }),
+    following('home', {}),
+    { kind: 'repository.delete', name: 'home' },
+    following('home', { credentials: 'key', everySeconds: 120 }),
+  ];
+  expect(commands.map((one) => asDeveloper(lab, one))).toEqual(['FORBIDDEN', 'FORBIDDEN', 'FORBIDDEN', 'OK']);
+});
+
+test('no name from a user reaches a key of the cluster', () => {
+  const lab = secure(4);
+  for (const name of [localCasSecret, 'certificate/shop']) {
+    accept(lab, { kind: 'secret.keep', fence: lab.fence, sealed: sealed(name) });
+    for (const use of [zoneUse(name), repositoryUse({ credentials: name })])
+      expect(use && sealedFor(lab.state, use)).toBeUndefined();
+    const zones = [{ zone: 'a.example', provider: 'cloudflare', secret: name }];
+    expect(asDeveloper(lab, setting('orion-dns', zones))).toBe('FORBIDDEN');
+    expect(lab.refusal(secret(name))).toBe('INVALID');
+  }
+  expect(sealedFor(lab.state, certificateUse('shop'))).toMatchObject({ name: 'certificate/shop' });
+});
+
+test('a command is closed to developers unless its roles open it', () => {
+  const lab = secure(4);
+  const open = Object.keys(commandLevels).filter(
+    (kind) => refusalForDeveloper(lab.state, { kind } as CommandBody, []) === undefined,
+  );
+  const subjects = new Set(open.map((kind) => kind.split('.')[0]));
+  expect([...subjects].toSorted().join(' ')).toBe(
+    'alert certificate deployment image job manifest queue repository route run secret service session setting silence volume',
+  );
+  for (const kind of ['secret.keep', 'service.autoscale', 'volume.autoFailover', 'job.hook'])
+    expect(open).not.toContain(kind);
+});
