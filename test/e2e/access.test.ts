@@ -8,6 +8,7 @@ import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { journey } from '../journey.ts';
 import type { Cluster } from './cluster.ts';
+import { request } from './http.ts';
 import { startLocked, tokenFor } from './locked.ts';
 
 let cluster: Cluster;
@@ -44,6 +45,29 @@ journey('roles, a rotation and the removal of a machine', (step) => {
       expect(await run(args, '', developer)).toMatchObject(refusal);
     expect(await run('setting set orion-mounts /etc')).toMatchObject({ exitCode: 0 });
     expect(await run('scale web 2', '', developer)).toMatchObject({ exitCode: 0 });
+  });
+
+  step('a developer gives no input to a privileged job through its queue or its webhook', async () => {
+    const triggers = [{ queue: 'chores' }, { hook: 'chore', secret: 'chore-key' }];
+    const job = { name: 'chore', image: 'busybox', container: { privileged: true }, triggers };
+    const manifest = JSON.stringify({ ...cluster.manifest('chores', []), spec: { jobs: [job] } });
+    expect(await run('setting set chore-key readable')).toMatchObject({ exitCode: 0 });
+    expect(await run('apply -f -', manifest)).toMatchObject({ exitCode: 0 });
+    const refusal = { stderr: expect.stringContaining('needs the role admin') };
+    for (const args of ['queue push chores hello', 'queue purge chores --yes', 'secret set chore-key -f -'])
+      expect(await run(args, 'mine', developer)).toMatchObject(refusal);
+    expect(await run('queue push others hello', '', developer)).toMatchObject({ exitCode: 0 });
+    expect(await run('queue push chores hello')).toMatchObject({ exitCode: 0 });
+
+    const call = (secret: string) =>
+      request(`${cluster.peerUrls()[0]}/hooks/chore`, {
+        method: 'POST',
+        headers: { 'x-orion-secret': secret },
+        security: cluster.security,
+      });
+    expect(await call('readable')).toMatchObject({ status: 403 });
+    expect(await run('secret set chore-key -f -', 'sealed')).toMatchObject({ exitCode: 0 });
+    expect(await call('sealed')).toMatchObject({ status: 201 });
   });
 
   step(

@@ -123,6 +123,24 @@ test.each(Object.entries(reservations))('a developer cannot direct the secret of
   expect(lab.refusal({ kind: 'secret.delete', name: 'key' })).toBe('CONFLICT');
 });
 
+test.each([
+  ['a privileged job', raised, 'FORBIDDEN'],
+  ['an ordinary job', {}, 'OK'],
+])('a developer uses the secret of the webhook of %s', (_name, fields, code) => {
+  const lab = secure(4);
+  const jobs = [container('deploy', { ...fields, triggers: [{ hook: 'deploy', secret: 'key' }] })];
+  accept(lab, secret('key'), manifest('ops', { jobs }));
+  expect(new Set(usesOf('key').map((one) => asDeveloper(lab, one)))).toEqual(new Set([code]));
+});
+
+test('a developer cannot change a service that has the secret of the webhook of a privileged job', () => {
+  const lab = secure(4);
+  const services = [container('caller', { env: { KEY: '${secrets.key}' } })];
+  const jobs = [container('deploy', { ...raised, triggers: [{ hook: 'deploy', secret: 'key' }] })];
+  accept(lab, secret('key'), manifest('ops', { services, jobs }));
+  expect(asDeveloper(lab, { kind: 'service.restart', name: 'caller' })).toBe('FORBIDDEN');
+});
+
 test.each([...usesOf('key').entries()])('the use %i keeps a secret from being deleted', (_at, using) => {
   const lab = secure(4);
   accept(lab, secret('key'), using);

@@ -20,6 +20,7 @@ import { webhookUse } from '../../model/security/secret-uses.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { alwaysContinue, queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
+import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
 import { webhookLimits } from './limits.ts';
 import { isFromGitLab, provenDelivery } from './signatures.ts';
@@ -54,6 +55,7 @@ export function hookRoutes(app: FastifyInstance, context: ApiContext, clock: Clo
       const { job, secret } = found;
       const proven = provenDelivery(headers, body, secretText(context, secret));
       if (proven === undefined) throw unproven();
+      assertUnreadable(context.unredactedView, found);
       if (proven.event === 'ping') return sendJson(reply, 200, { job });
       const [delivery, event] = [proven.id, proven.event].map((text) =>
         text?.slice(0, jobLimits.hookLabelCharsMax),
@@ -109,6 +111,18 @@ function secretText({ unredactedView: view, openSecret }: ApiContext, name: stri
   if (text === undefined)
     throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet.');
   return text;
+}
+
+/** Every developer can read a setting, and so could give input to a privileged job. */
+function assertUnreadable(
+  view: View,
+  { job, secret }: { readonly job: string; readonly secret: string },
+): void {
+  if (view.security.secret(secret) !== undefined) return;
+  const privilege = Privileges.in(view).of(view.table('job').get(job));
+  if (privilege === undefined) return;
+  const message = `The job "${job}" ${privilege}, so its webhook needs a secret, not a setting. Store a new value with \`orion secret set ${secret}\`.`;
+  throw new OrionError('FORBIDDEN', message);
 }
 
 const unproven = (): OrionError =>

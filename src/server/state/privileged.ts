@@ -2,12 +2,13 @@
 // It holds in a secure cluster from level 3 on.
 //
 // P1. A program is privileged by its own fields (src/model/security/privileges.ts), or because it uses a reserved secret.
-// P2. So is every program that can influence a privileged one: it shares a namespace or a volume with it, or its output is that one's input.
-//     Level 3 follows one volume and no output, and does not pass on the privilege of a secret.
+// P2. So is every program that can influence a privileged one: it shares a namespace or a volume with it, its output is that one's input,
+//     or it has the secret of that one's webhook. Level 3 follows one volume and no input, and does not pass on the privilege of a secret.
 // P3. A program includes its replicas of older revisions, which hooks and `exec` reach, and the revision to which a failed rollout reverts.
 // P4. Reasons are stored in the audit, so their texts and their order at level 3 never change.
 
 import { jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
+import { queuesOf } from '../../model/jobs/triggers.ts';
 import type { Job, Service } from '../../model/objects.ts';
 import {
   inheritanceOf,
@@ -102,7 +103,18 @@ export class Privileges {
   /** Why a developer may neither use nor replace `secret`. */
   protectionOfSecret(secret: string): string | undefined {
     const user = this.#reservationOf(secret);
-    return user && `The secret "${secret}" belongs to ${user}. This needs the role admin.`;
+    if (user !== undefined) return `The secret "${secret}" belongs to ${user}. This needs the role admin.`;
+    if (this.rows.level < 4) return undefined;
+    const called = this.rows.all('job').filter((job) => webhookSecretsOf(job).includes(secret));
+    const protection = firstOf(called, (job) => this.protectionOf(job));
+    return protection && `The secret "${secret}" starts a job through its webhook. ${protection}`;
+  }
+
+  /** Why a developer may not change the messages of `queue`. */
+  protectionOfQueue(queue: string): string | undefined {
+    const consumers = this.rows.all('job').filter((job) => queuesOf(job).includes(queue));
+    const protection = firstOf(consumers, (job) => this.protectionOf(job));
+    return protection && `The messages of the queue "${queue}" are the input of a job. ${protection}`;
   }
 
   /** A developer can give any other service a higher priority, so only privileged services preempt privileged ones. An app counts as one. */
@@ -173,13 +185,16 @@ export class Privileges {
   }
 
   /** A program may run what it finds in its volumes or its input, and sockets work in a read-only mount, too. */
-  #linksOf({ owner, programs }: Member): readonly (readonly [Member, string])[] {
+  #linksOf({ owner, programs, uses }: Member): readonly (readonly [Member, string])[] {
     const volumes = new Set(programs.flatMap(volumeNamesOf));
     const hasOutput = owner.kind === 'Job' && this.rows.level >= 4;
-    if (volumes.size === 0 && !hasOutput) return [];
+    const secrets = new Set(this.rows.level >= 4 ? uses.map(({ secret }) => secret) : []);
+    if (volumes.size === 0 && secrets.size === 0 && !hasOutput) return [];
     return this.#all.flatMap((other): (readonly [Member, string])[] => {
       const shared = other.programs.flatMap(volumeNamesOf).find((name) => volumes.has(name));
       if (shared !== undefined) return [[other, `shares the volume "${shared}" with`]];
+      if (webhookSecretsOf(other.owner).some((secret) => secrets.has(secret)))
+        return [[other, 'has the secret of the webhook of']];
       const readsOutput = other.owner.kind === 'Job' && other.owner.spec.after?.includes(owner.metadata.name);
       return hasOutput && readsOutput === true ? [[other, 'passes its output to']] : [];
     });
@@ -208,6 +223,9 @@ export class Privileges {
 }
 
 const nameOf = ({ kind, metadata: { name } }: Owner): string => (kind === 'Job' ? serviceNameOf(name) : name);
+
+const webhookSecretsOf = (owner: Owner): readonly string[] =>
+  secretUsesOf(owner).flatMap(({ secret, purpose }) => (purpose === 'webhook' ? secret : []));
 
 /** The first reason that `reasonFor` gives. */
 export function firstOf<T>(
