@@ -217,3 +217,14 @@ test.each([
   await rig.pass();
   expect(rig.git.list.mock.lastCall?.[0]).toBe('b');
 });
+
+test('after an outage of the server, a trusted node polls again', async () => {
+  const rig = new FollowRig();
+  rig.lab.raiseLevel(4);
+  rig.lab.register('b');
+  await rig.push(app(1));
+  rig.git.list.mockClear().mockResolvedValueOnce({ kind: 'failed', message: 'connection refused' });
+  await rig.push(app(2));
+  await rig.push(app(3));
+  expect(rig.git.list.mock.calls.slice(0, 3).map(([node]) => node)).toEqual(['a', 'b', 'a']);
+});

@@ -54,15 +54,14 @@ export class Scope {
   /** Part of each command. */
   readonly planned: PlannedFor;
   readonly #ended = new AbortController();
-  /** Selects a trusted node until one has failed: even a developer's plan can have any secret sent to its author. */
-  readonly #lot: number;
-  /** Selects the node after a failure. */
-  #turn: number | undefined;
+  /** Selects the first node to try, among the trusted ones and among the others. A failure advances it. */
+  readonly #turns: Record<'trusted' | 'others', number>;
 
   constructor(host: GitHost, term: number, { metadata: { name, uid, generation } }: Repository) {
     this.host = host;
     this.planned = { fence: { term }, name, uid, generation };
-    this.#lot = Math.floor(host.random() * host.peer.view.nodes.size);
+    const lot = Math.floor(host.random() * host.peer.view.nodes.size);
+    this.#turns = { trusted: lot, others: lot };
   }
 
   get signal(): AbortSignal {
@@ -90,17 +89,24 @@ export class Scope {
   async onNode<Result extends { readonly kind: string }>(
     call: (node: string, remote: GitRemote) => Promise<Result>,
   ): Promise<Exclude<Result, GitFailure>> {
-    const nodes = this.gitNodes();
-    const trusted = nodes.filter((node) => mayEntrust(this.host.peer.view, node));
-    const first = (this.#turn ?? this.#lot % Math.max(1, trusted.length)) % nodes.length;
     let problem = whyNoGitNode(this.host);
-    for (const node of [...nodes.slice(first), ...nodes.slice(0, first)].slice(0, gitLimits.nodesTriedMax)) {
-      const { spec, status } = this.repository;
-      const result = await call(node, { ...spec, knownHosts: spec.knownHosts ?? status.knownHosts });
-      this.signal.throwIfAborted();
-      if (!isFailure(result)) return result as Exclude<Result, GitFailure>;
-      problem = `${result.message} (on ${node})`;
-      this.#turn = nodes.indexOf(node) + 1;
+    // Each call starts with the trusted nodes: even a developer's plan can have any secret sent to its author.
+    for (const group of ['trusted', 'others'] as const) {
+      const nodes = this.gitNodes().filter(
+        (node) => mayEntrust(this.host.peer.view, node) === (group === 'trusted'),
+      );
+      const first = this.#turns[group] % nodes.length;
+      for (const node of [...nodes.slice(first), ...nodes.slice(0, first)].slice(
+        0,
+        gitLimits.nodesTriedMax,
+      )) {
+        const { spec, status } = this.repository;
+        const result = await call(node, { ...spec, knownHosts: spec.knownHosts ?? status.knownHosts });
+        this.signal.throwIfAborted();
+        if (!isFailure(result)) return result as Exclude<Result, GitFailure>;
+        problem = `${result.message} (on ${node})`;
+        this.#turns[group] = nodes.indexOf(node) + 1;
+      }
     }
     throw problem.startsWith(noResponse) ? new InterruptedError(problem) : new GitError(problem);
   }
