@@ -1,6 +1,6 @@
 // The identity of backup targets, and the checks of their repositories, in the control plane.
 
-import { describe, expect, test } from 'vitest';
+import { describe, expect, test, vi } from 'vitest';
 import { findTargets } from '../../src/features/alerts/find-targets.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { BackupTarget } from '../../src/model/objects.ts';
@@ -56,6 +56,18 @@ async function orderOf(backups: BackupWorld): Promise<object | undefined> {
   await backups.pass(4);
   return nodes.flatMap((node) => backups.orders(node)?.backups ?? [])[0];
 }
+
+test('the credentials of a remote target go to no untrusted node that has none of its volumes', async () => {
+  const backups = await BackupWorld.with({ data: {} });
+  const { world, model } = backups;
+  world.lab.raiseLevel(4);
+  const idle = nodes.filter((node) => node !== 'n1' && node !== holderOf(backups));
+  for (const name of idle) world.run({ kind: 'node.trust', name, trusted: false });
+  const at = vi.spyOn(model, 'at');
+  world.run(moveTo('s3:https://other.lan/orion'));
+  await backUp(backups);
+  expect(new Set(at.mock.calls.flat())).toEqual(new Set(['n1', holderOf(backups)]));
+});
 
 describe('a path', () => {
   test('that the holder has not mounted gets its backup from the owner, and alerts until it is mounted', async () => {

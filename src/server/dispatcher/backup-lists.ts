@@ -3,6 +3,7 @@
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
+import { mayEntrust } from '../../model/security/node-trust.ts';
 import { isPath } from '../../model/volumes/targets.ts';
 import type { Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from './agent-calls.ts';
@@ -55,9 +56,12 @@ export class BackupLists {
     if (row === undefined || !isPath(row.spec.repository)) return this.#listOn(nodes[0], target, name);
     if (identityOf(row, view) !== undefined)
       return this.#listOn(await this.targets.reach(target, nodes), target, name);
-    // A reader creates no identity, so any node that finds backups will do.
+    // A reader creates no identity, so any node that finds backups will do. Each gets the password.
+    const readers = nodes.filter(
+      (node, at) => at === 0 || preferred.includes(node) || mayEntrust(view, node),
+    );
     const lists = await Promise.allSettled(
-      nodes.slice(0, nodesMax).map((node) => this.#listOn(node, target, name)),
+      readers.slice(0, nodesMax).map((node) => this.#listOn(node, target, name)),
     );
     const found = lists.find((one) => one.status === 'fulfilled' && one.value.length > 0) ?? lists[0];
     if (found?.status === 'fulfilled') return found.value;

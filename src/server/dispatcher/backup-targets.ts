@@ -73,7 +73,7 @@ export class BackupTargets {
         `only ${only} sees the backup target "${name}", and that node is not connected or lacks the data`,
       );
     const reasons = new Map<string, string | undefined>();
-    for (const node of only === undefined ? capable.slice(0, limitFor(target)) : [only]) {
+    for (const node of only === undefined ? this.#toAsk(target, capable) : [only]) {
       reasons.set(node, await this.#whyMissing(target, node));
       if (reasons.get(node) === undefined) break;
     }
@@ -184,12 +184,24 @@ export class BackupTargets {
     const capable = namesOfNodes(view).filter((node) => verifiesTargets(view, node));
     return {
       target: target.metadata.name,
-      nodes: nodes.slice(0, limitFor(target)),
+      nodes: this.#toAsk(target, nodes),
       witnesses: isPath(target.spec.repository) && capable.length >= 2 ? 2 : 1,
       inherited: target.status.identity?.id,
       evidence: this.#earlierBackups(target).map((one) => (node) => this.#finds(node, target, one)),
       sight: (node, create) => this.#sight(target, node, create),
     };
+  }
+
+  /** A look at a remote target needs its credentials, so beyond the first node, only trusted ones and those with its volumes get one. */
+  #toAsk({ metadata, spec }: BackupTarget, nodes: readonly string[]): readonly string[] {
+    if (isPath(spec.repository)) return nodes.slice(0, nodesMax.path);
+    const { view } = this.#options;
+    const users = [...view.table('volume').values()]
+      .filter((volume) => volume.spec.backup?.to === metadata.name)
+      .flatMap(({ status }) => [status.node, ...(status.holders ?? [])]);
+    return nodes
+      .filter((node, at) => at === 0 || mayEntrust(view, node) || users.includes(node))
+      .slice(0, nodesMax.remote);
   }
 
   /** By the names of their repositories. */
@@ -282,5 +294,3 @@ export class BackupTargets {
 
 const namesOfNodes = (view: RepositoryFacts['view']): readonly string[] =>
   Array.from(view.nodes.values(), ({ metadata }) => metadata.name);
-
-const limitFor = ({ spec }: BackupTarget): number => nodesMax[isPath(spec.repository) ? 'path' : 'remote'];
