@@ -96,12 +96,17 @@ test('a peer refuses an unknown key, unless it may be the one that lags', () => 
   const lab = cluster();
   joinMachine(lab, 'c', 'peer');
   const { key = '' } = lab.state.security.credential('peer', 'c') ?? {};
-  const current = { view: lab.state, notReady: () => [] };
+  const current = {
+    view: lab.state,
+    notReady: () => [],
+    freshness: () => ({ index: 1, leader: 'e', lastContactMs: 0 }),
+  };
   expect([
     isStranger(current, 'c', key),
     isStranger(current, 'c', 'old'),
     isStranger(current, 'd', key),
-  ]).toEqual([false, true, true]);
+    isStranger(current, 'e', key),
+  ]).toEqual([false, true, true, false]);
   expect(isStranger({ ...current, notReady: () => ['no leader'] }, 'd', key)).toBe(false);
 });
 

@@ -1,13 +1,13 @@
 // Decides whether the key with which another peer connects is that of a member.
 //
 // Only a peer that follows a leader can tell. One that lags or has no leader may lack the keys of the very peers that must bring it up
-// to date, so it relies on the CA. A removed peer gains nothing from that which it does not have with the CA's key.
+// to date, so it relies on the CA. It may not know yet that it lags, so it never refuses its leader. A removed peer gains nothing from that which it does not have with the CA's key.
 
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 
 export function isStranger(
-  peer: Pick<ControlPlane, 'view' | 'notReady'>,
+  peer: Pick<ControlPlane, 'view' | 'notReady' | 'freshness'>,
   name: string,
   key: string,
 ): boolean {
@@ -15,6 +15,7 @@ export function isStranger(
   return (
     restrictsNodes(view) &&
     view.security.credential('peer', name)?.key !== key &&
-    peer.notReady().length === 0
+    peer.notReady().length === 0 &&
+    peer.freshness().leader !== name
   );
 }
