@@ -202,7 +202,7 @@ test('a relay serves the proxies of current members, also those with the key of 
   };
   const to = partsOf(await home.proxyOf('pi-2', callee));
   to.local.setReplicas('pi-2', [{ id: 'one', service: 'db', index: 0, revision: 1, isReady: true, ports }]);
-  const members = { 'feature/members': {}, 'member/pi-1': { key: keyOf(caller) } };
+  const members = { 'members/all': {}, 'member/pi-1': { key: keyOf(caller) } };
   to.table.update('pi-2', { version, complete: true, rows: members });
   const relay = new Relay({ serveSlots: () => {}, ...to, dialler: new Dialler(to) });
   const { port } = await startProgram((socket) => relay.take(socket));

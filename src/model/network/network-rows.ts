@@ -88,6 +88,8 @@ export const networkRowSchemas = {
   feature: z.strictObject({}),
   /** The SHA-256 of the key of a node's agent, while the row {@link membersKey} exists. */
   member: z.strictObject({ key: z.string() }),
+  /** See {@link membersKey}. It is no `feature`, because a proxy of 0.3.0 would hand that over without the `member` rows. */
+  members: z.strictObject({}),
   /** A node whose proxy takes connections from other proxies. */
   node: z.strictObject({ address: z.string(), port: z.int() }),
   /**
@@ -169,7 +171,7 @@ export type NetworkKey = `${NetworkKind}/${string}`;
 export const namesKey = 'feature/names' satisfies NetworkKey;
 
 /** The `member` rows are complete, and nodes refuse every other key. */
-export const membersKey = 'feature/members' satisfies NetworkKey;
+export const membersKey = 'members/all' satisfies NetworkKey;
 
 /** By key; null: the row is gone. */
 export type NetworkRows = Readonly<Record<string, NetworkRowOf[NetworkKind] | null>>;

@@ -3,7 +3,7 @@
 import { dnsSetting, localZones } from '../../features/dns-records/schema.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { NetworkKey, NetworkKind, NetworkRowOf } from '../../model/network/network-rows.ts';
-import { membersKey, namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
+import { namesKey, parseNetworkKey } from '../../model/network/network-rows.ts';
 import { proxyProtocolPorts, type ServicePort, servicePorts } from '../../model/network/published-ports.ts';
 import { portOnAddress, urlOfService } from '../../model/network/service-address.ts';
 import { sharedAddressIn, specIdOf } from '../../model/network/shared-address.ts';
@@ -143,8 +143,9 @@ export function networkRow(
       return nodeRow(name ?? '', view);
     case 'member':
       return memberRow(name ?? '', view);
+    case 'members':
+      return restrictsNodes(view) ? {} : undefined;
     case 'feature':
-      if (key === membersKey) return restrictsNodes(view) ? {} : undefined;
       return key === namesKey && usesNames(view) ? {} : undefined;
     case 'zone':
       return zoneRow(name ?? '', view);
