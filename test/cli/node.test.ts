@@ -76,7 +76,7 @@ test('node remove forgets a node, or tells why not', async () => {
 test.each([
   ['owns a volume', { node: 'pi-1' }, [], 2],
   ['owns a volume', { node: 'pi-1' }, ['--yes'], 0],
-  ['has the last copy of a volume', { node: 'gone', copies: [{ node: 'pi-1' }] }, [], 2],
+  ['has the only copy of a volume', { node: 'pi-2', copies: [{ node: 'pi-1' }] }, [], 2],
   ['has one of two copies', { node: 'gone', copies: [{ node: 'pi-1' }, { node: 'pi-2' }] }, [], 0],
 ])(
   'node remove --force of a connected node that %s (%j) with %j exits with %i',
@@ -86,7 +86,7 @@ test.each([
       'GET /api/nodes': { body: { items: [pi], resourceVersion: '1' } },
       'GET /api/volumes': { body: { items: [volume], resourceVersion: '1' } },
       'GET /api/security': { body: { mode: 'locked', machines: [] } },
-      'DELETE /api/nodes/pi-1': { status: 204, body: '' },
+      'DELETE /api/nodes/pi-1?force=true': { status: 204, body: '' },
       'GET /api/nodes/pi-1': problem(404, 'NOT_FOUND', 'There is no such node.'),
     });
     apis.push(api);

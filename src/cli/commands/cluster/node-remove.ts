@@ -20,7 +20,7 @@ export class NodeRemoveCommand extends OutputCommand {
     category: 'Cluster',
     description: 'Remove a node, and revoke its credentials.',
     details:
-      'Drain the node first, then stop its agent. --force also removes a node whose agent is connected: it loses its session and connections at once, and its replicas are replaced after 10 s. If that node owns volumes, or has the only copy of one whose node is down, the command asks for confirmation. No data is deleted. In an insecure cluster, the node comes back when its agent starts again.',
+      'Drain the node first, then stop its agent. --force also removes a node whose agent is connected: it loses its session and connections at once, and its replicas are replaced after 10 s. If that node owns volumes, or has the only copy of one, the command asks for confirmation. No data is deleted. In an insecure cluster, the node comes back when its agent starts again.',
     examples: [
       ['Remove a retired node', '$0 node remove pi-2'],
       ['Throw out a stolen one', '$0 node remove pi-2 --force'],
@@ -38,7 +38,7 @@ export class NodeRemoveCommand extends OutputCommand {
     const client = this.client();
     const nodes = this.force ? (await client.listAll('nodes')).items : [];
     const live = nodes.find(({ metadata, status }) => metadata.name === this.name && status.state !== 'down');
-    if (live !== undefined) await this.#confirmLosses(client, nodes);
+    if (live !== undefined) await this.#confirmLosses(client);
     await client.delete('nodes', this.name, { force: this.force });
     if (live !== undefined) await this.#followRemoval(client, live);
     const name = objectName('node', this.name);
@@ -46,9 +46,9 @@ export class NodeRemoveCommand extends OutputCommand {
     await this.show(format, response, { table: () => `${name} removed\n`, names: () => [name] });
   }
 
-  async #confirmLosses(client: OrionClient, nodes: readonly Node[]): Promise<void> {
+  async #confirmLosses(client: OrionClient): Promise<void> {
     const volumes = (await client.listAll('volumes')).items;
-    const losses = volumes.flatMap((volume) => lossOf(volume, this.name, nodes) ?? []);
+    const losses = volumes.flatMap((volume) => lossOf(volume, this.name) ?? []);
     if (losses.length === 0) return;
     const warning = `The files stay on ${this.name}. If its agent is cut off or does not obey, its services keep writing there, but no client or copy gets those writes.`;
     this.say([...losses, warning].join('\n'));
@@ -78,17 +78,13 @@ export class NodeRemoveCommand extends OutputCommand {
   }
 }
 
-function lossOf(
-  { metadata: { name }, status }: Volume,
-  node: string,
-  nodes: readonly Node[],
-): string | undefined {
+function lossOf({ metadata: { name }, status }: Volume, node: string): string | undefined {
   if (status.phase !== 'ready') return undefined;
   const copies = (status.copies ?? []).map((copy) => copy.node);
   if (status.node !== node) {
-    const isServed = nodes.some((one) => one.metadata.name === status.node && one.status.state === 'ready');
-    return !isServed && copies.length === 1 && copies[0] === node
-      ? `${node} has the only copy of volume/${name}, whose node ${status.node} is not connected.`
+    // Even an owner that is connected may have lost its disk.
+    return copies.length === 1 && copies[0] === node
+      ? `${node} has the only copy of volume/${name}, which ${status.node} owns.`
       : undefined;
   }
   const owns = `${node} owns volume/${name}`;
