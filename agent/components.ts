@@ -525,7 +525,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const renewal: AgentRenewal = new AgentRenewal({
     credentials,
     proxy: proxyCredentials,
-    clusterId: () => desired.clusterId,
+    ranIn: () => desired.origin,
     onRemoved,
     peers: () => peers.urls,
     log,

@@ -55,6 +55,11 @@ export class DesiredSet {
     return this.#desired?.version;
   }
 
+  /** The cluster that sent `set`, and its epoch then. */
+  get origin(): { readonly clusterId: string; readonly epoch: number } | undefined {
+    return this.#desired && { clusterId: this.#desired.clusterId, epoch: this.#desired.version.epoch };
+  }
+
   /** Returns the reason to refuse a cluster, if any. */
   refuseCluster(clusterId: string): string | undefined {
     if (this.#acceptsAny) return undefined;

@@ -23,7 +23,7 @@ async function renewing() {
   const renewal = new AgentRenewal({
     credentials: agent.credentials,
     proxy,
-    clusterId: () => lab.state.clusterId,
+    ranIn: () => ({ clusterId: lab.state.clusterId, epoch: 0 }),
     onRemoved,
     peers: () => [url],
     log: () => {},
@@ -90,7 +90,10 @@ test('there is none below level 4, and an agent still renews with a peer that re
 test('only the cluster that an agent ran in tells it that it was removed', async () => {
   const { cluster, renewal, onRemoved } = await renewing();
   cluster.lab.run({ kind: 'node.delete', name: 'pi-1' });
-  await expect(ask(cluster, { clusterId: 'before a restore' })).rejects.toMatchObject({ code: 'FORBIDDEN' });
+  const beforeRestore = { clusterId: 'another', epoch: 0 };
+  const beforeRecovery = { clusterId: cluster.lab.state.clusterId, epoch: 1 };
+  for (const ranIn of [beforeRestore, beforeRecovery])
+    await expect(ask(cluster, { ranIn })).rejects.toMatchObject({ code: 'FORBIDDEN' });
   await new Promise<void>((resolve) => {
     onRemoved.mockImplementation(resolve);
     renewal.start();

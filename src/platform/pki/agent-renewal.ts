@@ -4,6 +4,7 @@
 import { isOrionError, messageOf } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import type { AgentRenewalBody } from '../../protocol/api/machines.ts';
 import type { CredentialFile, Credentials } from './credentials.ts';
 import { newKeyPair } from './key-pairs.ts';
 import { askForRenewal } from './renewal-call.ts';
@@ -15,7 +16,7 @@ export interface AgentRenewalOptions {
     replace(certificate: string, privateKey: string): void;
   };
   /** Undefined before the first leader. */
-  readonly clusterId: () => string | undefined;
+  readonly ranIn: () => AgentRenewalBody['ranIn'];
   readonly onRemoved: () => void;
   /** URLs of peers, as they are known now. */
   readonly peers: () => readonly string[];
@@ -84,11 +85,11 @@ export class AgentRenewal {
 
   /** Each certificate of the proxy is for a new key, so a rotation ends a stolen one. */
   async #renew(): Promise<void> {
-    const { credentials, proxy, clusterId, peers } = this.#options;
+    const { credentials, proxy, ranIn, peers } = this.#options;
     if (credentials.current === undefined) return;
     const { publicKey, privateKey } = newKeyPair();
     const certificate = await askForRenewal(credentials, peers(), [], {
-      clusterId: clusterId(),
+      ranIn: ranIn(),
       proxyKey: publicKey,
       proxyCertificate: proxy.current?.certificates[0],
     });

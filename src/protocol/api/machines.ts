@@ -76,11 +76,10 @@ export const renewBodySchema = z.strictObject({
   addresses: z.array(ipSchema).max(limits.certificateAddressesMax),
   agent: z
     .strictObject({
-      clusterId: z
-        .string()
-        .max(64)
+      ranIn: z
+        .strictObject({ clusterId: z.string().max(64), epoch: z.int() })
         .optional()
-        .describe('the cluster that it ran in; that one responds to a removed agent with REMOVED'),
+        .describe('the source of its last assignments; only that responds to a removed agent with REMOVED'),
       proxyKey: pemSchema.describe('a new public key (PEM), in case its proxy needs a certificate'),
       proxyCertificate: pemSchema.optional().describe('the one that its proxy has (PEM)'),
     })

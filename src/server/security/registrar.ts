@@ -8,8 +8,8 @@
 //     kept until then.
 // M5. An agent gets its proxy's certificate with its own, because the old CA is dropped as soon as the last machine has renewed.
 //     Peers before level 4 would not take forwarded requests from it.
-// M6. Only the cluster that an agent ran in tells it that it was removed, which stops its replicas. A restored cluster may just
-//     not know it.
+// M6. Only the cluster that an agent ran in tells it that it was removed, which stops its replicas. A restored or recovered
+//     cluster may just not know it.
 
 import { X509Certificate } from 'node:crypto';
 import { TLSSocket } from 'node:tls';
@@ -62,7 +62,7 @@ import { isGood } from './validity.ts';
 export interface RegistrarOptions {
   readonly controlPlane: Pick<
     ControlPlane,
-    'view' | 'propose' | 'cluster' | 'stats' | 'peerApis' | 'readBarrier'
+    'view' | 'epoch' | 'propose' | 'cluster' | 'stats' | 'peerApis' | 'readBarrier'
   >;
   readonly security: ClusterSecurity;
   /** The certificates of the CAs for local host names, as PEM. */
@@ -175,11 +175,12 @@ export class Registrar {
       this.#options.controlPlane.view.security.credentials().find((one) => one.key === key);
     if (find() === undefined) await this.#options.controlPlane.readBarrier(); // it may have joined a moment ago
     const row = find();
-    const { view } = this.#options.controlPlane;
+    const { view, epoch } = this.#options.controlPlane;
     if (leaf === undefined || row === undefined) {
       const message =
         'This machine does not belong to the cluster, or was removed: let it join again with `orion cluster join`.';
-      const isRemoved = leaf !== undefined && restrictsNodes(view) && agent?.clusterId === view.clusterId; // M6
+      const ranHere = agent?.ranIn?.clusterId === view.clusterId && agent.ranIn.epoch === epoch; // M6
+      const isRemoved = leaf !== undefined && restrictsNodes(view) && ranHere;
       throw new OrionError(isRemoved ? 'REMOVED' : 'FORBIDDEN', message); // M2
     }
     const nowMs = this.#options.wallMs();
