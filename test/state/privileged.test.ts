@@ -7,6 +7,7 @@ import { localCasSecret } from '../../src/model/security/own-secrets.ts';
 import { certificateUse, repositoryUse, zoneUse } from '../../src/model/security/secret-uses.ts';
 import { sealedFor } from '../../src/server/security/own-secret.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
+import { Privileges } from '../../src/server/state/privileged.ts';
 import type { Lab } from './lab.ts';
 import { asDeveloper, secure } from './roles.ts';
 
@@ -183,4 +184,33 @@ test('a command is closed to developers unless its roles open it', () => {
   );
   for (const kind of ['secret.keep', 'service.autoscale', 'volume.autoFailover', 'job.hook'])
     expect(open).not.toContain(kind);
+});
+
+test('a change of 1,000 services that share a volume does not block apply', () => {
+  const lab = secure(4);
+  const fields = {
+    env: { MODE: '${settings.mode}' },
+    mounts: [{ volume: 'shared', target: '/shared', readOnly: true }],
+  };
+  const services = Array.from({ length: 1_000 }, (_, at) => container(`s${at}`, fields));
+  const commands = [
+    setting('mode', 1),
+    manifest('many', { volumes: [{ name: 'shared' }], services }),
+    setting('mode', 2),
+  ];
+  expect(commands.map((one) => asDeveloper(lab, one))).toEqual(['OK', 'OK', 'OK']);
+  expect(lab.service('s999').status.revision).toBe(2);
+});
+
+test('an answer about a harmless job does not hide the privilege of the job before it', () => {
+  const lab = secure(4);
+  const jobs = [
+    container('first'),
+    container('plain', { after: ['first'] }),
+    container('root', { ...raised, after: ['first'] }),
+  ];
+  accept(lab, manifest('ops', { jobs }));
+  const privileges = Privileges.in(lab.state);
+  const isPrivileged = (name: string): boolean => privileges.protectionOfNamed([`job/${name}`]) !== undefined;
+  expect(['plain', 'first', 'plain'].map(isPrivileged)).toEqual([false, true, false]);
 });

@@ -38,10 +38,11 @@ export function refusalForImages(
 ): CommandResult | undefined {
   // A revert returns to what was accepted before, and a refusal would leave the rollout stuck.
   if (command.kind === 'rollout.revert') return undefined;
+  let privileges: Privileges | undefined;
   for (const { before, after } of changes) {
     if (!isOwner(after) || after.status.pushedImage?.byDeveloper !== true) continue;
     if (isOwner(before) && same(programOf(before), programOf(after))) continue;
-    const privileges = new Privileges(rowsOf(view), changes.map((change) => change.after).filter(isOwner));
+    privileges ??= new Privileges(rowsOf(view), changes.map((change) => change.after).filter(isOwner));
     if (!privileges.isEnforced) return undefined;
     const privilege = privileges.ofSpec(after, inheritanceOf(after.metadata)?.mounts ?? []);
     if (privilege === undefined) continue;

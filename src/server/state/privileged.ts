@@ -6,6 +6,8 @@
 //     or it has the secret of that one's webhook. Level 3 follows one volume and no input, and does not pass on the privilege of a secret.
 // P3. A program includes its replicas of older revisions, which hooks and `exec` reach, and the revision to which a failed rollout reverts.
 // P4. Reasons are stored in the audit, so their texts and their order at level 3 never change.
+// P5. Apply asks for every changed service, and a developer chooses their number. So answers share their indexes, and no walk repeats
+//     a part that an earlier one found harmless.
 
 import { jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import { queuesOf } from '../../model/jobs/triggers.ts';
@@ -38,8 +40,25 @@ interface Member {
   readonly name: string;
   readonly programs: readonly Program[];
   readonly uses: readonly SecretUse[];
-  readonly inherited: Permitted['inherited'];
+  readonly volumes: readonly string[];
+  /** The services whose namespaces it joins. */
+  readonly joins: readonly string[];
+  /** Why its own fields make it privileged (P1). */
+  readonly privilege: () => string | undefined;
 }
+
+/** The members that have a key in common, such as a volume, each with its position among all services and jobs. */
+type Group = ReadonlyMap<Member, number>;
+
+/** The keys under which each index lists a member. */
+const indexKeys = {
+  volume: ({ volumes }) => volumes,
+  app: ({ owner }) => (owner.spec.app === undefined ? [] : [owner.spec.app]),
+  after: ({ owner }) => (owner.kind === 'Job' ? (owner.spec.after ?? []) : []),
+  webhook: ({ owner }) => webhookSecretsOf(owner),
+} satisfies Readonly<Record<string, (member: Member) => readonly string[]>>;
+
+type Index = keyof typeof indexKeys;
 
 /** It answers for the rows as they are now, and remembers its answers. So it must not outlive a change of them. */
 export class Privileges {
@@ -47,7 +66,11 @@ export class Privileges {
   readonly #pending: readonly Owner[];
   readonly #reservationOf: (secret: string) => string | undefined;
   readonly #reasons = new Map<Owner, string | undefined>();
-  #members: readonly Member[] | undefined;
+  readonly #members = new Map<Owner, Member>();
+  readonly #indexes = new Map<Index, ReadonlyMap<string, Group>>();
+  /** P5: these neither are privileged, nor lead to a member that is. */
+  readonly #harmless = new Set<Member | Group>();
+  #directories: Permitted['directories'] | undefined;
 
   /** `pending`: services and jobs that a command is about to write. They count in addition to those in `rows`. */
   constructor(rows: Rows, pending: readonly Owner[] = []) {
@@ -74,7 +97,7 @@ export class Privileges {
   /** The same for the spec of `owner` alone, with these mounts from before level 3. */
   ofSpec(owner: Owner, inherited: Permitted['inherited']): string | undefined {
     const uses = this.rows.level >= 4 ? secretUsesOf(owner) : programUses(owner.spec);
-    return this.#reasonFor({ owner, name: nameOf(owner), programs: [owner.spec], uses, inherited });
+    return this.#reasonFor(this.#newMember(owner, [owner.spec], uses, inherited));
   }
 
   /** `name`: that of a service, or `job/NAME`. */
@@ -105,8 +128,8 @@ export class Privileges {
     const user = this.#reservationOf(secret);
     if (user !== undefined) return `The secret "${secret}" belongs to ${user}. This needs the role admin.`;
     if (this.rows.level < 4) return undefined;
-    const called = this.rows.all('job').filter((job) => webhookSecretsOf(job).includes(secret));
-    const protection = firstOf(called, (job) => this.protectionOf(job));
+    const called = membersIn(this.#groups('webhook', [secret]));
+    const protection = firstOf(called, ({ owner }) => this.protectionOf(owner));
     return protection && `The secret "${secret}" starts a job through its webhook. ${protection}`;
   }
 
@@ -133,36 +156,47 @@ export class Privileges {
 
   #reasonFor(start: Member): string | undefined {
     const { level } = this.rows;
-    const directories = permittedDirectories(this.rows.get('setting', mountsSetting)?.spec.data);
-    const reached = [...this.#influencedBy(start)];
-    const byFields = firstOf(reached, ([{ programs, inherited }, path]) => {
-      const privilege = firstOf(programs, (one) => privilegeOf(one, { directories, inherited, level }));
+    const expanded = new Set<Group>();
+    const reached = [...this.#influencedBy(start, expanded)];
+    const byFields = firstOf(reached, ([member, path]) => {
+      const privilege = member.privilege();
       return privilege && path + privilege;
     });
-    return (
+    const reason =
       byFields ??
       firstOf(level >= 4 ? reached : reached.slice(0, 1), ([{ uses }, path]) => {
         const user = firstOf(uses, ({ secret }) => this.#reservationOf(secret));
         return user && `${path}uses a secret of ${user}`;
-      })
-    );
+      });
+    // A walk at level 3 ends after one step, so it proves nothing about the others.
+    if (reason === undefined && level >= 4) {
+      for (const [member] of reached) this.#harmless.add(member);
+      for (const group of expanded) this.#harmless.add(group);
+    }
+    return reason;
   }
 
-  /** P2. `start` and the members that it can influence, nearest first, each with the words that lead to it. */
-  #influencedBy(start: Member): ReadonlyMap<Member, string> {
+  /** P2. `start` and the members that it can influence, nearest first, each with the words that lead to it. Omits the harmless ones. */
+  #influencedBy(start: Member, expanded: Set<Group>): ReadonlyMap<Member, string> {
     const reached = new Map<Member, string>();
+    const isNew = (member: Member): boolean => !reached.has(member) && !this.#harmless.has(member);
     const add = (member: Member, path: string): void => {
-      if (reached.has(member)) return;
+      if (!isNew(member)) return;
       reached.set(member, path);
-      for (const joined of this.#joinedWith(member))
-        if (!reached.has(joined))
-          reached.set(joined, `${path}shares a namespace with "${joined.name}" that `);
+      addJoined(member, path);
+    };
+    const addJoined = (member: Member, path: string): void => {
+      for (const joined of this.#joinedWith(member, isNew))
+        reached.set(joined, `${path}shares a namespace with "${joined.name}" that `);
     };
     add(start, '');
-    for (const member of reached.keys()) {
-      for (const [next, link] of this.#linksOf(member)) {
-        const { name } = next.owner.metadata;
-        add(next, member === start ? `${link} "${name}" that ` : `is connected to "${name}" that `);
+    for (const [member, path] of reached) {
+      addJoined(member, path); // Its older revisions may be in another app.
+      const groups = this.#linksOf(member).filter((one) => !expanded.has(one) && !this.#harmless.has(one));
+      for (const group of groups) expanded.add(group);
+      for (const next of membersIn(groups)) {
+        const link = member === start ? linkText(start, next) : 'is connected to';
+        add(next, `${link} "${next.owner.metadata.name}" that `);
       }
       if (this.rows.level < 4) break;
     }
@@ -170,44 +204,50 @@ export class Privileges {
   }
 
   /** Containers that share a namespace reach each other's processes, memory or loopback, whichever joined the other. */
-  #joinedWith(start: Member): readonly Member[] {
+  #joinedWith(start: Member, isNew: (member: Member) => boolean): readonly Member[] {
     const apps = new Set(start.programs.flatMap(({ app }) => app ?? []));
-    if (apps.size === 0) return [];
-    const joins = (one: Member, other: Member): boolean =>
-      one.programs.flatMap(joinedServicesOf).includes(other.name);
-    const others = this.#all.filter(
-      ({ owner, name }) => apps.has(owner.spec.app ?? '') && name !== start.name,
+    const others = membersIn(this.#groups('app', [...apps])).filter(
+      (one) => one.name !== start.name && (this.rows.level < 4 || isNew(one)),
     );
     const joined = new Set([start]);
     for (const member of joined)
-      for (const other of others) if (joins(member, other) || joins(other, member)) joined.add(other);
-    return [...joined].slice(1);
+      for (const other of others)
+        if (member.joins.includes(other.name) || other.joins.includes(member.name)) joined.add(other);
+    return [...joined].filter(isNew);
   }
 
   /** A program may run what it finds in its volumes or its input, and sockets work in a read-only mount, too. */
-  #linksOf({ owner, programs, uses }: Member): readonly (readonly [Member, string])[] {
-    const volumes = new Set(programs.flatMap(volumeNamesOf));
-    const hasOutput = owner.kind === 'Job' && this.rows.level >= 4;
-    const secrets = new Set(this.rows.level >= 4 ? uses.map(({ secret }) => secret) : []);
-    if (volumes.size === 0 && secrets.size === 0 && !hasOutput) return [];
-    return this.#all.flatMap((other): (readonly [Member, string])[] => {
-      const shared = other.programs.flatMap(volumeNamesOf).find((name) => volumes.has(name));
-      if (shared !== undefined) return [[other, `shares the volume "${shared}" with`]];
-      if (webhookSecretsOf(other.owner).some((secret) => secrets.has(secret)))
-        return [[other, 'has the secret of the webhook of']];
-      const readsOutput = other.owner.kind === 'Job' && other.owner.spec.after?.includes(owner.metadata.name);
-      return hasOutput && readsOutput === true ? [[other, 'passes its output to']] : [];
-    });
+  #linksOf({ owner, volumes, uses }: Member): readonly Group[] {
+    const sharing = this.#groups('volume', volumes);
+    if (this.rows.level < 4) return sharing;
+    const secrets = uses.map(({ secret }) => secret);
+    const outputs = owner.kind === 'Job' ? [owner.metadata.name] : [];
+    return [...sharing, ...this.#groups('webhook', secrets), ...this.#groups('after', outputs)];
   }
 
-  get #all(): readonly Member[] {
-    const { rows } = this;
-    return (this.#members ??= [...rows.all('service'), ...rows.all('job'), ...this.#pending].map((owner) =>
-      this.#memberOf(owner),
-    ));
+  #groups(index: Index, keys: readonly string[]): readonly Group[] {
+    return keys.flatMap((key) => this.#indexed(index).get(key) ?? []);
+  }
+
+  #indexed(index: Index): ReadonlyMap<string, Group> {
+    const known = this.#indexes.get(index);
+    if (known !== undefined) return known;
+    const groups = new Map<string, Map<Member, number>>();
+    const owners = [...this.rows.all('service'), ...this.rows.all('job'), ...this.#pending];
+    const isOfJobs = index === 'after' || index === 'webhook';
+    for (const [position, owner] of owners.entries()) {
+      if (isOfJobs && owner.kind !== 'Job') continue;
+      const member = this.#memberOf(owner);
+      for (const key of indexKeys[index](member))
+        groups.set(key, (groups.get(key) ?? new Map<Member, number>()).set(member, position));
+    }
+    this.#indexes.set(index, groups);
+    return groups;
   }
 
   #memberOf(owner: Owner): Member {
+    const known = this.#members.get(owner);
+    if (known !== undefined) return known;
     const { kind, metadata, spec } = owner;
     const name = nameOf(owner);
     const workloads = this.rows.assignmentsOfService(name).map((one) => one.spec.workload);
@@ -218,8 +258,46 @@ export class Privileges {
         ? [...secretUsesOf(owner), ...programUses(fallback), ...workloads.flatMap(workloadUses)]
         : programUses(spec);
     const inherited = inheritanceOf(metadata)?.mounts ?? [];
-    return { owner, name, programs: [spec, fallback, ...workloads], uses, inherited };
+    const member = this.#newMember(owner, [spec, fallback, ...workloads], uses, inherited);
+    this.#members.set(owner, member);
+    return member;
   }
+
+  #newMember(
+    owner: Owner,
+    programs: readonly Program[],
+    uses: readonly SecretUse[],
+    inherited: Permitted['inherited'],
+  ): Member {
+    const { rows } = this;
+    const directories = (this.#directories ??= permittedDirectories(
+      rows.get('setting', mountsSetting)?.spec.data,
+    ));
+    const permitted = { directories, inherited, level: rows.level };
+    let found: { readonly privilege: string | undefined } | undefined;
+    return {
+      owner,
+      name: nameOf(owner),
+      programs,
+      uses,
+      volumes: [...new Set(programs.flatMap(volumeNamesOf))],
+      joins: programs.flatMap(joinedServicesOf),
+      privilege: () =>
+        (found ??= { privilege: firstOf(programs, (one) => privilegeOf(one, permitted)) }).privilege,
+    };
+  }
+}
+
+/** Each once: services, then jobs, each by name (P4). */
+const membersIn = (groups: readonly Group[]): readonly Member[] =>
+  [...new Map(groups.flatMap((group) => [...group]))].sort(([, a], [, b]) => a - b).map(([member]) => member);
+
+/** How `member` influences `other`, which is in one of its groups. */
+function linkText({ volumes, uses }: Member, other: Member): string {
+  const shared = other.volumes.find((name) => volumes.includes(name));
+  if (shared !== undefined) return `shares the volume "${shared}" with`;
+  const isCaller = webhookSecretsOf(other.owner).some((name) => uses.some(({ secret }) => secret === name));
+  return isCaller ? 'has the secret of the webhook of' : 'passes its output to';
 }
 
 const nameOf = ({ kind, metadata: { name } }: Owner): string => (kind === 'Job' ? serviceNameOf(name) : name);

@@ -31,9 +31,9 @@ export function withBuiltImage(workload: Workload): Workload {
 /** A privileged service or job waits for a build of its own if the image was built for an unprivileged one. */
 export function builtVariants(overlay: Overlay, owner: Owner): Image['spec']['variants'] | undefined {
   const variants = overlay.get('image', builtImageName(owner.spec) ?? '')?.spec.variants;
-  return variants?.filter(
-    ({ byDeveloper }) => byDeveloper !== true || new Privileges(overlay).of(owner) === undefined,
-  );
+  const unmarked = variants?.filter(({ byDeveloper }) => byDeveloper !== true);
+  const isBarred = unmarked?.length !== variants?.length && new Privileges(overlay).of(owner) !== undefined;
+  return isBarred ? unmarked : variants;
 }
 
 /** `users`: all services, revisions and jobs. A replica has its own copy of the list of layers. */
