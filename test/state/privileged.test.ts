@@ -214,3 +214,19 @@ test('an answer about a harmless job does not hide the privilege of the job befo
   const isPrivileged = (name: string): boolean => privileges.protectionOfNamed([`job/${name}`]) !== undefined;
   expect(['plain', 'first', 'plain'].map(isPrivileged)).toEqual([false, true, false]);
 });
+
+test.each([
+  [4, { ...raised, overlap: 'replace' }, 'FORBIDDEN'],
+  [4, raised, 'OK'],
+  [4, { overlap: 'replace' }, 'OK'],
+  [3, { ...raised, overlap: 'replace' }, 'OK'],
+])('at level %i, a developer runs a job that leads to one with %j: %s', (level, fields, code) => {
+  const lab = secure(level);
+  const jobs = [
+    container('first'),
+    container('second', { after: ['first'] }),
+    container('last', { ...fields, after: ['second'] }),
+  ];
+  accept(lab, manifest('ops', { jobs }));
+  expect(asDeveloper(lab, { kind: 'job.run', name: 'first' })).toBe(code);
+});

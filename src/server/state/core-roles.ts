@@ -5,7 +5,7 @@ import { overlapOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import { isAdminSetting } from '../../model/security/privileges.ts';
 import { reasonForValue } from './change-roles.ts';
 import { type CommandRoles, fromLevel4, type Rule } from './command-roles.ts';
-import type { Privileges } from './privileged.ts';
+import { firstOf, type Privileges } from './privileged.ts';
 
 type Named = { readonly name: string };
 
@@ -20,6 +20,16 @@ const app: Rule<Named> = ({ name }, privileges) => {
 
 const job = (name: string | undefined, privileges: Privileges): string | undefined =>
   name === undefined ? undefined : privileges.protectionOfNamed([serviceNameOf(name)]);
+
+/** The success of a run starts its followers later, so it does not matter whether they are active now. */
+const replacesRun: Rule<Named> = ({ name }, privileges) => {
+  const row = privileges.rows.get('job', name);
+  return firstOf(row === undefined ? [] : privileges.startedWith(row), (one) =>
+    overlapOf(one.spec) === 'replace' && (one !== row || one.status.active > 0)
+      ? privileges.protectionOf(one)
+      : undefined,
+  );
+};
 
 const setting: Rule<Named> = ({ name }, { rows }) =>
   isAdminSetting(name, rows.get('setting', name))
@@ -45,11 +55,7 @@ export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
   'service.delete': { name: service },
   // A developer may run a privileged job as it is, unless that cancels a run.
   'job.run': {
-    name: fromLevel4(({ name }, privileges) => {
-      const row = privileges.rows.get('job', name);
-      const cancels = row !== undefined && overlapOf(row.spec) === 'replace' && row.status.active > 0;
-      return cancels ? job(name, privileges) : undefined;
-    }),
+    name: fromLevel4(replacesRun),
     env: ({ name, env = {} }, privileges) =>
       Object.keys(env).length > 0 ? job(name, privileges) : undefined,
     args: ({ name, args = [] }, privileges) => (args.length > 0 ? job(name, privileges) : undefined),

@@ -117,6 +117,15 @@ export class Privileges {
     return firstOf(names, (name) => this.protectionOf(this.ownerNamed(name)));
   }
 
+  /** `job`, and the jobs that its success starts, also through others. */
+  startedWith(job: Job): readonly Job[] {
+    const jobs = new Set([job]);
+    for (const { metadata } of jobs)
+      for (const { owner } of membersIn(this.#groups('after', [metadata.name])))
+        if (owner.kind === 'Job') jobs.add(owner);
+    return [...jobs];
+  }
+
   protectionOfVolumes(names: readonly string[]): string | undefined {
     return this.protectionOfNamed(
       names.flatMap((name) => this.rows.get('volume', name)?.status.usedBy ?? []),
