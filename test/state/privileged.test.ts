@@ -230,3 +230,29 @@ test.each([
   accept(lab, manifest('ops', { jobs }));
   expect(asDeveloper(lab, { kind: 'job.run', name: 'first' })).toBe(code);
 });
+
+const appWith = (web: object, ...others: object[]): CommandBody =>
+  manifest('shop', {
+    together: true,
+    services: [container('vpn', raised), container('web', web), ...others],
+  });
+
+test.each<[string, CommandBody, string]>([
+  ['placement', appWith({ placement: { labels: { name: 'b' } } }), 'FORBIDDEN'],
+  ['resources', appWith({ resources: { cpu: 64 } }), 'FORBIDDEN'],
+  ['members', appWith({}, container('more')), 'FORBIDDEN'],
+  ['replicas', { kind: 'service.scale', name: 'web', replicas: 9 }, 'FORBIDDEN'],
+  ['image and variables', appWith({ image: 'app:2', env: { A: 'b' } }), 'OK'],
+])('a developer changes the %s in an app with a privileged member', (_name, command, code) => {
+  const codes = [secure(4), secure(3)].map((lab) => {
+    accept(lab, appWith({}));
+    return asDeveloper(lab, command);
+  });
+  expect(codes).toEqual([code, 'OK']);
+});
+
+test('a developer does not start a member of an app with a privileged member', () => {
+  const lab = secure(4);
+  accept(lab, appWith({}), { kind: 'service.stop', name: 'web' });
+  expect(asDeveloper(lab, { kind: 'service.start', name: 'web' })).toBe('FORBIDDEN');
+});

@@ -1,7 +1,7 @@
 // The role that a change of an object needs, whichever command made it. So these rules also hold for manifests, commits and side effects.
 
 import type { ObjectKind } from '../../model/kinds.ts';
-import type { Image, Job, ObjectOf } from '../../model/objects.ts';
+import type { Image, Job, ObjectOf, ServiceSpec } from '../../model/objects.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { namesPushed } from '../../model/services/image-name.ts';
@@ -93,8 +93,40 @@ function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges
     inheritanceOf(after.metadata)?.mounts.some((one) => covers(one, mount)),
   );
   const privilege = privileges.ofSpec(after, inherited);
-  return privilege && needsAdmin(after, privilege);
+  return privilege === undefined ? reasonForApp(before, after, privileges) : needsAdmin(after, privilege);
 }
+
+/** The leader moves and restarts a whole app once a member does not fit its node (src/model/scheduling/app.ts, G4). */
+function reasonForApp(before: Owner | undefined, after: Owner, privileges: Privileges): string | undefined {
+  const { rows } = privileges;
+  const { app } = after.spec;
+  if (app === undefined || rows.level < 4) return undefined;
+  const arch = rows.get('node', after.status.appNode?.name ?? '')?.status.arch;
+  const runsThere = ({ status }: Owner): boolean =>
+    arch === undefined || status.pushedImage?.architectures.includes(arch) !== false;
+  const staysThere =
+    before !== undefined &&
+    fitFields.every((field) => same(Reflect.get(before.spec, field), Reflect.get(after.spec, field))) &&
+    (isStopped(after) || !isStopped(before)) &&
+    (runsThere(after) || !runsThere(before));
+  const protection = staysThere ? undefined : privileges.protectionOfApp(app);
+  return protection && `This change of "${after.metadata.name}" can move the app "${app}". ${protection}`;
+}
+
+const fitFields: readonly (keyof ServiceSpec)[] = [
+  'app',
+  'placement',
+  'resources',
+  'replicas',
+  'scale',
+  'ports',
+  'volumes',
+  'mounts',
+  'runtime',
+  'runtimeVersion',
+];
+
+const isStopped = (owner: Owner): boolean => owner.kind === 'Service' && owner.spec.stopped === true;
 
 const askedOf = (owner: Owner): object => [
   owner.spec,

@@ -11,12 +11,7 @@ type Named = { readonly name: string };
 
 const service: Rule<Named> = ({ name }, privileges) => privileges.protectionOfNamed([name]);
 
-/** The whole app moves with one of its members. */
-const app: Rule<Named> = ({ name }, privileges) => {
-  const { app: its } = privileges.ownerNamed(name)?.spec ?? {};
-  const members = its === undefined ? undefined : privileges.rows.membersOf(its);
-  return privileges.protectionOfNamed(members?.map(({ metadata }) => metadata.name) ?? [name]);
-};
+const app: Rule<Named> = ({ name }, privileges) => privileges.protectionOfPlace(name);
 
 const job = (name: string | undefined, privileges: Privileges): string | undefined =>
   name === undefined ? undefined : privileges.protectionOfNamed([serviceNameOf(name)]);

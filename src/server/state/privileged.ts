@@ -117,6 +117,16 @@ export class Privileges {
     return firstOf(names, (name) => this.protectionOf(this.ownerNamed(name)));
   }
 
+  protectionOfApp(app: string): string | undefined {
+    return this.protectionOfNamed(this.rows.membersOf(app).map(({ metadata }) => metadata.name));
+  }
+
+  /** Why a developer may not move the service or `job/NAME`. The whole app moves with one of its members. */
+  protectionOfPlace(name: string): string | undefined {
+    const app = this.ownerNamed(name)?.spec.app;
+    return app === undefined ? this.protectionOfNamed([name]) : this.protectionOfApp(app);
+  }
+
   /** `job`, and the jobs that its success starts, also through others. */
   startedWith(job: Job): readonly Job[] {
     const jobs = new Set([job]);
