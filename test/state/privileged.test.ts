@@ -256,3 +256,23 @@ test('a developer does not start a member of an app with a privileged member', (
   accept(lab, appWith({}), { kind: 'service.stop', name: 'web' });
   expect(asDeveloper(lab, { kind: 'service.start', name: 'web' })).toBe('FORBIDDEN');
 });
+
+test.each([
+  [{ args: ['-c', 'id'] }, raised, { state: 'failed', reason: 'NEEDS_ADMIN' }, 0],
+  [{ env: { A: 'b' } }, raised, { state: 'failed', reason: 'NEEDS_ADMIN' }, 0],
+  [{ input: { data: 'id' } }, raised, { state: 'failed', reason: 'NEEDS_ADMIN' }, 0],
+  [{ args: [] }, raised, { state: 'pending' }, 1],
+  [{ args: ['-c', 'id'] }, {}, { state: 'pending' }, 1],
+])('a run of a developer with %j waits while its job gains %j', (asked, fields, status, attempts) => {
+  const lab = secure(4);
+  const applying = (more: object): CommandBody =>
+    manifest('ops', { jobs: [container('task', { retries: 3, ...more })] });
+  accept(lab, applying({}));
+  expect(asDeveloper(lab, { kind: 'job.run', name: 'task', ...asked })).toBe('OK');
+  lab.register('a', { runtimes: ['container'] });
+  const serviceUid = lab.state.runsOf('task')[0]?.metadata.uid ?? '';
+  const slot = { service: 'job/task', serviceUid, revision: 1, index: 0, node: 'a' };
+  accept(lab, applying(fields), { kind: 'run.place', fence: lab.fence, run: 'task-1', ...slot });
+  expect(lab.state.runsOf('task')).toMatchObject([{ status }]);
+  expect(lab.state.assignments.size).toBe(attempts);
+});

@@ -137,6 +137,10 @@ export const runSpecSchema = z.strictObject({
   env: z.record(z.string(), z.string()).optional().describe("Variables that override the job's."),
   args: z.array(z.string()).optional().describe("Arguments after the job's."),
   input: payloadSchema.optional().describe('Its standard input. Absent: empty.'),
+  byDeveloper: z
+    .literal(true)
+    .optional()
+    .describe('Its variables, arguments or input come from a developer, so it never runs with privileges.'),
   upstream: z.array(z.string()).optional().describe('The runs of the jobs in `after` whose outputs it gets.'),
   origin: z
     .strictObject({

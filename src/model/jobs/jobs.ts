@@ -115,7 +115,8 @@ export const lastAttempts = ({ spec, status }: Run): readonly (Attempt | undefin
 export function needsAttempt({ spec }: Run, last: Attempt | undefined): boolean {
   if (spec.cancelledBy !== undefined) return false;
   if (last === undefined || last.uncounted === true) return true;
-  return isFailure(last.state) && last.number <= spec.retries && last.reason !== 'TOO_LATE';
+  const isFinal = last.reason === 'TOO_LATE' || last.reason === 'NEEDS_ADMIN';
+  return isFailure(last.state) && last.number <= spec.retries && !isFinal;
 }
 
 /** The number of the attempt that follows `last`. */

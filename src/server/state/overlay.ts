@@ -55,6 +55,7 @@ interface RunningEntry {
 interface Origin {
   readonly clusterId: string;
   readonly actor: string;
+  readonly role?: 'developer' | undefined;
 }
 
 /** What an entry changes. */
@@ -88,6 +89,8 @@ export class Overlay {
   readonly timeMs: number;
   /** The actor that requested this entry. */
   readonly actor: string;
+  /** Whether the rows of this entry are to record that a developer wrote them. Never below level 4. */
+  readonly byDeveloper: boolean;
   /**
    * The active level, which determines what this entry may write and how apply behaves (src/model/level.ts,
    * L3).
@@ -123,6 +126,7 @@ export class Overlay {
     this.timeMs = entry.time;
     this.actor = origin.actor;
     this.level = base.level?.level ?? 1;
+    this.byDeveloper = origin.role === 'developer' && this.level >= 4;
   }
 
   get<Name extends TableName>(table: Name, name: string): RowOf[Name] | undefined {

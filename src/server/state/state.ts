@@ -286,7 +286,7 @@ export class State implements View {
   ): { result: CommandResult; sealed: Sealed } {
     try {
       const actor = command.origin?.actor ?? 'anonymous';
-      const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor });
+      const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor, role });
       const result = runCommand(overlay, command, entry.term);
       if (result.kind === 'refused') return { result, sealed: nothing }; // S4
       afterCommand(overlay);

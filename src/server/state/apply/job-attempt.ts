@@ -7,6 +7,7 @@
 //     runs and has no successor. Otherwise its agent is asked to stop it, and reports how it ended.
 // T4. An attempt that its agent returned without starting it, at a drain or shutdown, does not count.
 // T5. Nor does one that its node could not start, within bounds (failed-start.ts). It stays in the history.
+// T6. An attempt gets the job's current spec. So it fails without an assignment if a developer altered the run, and the job is privileged by now.
 
 import type { AssignmentReport, CommandResult } from '../../../model/command.ts';
 import { commitVariables } from '../../../model/commit.ts';
@@ -33,6 +34,7 @@ import { isBoundElsewhere } from '../../../model/services/binding.ts';
 import { lastLinesHeading } from '../../../model/services/replica.ts';
 import { rivalAttempt } from '../../../model/volumes/writers.ts';
 import type { Overlay } from '../overlay.ts';
+import { Privileges } from '../privileged.ts';
 import { withRunStatus } from '../run-status.ts';
 import { timestamp } from '../timestamp.ts';
 import { obstacleFromOthers } from './assignment.ts';
@@ -62,6 +64,15 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
   if (!isActive(run) || !needsAttempt(run, last) || revision !== nextAttemptNumber(last)) {
     return stale(`run "${command.run}" needs no such attempt`); // T1
   }
+  const name = `${command.run.slice(0, 40)}-${index}-${overlay.index.toString(36)}`;
+  const attempt = { assignment: name, task: index, number: revision, node: command.node };
+  if (run.spec.byDeveloper === true && new Privileges(overlay).of(job) !== undefined) {
+    const message =
+      "the job has become privileged, and a developer chose this run's arguments, variables or input: run it again";
+    const failed: Attempt = { ...attempt, state: 'failed', reason: 'NEEDS_ADMIN', message };
+    changeRun(overlay, run, { history: [...run.status.history, failed] }); // T6
+    return { kind: 'done' };
+  }
   const others = { runs: overlay.runsOf(run.spec.job), attempts: overlay.assignmentsOfService(service) };
   if (blockingRun(job, run.spec.number, others) !== undefined) return stale('another run has to end first');
   if (blockingAttempt(job, { run, task: index }, others.attempts) !== undefined)
@@ -74,7 +85,6 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
     return stale(`it does not fit node "${command.node}"`);
   const obstacle = obstacleFromOthers(overlay, owner, command.node);
   if (obstacle !== undefined) return stale(obstacle);
-  const name = `${command.run.slice(0, 40)}-${index}-${overlay.index.toString(36)}`;
   overlay.put('assignment', {
     kind: 'Assignment',
     metadata: overlay.metadata({ name, labels: {} }),
@@ -99,14 +109,7 @@ export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>):
     },
     status: { state: 'pending', sequence: 0, ports: {}, restarts: 0 },
   });
-  const attempt: Attempt = {
-    assignment: name,
-    task: index,
-    number: revision,
-    node: command.node,
-    state: 'pending',
-  };
-  changeRun(overlay, run, { history: [...run.status.history, attempt] });
+  changeRun(overlay, run, { history: [...run.status.history, { ...attempt, state: 'pending' }] });
   return { kind: 'done' };
 }
 

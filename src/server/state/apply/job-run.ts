@@ -25,7 +25,10 @@ import { settleMessage } from './run-message.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 /** `tasks` and `retries` default to the job's `parallel` and `retries`. */
-type RunRequest = Pick<Run['spec'], 'startedBy' | 'tick' | 'env' | 'args' | 'input' | 'origin' | 'upstream'> &
+type RunRequest = Pick<
+  Run['spec'],
+  'startedBy' | 'tick' | 'env' | 'args' | 'input' | 'byDeveloper' | 'origin' | 'upstream'
+> &
   Partial<Pick<Run['spec'], 'tasks' | 'retries'>>;
 
 /** Returns the run, or a refusal with nothing written. The controllers start it when `overlap` permits. */
@@ -65,8 +68,11 @@ export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): Command
   const job = overlay.get('job', name);
   const unmet = job && unmetPrecondition(command, job);
   if (unmet !== undefined) return unmet;
+  const isAltered =
+    Object.keys(env ?? {}).length > 0 || (args ?? []).length > 0 || (input?.data ?? '') !== '';
   return createRun(overlay, name, {
     startedBy: { kind: 'user', name: overlay.actor },
+    ...(isAltered && overlay.byDeveloper && { byDeveloper: true }),
     ...(env !== undefined && { env }),
     ...(args !== undefined && { args }),
     ...(input !== undefined && { input }),

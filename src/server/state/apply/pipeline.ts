@@ -66,7 +66,7 @@ export function inheritedFields(
   job: Job,
   trigger: Run,
   upstream: Upstream,
-): Pick<Run['spec'], 'input' | 'origin' | 'upstream'> {
+): Pick<Run['spec'], 'input' | 'byDeveloper' | 'origin' | 'upstream'> {
   const runs = [...upstream.values()].filter((run) => run !== undefined);
   const takesObject =
     upstream.size > 1 &&
@@ -76,6 +76,7 @@ export function inheritedFields(
     origin: originOf(trigger),
     upstream: runs.map(({ metadata }) => metadata.name),
     ...(input !== undefined && { input }),
+    ...(input !== undefined && runs.some(({ spec }) => spec.byDeveloper) && { byDeveloper: true }),
   };
 }
 
