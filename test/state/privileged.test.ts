@@ -5,6 +5,7 @@ import { type CommandBody, commandLevels } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { localCasSecret } from '../../src/model/security/own-secrets.ts';
 import { certificateUse, repositoryUse, zoneUse } from '../../src/model/security/secret-uses.ts';
+import { GitCalls } from '../../src/server/dispatcher/git-calls.ts';
 import { sealedFor } from '../../src/server/security/own-secret.ts';
 import { protectionOf, refusalForDeveloper } from '../../src/server/state/authorization.ts';
 import { Privileges } from '../../src/server/state/privileged.ts';
@@ -275,4 +276,29 @@ test.each([
   accept(lab, applying(fields), { kind: 'run.place', fence: lab.fence, run: 'task-1', ...slot });
   expect(lab.state.runsOf('task')).toMatchObject([{ status }]);
   expect(lab.state.assignments.size).toBe(attempts);
+});
+
+test('a secret that is reserved later is not delivered for the URL of a developer', async () => {
+  const lab = secure(4);
+  lab.register('a');
+  accept(lab, { kind: 'node.trust', name: 'a', trusted: true });
+  const ask = (): Promise<object> => Promise.resolve({ result: { kind: 'listed' } });
+  const git = new GitCalls({
+    view: lab.state,
+    sessionOf: () => ({ capabilities: new Set(['git'] as const), calls: { ask } as never }),
+    deliver: () => ({ version: '1', data: '', key: '' }),
+  });
+  const poll = async (name: string): Promise<string | undefined> => {
+    const spec = lab.state.table('repository').get(name)?.spec;
+    return spec && (await git.list('a', spec, new AbortController().signal)).kind;
+  };
+  const fields = { credentials: 'key' };
+  accept(lab, secret('key'), following('docs', fields));
+  expect([asDeveloper(lab, following('mine', fields)), await poll('mine')]).toEqual(['OK', 'listed']);
+  accept(lab, following('home', { ...fields, role: 'admin' }));
+  for (const name of ['docs', 'mine'])
+    expect(asDeveloper(lab, following(name, { ...fields, everySeconds: 120 }))).toBe('OK');
+  expect(await Promise.all(['home', 'docs', 'mine'].map(poll))).toEqual(['listed', 'listed', 'failed']);
+  accept(lab, following('mine', fields));
+  expect(await poll('mine')).toBe('listed');
 });

@@ -99,7 +99,12 @@ function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): 
   if (refusal !== undefined) return refusal;
   const keptRole = sameIn(grantFields, existing?.spec, command.spec) ? existing?.spec.role : undefined;
   const role = command.spec.role ?? keptRole ?? 'developer';
-  const spec = { ...command.spec, role, paused: existing?.spec.paused ?? false };
+  const byDeveloper =
+    overlay.byDeveloper &&
+    command.spec.credentials !== undefined &&
+    (existing?.spec.byDeveloper === true || !sameIn(accessFields, existing?.spec, command.spec));
+  const paused = existing?.spec.paused ?? false;
+  const spec = { ...command.spec, role, paused, ...(byDeveloper && { byDeveloper }) };
   return written(overlay, {
     kind: 'Repository',
     metadata: existing?.metadata ?? overlay.metadata({ name, labels: {} }),

@@ -131,6 +131,10 @@ const repositorySchema = z.strictObject({
         .enum(['developer', 'admin'])
         .describe('The role of the followed branch. Previews have developer.'),
       paused: z.boolean().describe('A paused repository is not polled.'),
+      byDeveloper: z
+        .literal(true)
+        .optional()
+        .describe('A developer chose the server that gets its credentials, so it gets no reserved secret.'),
     })
     .describe('What to deploy.'),
   status: z

@@ -14,6 +14,8 @@ import {
   type PrepareResult,
   type ReportResult,
 } from '../../protocol/agent/git.ts';
+import { rowsOf } from '../state/rows.ts';
+import { reservationsIn } from '../state/secret-users.ts';
 import type { View } from '../state/view.ts';
 import { type AgentCalls, noResponse } from './agent-calls.ts';
 import type { Deliver } from './secrets.ts';
@@ -28,8 +30,12 @@ export interface GitWork {
 export const needsTrust = ({ credentials, role }: GitWork): boolean =>
   credentials !== undefined || role === 'admin';
 
-/** `unstored`: the secret of `credentials`, if the cluster does not have it. */
-type Remote = GitRemote & GitWork & { readonly unstored?: SealedSecret };
+interface Remote extends GitRemote, GitWork {
+  /** The secret of `credentials`, if the cluster does not have it. */
+  readonly unstored?: SealedSecret;
+  /** A developer chose the server. The secret may have been reserved since. */
+  readonly byDeveloper?: true | undefined;
+}
 
 interface GitCallsOptions {
   readonly view: View;
@@ -87,7 +93,7 @@ export class GitCalls {
 
   async #call<Result>(
     node: string,
-    { url, credentials, knownHosts, ca, forge, forgeUrl, unstored, role }: Remote,
+    { url, credentials, knownHosts, ca, forge, forgeUrl, unstored, role, byDeveloper }: Remote,
     ask: (
       calls: AgentCalls,
       access: Pick<GitCall, 'remote' | 'secret'>,
@@ -99,6 +105,11 @@ export class GitCalls {
     const session = sessionOf(node);
     if (session?.capabilities.has('git') !== true) return { kind: 'failed', message: noResponse };
     const use = repositoryUse({ credentials });
+    const user = byDeveloper && use && reservationsIn(rowsOf(view))(use.secret);
+    if (user !== undefined) {
+      const message = `the secret "${credentials}" belongs to ${user}, and a developer chose this URL: use another secret, or follow the repository again as admin`;
+      return { kind: 'failed', message };
+    }
     const secret = use && deliver?.(node, use, unstored);
     if (credentials !== undefined && secret === undefined) {
       const message = `the secret "${credentials}" is not available: set it with \`orion secret set ${credentials}\``;
