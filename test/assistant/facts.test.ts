@@ -3,6 +3,7 @@
 import fc from 'fast-check';
 import { expect, test, vi } from 'vitest';
 import { factsFor } from '../../src/features/assistant/facts.ts';
+import { logSections } from '../../src/features/assistant/logs.ts';
 import { promptFor } from '../../src/features/assistant/prompt.ts';
 import { factKindSchema, type FactsBody } from '../../src/features/assistant/schema.ts';
 import { render, tokensIn } from '../../src/features/assistant/sections.ts';
@@ -73,6 +74,15 @@ test('a prompt has the named service, then the failing ones, and the end of thei
     expect(prompt).toMatch(/exited with code 1[^]*line 199[^]*Question: why\?$/);
   }
   await expect(promptText(sources, '?'.repeat(900), 1_024)).rejects.toMatchObject({ code: 'TOO_LARGE' });
+});
+
+test('no role gets the log of a run whose input may have the secrets of another job', async () => {
+  const { world } = await AlertWorld.with({ jobs: { first: {}, second: { after: ['first'] } } });
+  const maskedLogs = vi.fn<Sources['maskedLogs']>(async () => []);
+  const sources = { ...world.facts, cluster: { peers: [] } as unknown as ClusterView, maskedLogs, nowMs: 0 };
+  for (const name of ['job/first', 'job/second']) await logSections(sources, name, 'admin');
+  const asked = maskedLogs.mock.calls.map(([, one]) => [one.service, one.withoutSecrets] as const);
+  expect(Object.fromEntries(asked)).toStrictEqual({ 'job/first': undefined, 'job/second': true });
 });
 
 test('rendered sections never exceed their budget', () => {

@@ -1,7 +1,9 @@
 // Collects the last output of a service or job from the agents, which mask its secrets (agent/secrets/masked-logs.ts).
 // An agent that cannot do so contributes nothing.
 
+import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Role } from '../../model/security/roles.ts';
+import { hasUpstreamInput } from '../../model/security/secret-output.ts';
 import { usesSecretsNow } from '../../server/api/resources/logs.ts';
 import { assistantLimits } from './limits.ts';
 import type { Section } from './sections.ts';
@@ -15,8 +17,13 @@ export async function logSections(
   lines: number = assistantLimits.logLines,
 ): Promise<readonly Section[]> {
   // Masking cannot find a transformed secret, so of replicas with secrets this role gets only the reports that statuses also have.
-  const withoutSecrets = role === 'readonly';
-  const isHidden = withoutSecrets && usesSecretsNow(view, { service });
+  const isReadonly = role === 'readonly';
+  const isHidden = isReadonly && usesSecretsNow(view, { service });
+  // An agent cannot mask the secrets of another job in an input. Its last report may be of a run that is no longer kept.
+  const job = jobNameOf(service) ?? '';
+  const hasOutputs = view.runsOf(job).some(hasUpstreamInput);
+  const withoutSecrets =
+    isReadonly || hasOutputs || (view.table('job').get(job)?.spec.after ?? []).length > 0;
   const hosts = view
     .assignmentsOfService(service)
     .toSorted((a, b) => b.status.restarts - a.status.restarts)
@@ -25,6 +32,8 @@ export async function logSections(
   const ready = [...view.nodes.values()].filter(({ status }) => status.state === 'ready');
   const nodes = [...new Set([...hosts, ...ready.map(({ metadata }) => metadata.name)])];
   const notes = isHidden ? ['Withheld: the log may contain secrets, and needs the role developer.'] : [];
+  if (hasOutputs)
+    notes.push('Withheld: the logs of runs that get the output of another job, which may have its secrets.');
   const sections = await Promise.all(
     nodes.slice(0, assistantLimits.logNodesMax).map(async (node) => {
       const logs = await maskedLogs(node, { service, lines, ...(withoutSecrets && { withoutSecrets }) });
