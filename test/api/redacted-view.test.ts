@@ -5,6 +5,7 @@ import { tableNames } from '../../src/model/kinds.ts';
 import type { Event } from '../../src/model/objects.ts';
 import { redactedView } from '../../src/server/api/resources/redacted-view.ts';
 import type { View } from '../../src/server/state/view.ts';
+import { Lab } from '../state/lab.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { assignmentRow, createdAt, settingRow } from './fake-rows.ts';
 
@@ -55,4 +56,20 @@ test('an event is hidden with the object that it is about', () => {
     Array.from(redactedView(peer.view, viewer).events.values(), ({ metadata }) => metadata.name);
   expect(seenBy({ role: 'readonly', isHub: false })).toEqual(['Cluster', 'Peer']);
   expect(seenBy({ role: 'developer', isHub: true })).toEqual(['Peer', 'Secret']);
+});
+
+test('a hub does not see the audit of the members of its member', () => {
+  const lab = new Lab();
+  const paths = ['/api/settings/a', '/api/clusters', '/api/clusters/far', '/api/settings/b'];
+  for (const path of paths) {
+    const origin = { actor: 'ann', agent: '', from: '', method: 'POST', path, operation: path };
+    lab.entry({ kind: 'setting.delete', name: 'a' }, origin);
+  }
+  const seenBy = (isHub: boolean): unknown => {
+    const view = redactedView(lab.state, { role: 'developer', isHub });
+    const page = view.operationsBefore(Number.POSITIVE_INFINITY, 2).map(({ path }) => path);
+    return [page, view.operation('/api/clusters')?.path];
+  };
+  expect(seenBy(true)).toEqual([['/api/settings/b', '/api/settings/a'], undefined]);
+  expect(seenBy(false)).toEqual([['/api/settings/b', '/api/clusters/far'], '/api/clusters']);
 });

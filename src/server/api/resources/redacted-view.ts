@@ -151,14 +151,25 @@ class RedactedView implements View {
   /** The digest of a body would reveal a short value of a setting. */
   operation(id: string): OperationRow | undefined {
     const row = this.#view.operation(id);
-    if (row === undefined || !this.#isReadonly) return row;
+    if (row === undefined || this.#isHidden(row)) return undefined;
+    if (!this.#isReadonly) return row;
     const { bodyDigest: _digest, ...shown } = row;
     return shown;
   }
 
   /** `readonly` does not see the audit. */
   operationsBefore(index: number, count: number): readonly OperationRow[] {
-    return this.#isReadonly ? [] : this.#view.operationsBefore(index, count);
+    if (this.#isReadonly) return [];
+    const shown: OperationRow[] = [];
+    // A page with only hidden rows would end the list.
+    for (let below = index; shown.length < count;) {
+      const rows = this.#view.operationsBefore(below, count - shown.length);
+      const last = rows.at(-1);
+      if (last === undefined) break;
+      shown.push(...rows.filter((row) => !this.#isHidden(row)));
+      below = last.index;
+    }
+    return shown;
   }
 
   operationCountBefore(index: number): number {
@@ -172,6 +183,11 @@ class RedactedView implements View {
 
   get #isReadonly(): boolean {
     return this.#viewer.role === 'readonly';
+  }
+
+  /** A hub does not see the members of its member. */
+  #isHidden({ path }: OperationRow): boolean {
+    return this.#viewer.isHub && /^\/api\/clusters(\/|$)/.test(path);
   }
 
   #one<T extends OrionObject>(object: T | undefined): T | undefined {
