@@ -125,9 +125,13 @@ test('a service that shares a volume with a privileged one runs nothing that a d
   lab.run(pushing('trusted:1'));
   lab.run(pushing('untrusted:1', true));
   const mounts = [{ volume: 'config', target: '/config' }];
-  lab.run(applying({ replicas: 1, mounts }));
+  const volumes = [{ volume: 'config', target: '/config', readOnly: true as const }];
   const vpn = { runtime: 'container', image: 'vpn' } as const;
-  lab.run(applyingSpecs('shop', { vpn: { ...vpn, container: { capAdd: ['NET_ADMIN'] }, volumes: mounts } }));
+  for (const command of [
+    applying({ replicas: 1, mounts }),
+    applyingSpecs('ops', { vpn: { ...vpn, container: { capAdd: ['NET_ADMIN'] }, volumes } }),
+  ])
+    expect(lab.refusal(command)).toBeUndefined();
   const finish = async (): Promise<void> => {
     const [builder = ''] = await settle();
     builds.set(builder, built('x64'));
