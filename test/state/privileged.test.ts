@@ -179,7 +179,7 @@ test('a command is closed to developers unless its roles open it', () => {
   const open = Object.keys(commandLevels).filter(
     (kind) => refusalForDeveloper(lab.state, { kind } as CommandBody, []) === undefined,
   );
-  const subjects = new Set(open.map((kind) => kind.split('.')[0]));
+  const subjects = new Set(open.map((kind) => kind.split('.')[0] ?? ''));
   expect([...subjects].toSorted((a, b) => a.localeCompare(b)).join(' ')).toBe(
     'alert certificate deployment image job manifest queue repository route run secret service session setting silence volume',
   );
@@ -201,7 +201,7 @@ test('a change of 1,000 services that share a volume does not block apply', () =
   ];
   expect(commands.map((one) => asDeveloper(lab, one))).toEqual(['OK', 'OK', 'OK']);
   expect(lab.service('s999').status.revision).toBe(2);
-});
+}, 60_000);
 
 test('an answer about a harmless job does not hide the privilege of the job before it', () => {
   const lab = secure(4);

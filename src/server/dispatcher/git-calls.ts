@@ -30,12 +30,13 @@ export interface GitWork {
 export const needsTrust = ({ credentials, role }: GitWork): boolean =>
   credentials !== undefined || role === 'admin';
 
-interface Remote extends GitRemote, GitWork {
-  /** The secret of `credentials`, if the cluster does not have it. */
-  readonly unstored?: SealedSecret;
-  /** A developer chose the server. The secret may have been reserved since. */
-  readonly byDeveloper?: true | undefined;
-}
+type Remote = GitRemote &
+  GitWork & {
+    /** The secret of `credentials`, if the cluster does not have it. */
+    readonly unstored?: SealedSecret;
+    /** A developer chose the server. The secret may have been reserved since. */
+    readonly byDeveloper?: true | undefined;
+  };
 
 interface GitCallsOptions {
   readonly view: View;
