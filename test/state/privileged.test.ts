@@ -302,3 +302,18 @@ test('a secret that is reserved later is not delivered for the URL of a develope
   accept(lab, following('mine', fields));
   expect(await poll('mine')).toBe('listed');
 });
+
+test('a developer does not move an app with a privileged member through the volume of another', () => {
+  const commands = [
+    { kind: 'volume.begin', name: 'data', operation: 'move', id: '1', to: 'b' },
+    { kind: 'volume.failover', volumes: [{ name: 'data' }], to: 'b' },
+  ] as unknown as readonly CommandBody[];
+  const refusals = [secure(4), secure(3)].map((lab) => {
+    accept(lab, appWith({ mounts: [{ volume: 'data', target: '/data' }] }));
+    return commands.map((one) => refusalForDeveloper(lab.state, one, []) !== undefined);
+  });
+  expect(refusals).toEqual([
+    [true, true],
+    [false, false],
+  ]);
+});

@@ -1,24 +1,32 @@
 // The roles of the commands of volumes: only an admin acts on the data of a privileged service or job.
 
 import { type CommandRoles, fromLevel4, type Rule } from '../../server/state/command-roles.ts';
+import { firstOf, type Privileges } from '../../server/state/privileged.ts';
 import type { VolumeCommand } from './schema.ts';
 
 type Named = { readonly name: string };
 
 const volume: Rule<Named> = ({ name }, privileges) => privileges.protectionOfVolumes([name]);
 
-const each = (rows: readonly Named[], privileges: Parameters<typeof volume>[1]): string | undefined =>
+const each = (rows: readonly Named[], privileges: Privileges): string | undefined =>
   privileges.protectionOfVolumes(rows.map(({ name }) => name));
+
+/** An operation stops and moves the whole app of each user. */
+const apps = (rows: readonly Named[], privileges: Privileges): string | undefined =>
+  firstOf(
+    rows.flatMap(({ name }) => privileges.rows.get('volume', name)?.status.usedBy ?? []),
+    (user) => privileges.protectionOfPlace(user),
+  );
 
 export const volumeRoles: CommandRoles<VolumeCommand> = {
   'volume.begin': {
     name: volume,
     sources: (command, privileges) =>
       'sources' in command ? privileges.protectionOfVolumes(Object.keys(command.sources)) : undefined,
-    operation: fromLevel4(({ operation }) =>
+    operation: fromLevel4(({ name, operation }, privileges) =>
       operation === 'import'
         ? 'An import reads any directory of a node. This needs the role admin.'
-        : undefined,
+        : apps([{ name }], privileges),
     ),
     id: 'developer',
     to: 'developer',
@@ -27,7 +35,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
   'volume.failover': {
     volumes: ({ volumes }, privileges) => each(volumes, privileges),
     emptied: ({ emptied = [] }, privileges) => each(emptied, privileges),
-    to: 'developer',
+    to: fromLevel4(({ volumes }, privileges) => apps(volumes, privileges)),
     isOwnerOutdated: 'developer',
     newerOn: 'developer',
     isForced: 'developer',
