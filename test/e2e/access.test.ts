@@ -44,7 +44,7 @@ journey('roles, a rotation and the removal of a machine', (step) => {
     for (const args of ['exec web -- id', 'restart web', 'setting set orion-mounts /etc'])
       expect(await run(args, '', developer)).toMatchObject(refusal);
     expect(await run('setting set orion-mounts /etc')).toMatchObject({ exitCode: 0 });
-    expect(await run('scale web 2', '', developer)).toMatchObject({ exitCode: 0 });
+    expect(await run('restart web', '', developer)).toMatchObject({ exitCode: 0 });
   });
 
   step('a developer gives no input to a privileged job through its queue or its webhook', async () => {
