@@ -196,11 +196,11 @@ export class BackupTargets {
   #toAsk({ metadata, spec }: BackupTarget, nodes: readonly string[]): readonly string[] {
     if (isPath(spec.repository)) return nodes.slice(0, nodesMax.path);
     const { view } = this.#options;
-    const users = [...view.table('volume').values()]
-      .filter((volume) => volume.spec.backup?.to === metadata.name)
-      .flatMap(({ status }) => [status.node, ...(status.holders ?? [])]);
+    const volumes = [...view.table('volume').values()].filter((one) => one.spec.backup?.to === metadata.name);
+    const hasVolume = (node: string): boolean =>
+      volumes.some(({ status }) => status.node === node || status.holders?.includes(node) === true);
     return nodes
-      .filter((node, at) => at === 0 || mayEntrust(view, node) || users.includes(node))
+      .filter((node, at) => at === 0 || mayEntrust(view, node) || hasVolume(node))
       .slice(0, nodesMax.remote);
   }
 
