@@ -45,11 +45,10 @@ test('a HEALTHCHECK can be disabled by the manifest or the image, and does not a
 });
 
 test("a pin has only the digests of the manifest's repository", () => {
-  const RepoDigests = [
-    'docker.io/library/web@sha256:1',
-    'localhost/web@sha256:2',
-    'ghcr.io/me/myweb@sha256:3',
-  ];
-  expect(idOf({ Id: 'i', RepoDigests }, 'web:2').digests).toEqual(['docker.io/library/web@sha256:1']);
-  expect(idOf({ Id: 'i', RepoDigests: ['web@sha256:1'] }, 'docker.io/library/web').digests).toHaveLength(1);
+  const digest = `sha256:${'1'.repeat(64)}`;
+  const RepoDigests = ['docker.io/library/web', 'localhost/web', 'ghcr.io/me/myweb'].map(
+    (name) => `${name}@${digest}`,
+  );
+  expect(idOf({ Id: 'i', RepoDigests }, 'web:2').digests).toEqual([`docker.io/library/web@${digest}`]);
+  expect(idOf({ Id: 'i', RepoDigests: [`web@${digest}`] }, 'docker.io/library/web').digests).toHaveLength(1);
 });
