@@ -6,10 +6,11 @@ import type { ArchiveClient } from '../../src/client/archives.ts';
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { mayUseLayerCache } from '../../src/model/security/privileges.ts';
-import type { StoredImage } from '../../src/model/services/stored-image.ts';
+import { engineNameOf, type StoredImage } from '../../src/model/services/stored-image.ts';
 import type { Engine } from '../../src/platform/engine/engine.ts';
 import { storeImage } from '../../src/platform/engine/store-image.ts';
 import type { BuildStart } from '../../src/protocol/agent/builds.ts';
+import { nameImage } from '../images/fetch-image.ts';
 import { ownUlimits } from '../runtimes/containers/containers.ts';
 import { markOf } from '../runtimes/process/process-table.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
@@ -48,11 +49,20 @@ export async function buildImage(build: ImageBuild): Promise<StoredImage> {
     await rm(archive, { force: true });
     const id = await buildFrom(archive, { ...build, assigned: { ...build.assigned, assignmentId } });
     onLine('[orion] storing the image in the cluster');
-    return await storeImage(engine, id, (blob) => archives.upload(blob), { directory, signal });
+    const stored = await storeImage(engine, id, (blob) => archives.upload(blob), { directory, signal });
+    if (await engine.isPodman()) await nameResult(stored, build);
+    return stored;
   } finally {
     secrets.forget(assignmentId);
     await rm(archive, { force: true });
   }
+}
+
+/** Storing has verified its layers. Replicas accept it by this name (I1 of images.ts), which must not keep the cache from removing it. */
+async function nameResult(stored: StoredImage, { engine, cache }: ImageBuild): Promise<void> {
+  const record = await cache.owned.expect();
+  await nameImage(engine, stored.config.digest, stored);
+  record({ Id: stored.config.digest, RepoTags: [engineNameOf(stored)] });
 }
 
 /** Returns the id of the image. */

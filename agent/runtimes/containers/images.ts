@@ -1,4 +1,8 @@
 // Pulls images from registries and peers. Replicas that need the same image share one pull, whose progress appears in their logs.
+//
+// I1. Podman's id covers only the configuration, and older versions do not compare the layers with it. So a developer's registry can
+//     serve other layers under any id. An image that is found by its id counts only if it has, or once had, a name from the expected source.
+//     Podman refuses to pull the real image while a forged one has its id, so that one never gets such a name.
 
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
@@ -6,7 +10,12 @@ import { parseImageName } from '../../../src/model/services/image-name.ts';
 import { type ImageId, imageText, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import { engineNameOf, type StoredImage } from '../../../src/model/services/stored-image.ts';
 import { type Engine, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
-import { exactReference, isPullable, referencesOf } from '../../../src/platform/engine/image-references.ts';
+import {
+  exactReference,
+  haveSameRepository,
+  isPullable,
+  referencesOf,
+} from '../../../src/platform/engine/image-references.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { bytesOf } from '../../../src/views/text.ts';
 import type { FetchOptions } from '../../images/fetch-image.ts';
@@ -32,6 +41,12 @@ export interface ImageFacts {
     readonly Shell?: readonly string[] | null;
     readonly Healthcheck?: Healthcheck | null;
   } | null;
+}
+
+/** Podman 4 has these only in its own API. */
+interface PodmanFacts {
+  readonly Healthcheck?: Healthcheck;
+  readonly NamesHistory?: readonly string[] | null;
 }
 
 /** Durations are in nanoseconds. */
@@ -115,15 +130,13 @@ export class Images {
     const { image = '' } = assigned.workload;
     const { storedImage } = assigned;
     const pin = storedImage === undefined ? pinOf(assigned, last) : undefined;
-    const pinned = pin && (await this.#findPinned(pin));
+    const pinned = pin && (await this.#findPinned(assigned, pin, last));
     if (pinned === undefined && pin?.hasRunHere === true) throw new Error(pinnedIsGone(assigned, pin));
-    const facts = pinned ?? (await (storedImage ? this.#findStored(storedImage) : this.find(image)));
+    const facts =
+      pinned ?? (await (storedImage ? this.#findStored(storedImage, image, last) : this.find(image)));
     if (facts === undefined) throw new Error(`this node does not have the image ${image}`);
     if (!(await this.#engine.isPodman())) return facts;
-    // Podman 4 has the health check only in its own API.
-    const { Healthcheck = null } = await this.#engine.ask<{ readonly Healthcheck?: Healthcheck }>({
-      path: `/v4.0.0/libpod/images/${facts.Id}/json`,
-    });
+    const { Healthcheck = null } = await this.#podmanFacts(facts);
     return { ...facts, Config: { Healthcheck, ...facts.Config } };
   }
 
@@ -132,33 +145,70 @@ export class Images {
     await this.#pulled.settled;
     const { storedImage, workload } = replica.assigned;
     if (storedImage !== undefined) {
-      const isHere = (await this.#findStored(storedImage)) !== undefined;
+      const isHere = (await this.#findStored(storedImage, workload.image ?? '', last)) !== undefined;
       return isHere ? undefined : this.#join(replica, workload.image ?? storedImage.config.digest);
     }
     const pin = pinOf(replica.assigned, last);
-    return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin);
+    return pin === undefined ? this.#obtainTag(replica) : this.#obtainPinned(replica, pin, last);
   }
 
-  /** With containerd's image store, ids are not the digests of configurations. */
-  async #findStored(image: StoredImage): Promise<ImageFacts | undefined> {
-    return (await this.find(image.config.digest)) ?? this.find(engineNameOf(image));
+  /** I1. `last` has been accepted before. */
+  async #findById(
+    id: string,
+    last: ImageId | undefined,
+    isExpected: (name: string) => boolean,
+  ): Promise<ImageFacts | undefined> {
+    const facts = await this.find(id);
+    if (facts === undefined || facts.Id === last?.id || !(await this.#engine.isPodman())) return facts;
+    const { NamesHistory } = await this.#podmanFacts(facts);
+    return [...(facts.RepoTags ?? []), ...(NamesHistory ?? [])].some(isExpected) ? facts : undefined;
   }
 
-  async #findPinned({ id, digests }: ImageId): Promise<ImageFacts | undefined> {
-    const exact = await this.find(id);
+  #podmanFacts({ Id }: ImageFacts): Promise<PodmanFacts> {
+    return this.#engine.ask<PodmanFacts>({ path: `/v4.0.0/libpod/images/${Id}/json` });
+  }
+
+  /** With containerd's image store, ids are not the digests of configurations. `image`: its name in the manifest. */
+  async #findStored(
+    stored: StoredImage,
+    image: string,
+    last: ImageId | undefined,
+  ): Promise<ImageFacts | undefined> {
+    // The node that it was pushed from has it as a local build. The same name in a registry may belong to anyone.
+    const isExpected = (name: string): boolean =>
+      name === engineNameOf(stored) || (!isPullable(name) && isIn(referencesOf(image, true), name));
+    return (await this.#findById(stored.config.digest, last, isExpected)) ?? this.find(engineNameOf(stored));
+  }
+
+  async #findPinned(
+    assigned: Assigned,
+    { id, digests }: ImageId,
+    last: ImageId | undefined,
+  ): Promise<ImageFacts | undefined> {
+    const { image = '' } = assigned.workload;
+    // Before 0.4.0, Podman chose the registry of a short name. The digests of such a pin still name it.
+    const sources = [...referencesOf(image, true), ...(assigned.pin?.digests ?? [])];
+    const isNamedById = [id, id.replace('sha256:', '')].includes(image);
+    const exact = await (isNamedById
+      ? this.find(id)
+      : this.#findById(id, last, (name) => isIn(sources, name)));
     if (exact !== undefined) return exact;
     const found = await Promise.all(digests.map((digest) => this.find(digest)));
     return found.find((facts) => facts !== undefined && isNative(facts));
   }
 
-  async #obtainPinned(replica: Waiting, pin: ReplicaPin): Promise<string | undefined> {
+  async #obtainPinned(
+    replica: Waiting,
+    pin: ReplicaPin,
+    last: ImageId | undefined,
+  ): Promise<string | undefined> {
     const { assigned } = replica;
-    if ((await this.#findPinned(pin)) !== undefined) return undefined;
+    if ((await this.#findPinned(assigned, pin, last)) !== undefined) return undefined;
     const failures: string[] = [];
     for (const digest of assigned.workload.container?.pull === 'never' ? [] : pin.digests) {
       const failure = await this.#join(replica, digest);
       if (!replica.isWanted()) return failure;
-      if ((await this.#findPinned(pin)) !== undefined) return undefined;
+      if ((await this.#findPinned(assigned, pin, last)) !== undefined) return undefined;
       failures.push(failure ?? `the image ${digest} is for another architecture`);
     }
     if (pin.hasRunHere === true || (failures.length > 0 && !(await this.#isLocalBuild(replica, failures)))) {
@@ -261,7 +311,7 @@ export class Images {
           onProgress();
         },
       });
-      const facts = await this.#findStored(stored);
+      const facts = await this.#findStored(stored, image, undefined);
       if (facts !== undefined) record(facts);
       note(`has the image ${image} after fetching ${bytesOf(fetched)} from the cluster`);
       return undefined;
@@ -306,6 +356,9 @@ export class Images {
     return callWithSecrets({ kind: 'pull', ...call, credentials }, signal);
   }
 }
+
+const isIn = (repositories: readonly string[], name: string): boolean =>
+  repositories.some((one) => haveSameRepository(one, name));
 
 function pinnedIsGone({ service, workload }: Assigned, pin: ImageId, failure?: string): string {
   const problem = `this node does not have ${imageText(pin)}, the version of ${workload.image} that this revision runs`;

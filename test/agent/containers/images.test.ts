@@ -1,6 +1,7 @@
 // What an image declares, on a real Podman: volumes, stop signal, health check and user; and pins.
 
-import { rmSync, statSync, writeFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { copyFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, describe, expect, onTestFinished, test } from 'vitest';
@@ -251,6 +252,43 @@ describe.skipIf(obstacle !== undefined)(
       engine().podman('rmi', '--force', pin.id);
       registry.close();
       expect(await run(rig, { assignmentId: `${assignmentId}-again` })).toContain('this node does not have');
+    });
+
+    test('an image of another repository does not pass for a pinned or pushed one by its id', async () => {
+      const directory = temporaryDirectory();
+      const [real = '', other = ''] = ['real', 'other'].map((name) => {
+        const tar = join(directory, `${name}.tar`);
+        copyFileSync(engine().files, tar);
+        writeFileSync(join(directory, 'origin'), `${name}\n`);
+        execFileSync('tar', ['-C', directory, '-rf', tar, 'origin']);
+        return tar;
+      });
+      const [own, foreign] = [await Registry.open(real), await Registry.open(real, other)];
+      onTestFinished(() => [own, foreign].forEach((registry) => registry.close()));
+      const rigOf = ({ address }: Registry): RuntimeRig =>
+        new RuntimeRig(make, shell('cat /origin', { image: `${address}/public/tool:1` }));
+      const first = rigOf(own);
+      expect(await run(first)).toBe('real');
+      const pin = present(make(first.options).imageOf(first.assigned), 'it has started');
+      engine().podman('rmi', '--force', pin.id);
+      const planted = await run(rigOf(foreign));
+      if (planted !== 'other') return; // This Podman compares the layers.
+
+      const config = { digest: pin.id, bytes: 1 };
+      const storedImage = { arch: process.arch, config, layers: [] };
+      const expectRefusals = async (): Promise<void> => {
+        expect(await run(rigOf(own), { pin: { ...pin, hasRunHere: true } })).toContain('does not have');
+        const pushed = rigOf(own);
+        Object.assign(pushed.assigned, { storedImage });
+        const { started: outcome } = await pushed.start(make(pushed.options));
+        expect(outcome).toMatchObject({ kind: 'failed', message: expect.stringContaining('does not have') });
+      };
+      await expectRefusals();
+      engine().podman('untag', pin.id);
+      await expectRefusals();
+      engine().podman('rmi', '--force', pin.id);
+      expect(await run(rigOf(own), { pin })).toBe('real');
+      engine().podman('rmi', '--force', pin.id);
     });
 
     test("an error of the engine is quoted, and not blamed on the image's program", async () => {

@@ -27,16 +27,16 @@ export class Registry {
   /** While it does, Docker's classic image store pulls nothing without credentials, not even the public image. */
   asksForLogin = true;
 
-  /** `tar`: files of the image. It is `public/tool:1`, and `private/tool:1` for `user:password`. */
-  static async open(tar: string): Promise<Registry> {
-    const registry = new Registry(readFileSync(tar));
+  /** `tar`: files of the image. It is `public/tool:1`, and `private/tool:1` for `user:password`. `served` replaces them, under the same id. */
+  static async open(tar: string, served = tar): Promise<Registry> {
+    const registry = new Registry(readFileSync(tar), readFileSync(served));
     registry.#server.listen(0, '127.0.0.1');
     await once(registry.#server, 'listening');
     return registry;
   }
 
-  private constructor(files: Buffer) {
-    this.#layer = blobOf(gzipSync(files, { level: 1 }));
+  private constructor(files: Buffer, served: Buffer) {
+    this.#layer = blobOf(gzipSync(served, { level: 1 }));
     const config = {
       architecture: process.arch === 'x64' ? 'amd64' : process.arch,
       os: 'linux',
