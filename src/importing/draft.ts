@@ -20,8 +20,15 @@ export interface Finding extends Remark {
 export class Findings {
   /** By text. */
   readonly #all = new Map<string, Finding>();
+  readonly #pay: ((text: string) => void) | undefined;
+
+  /** `pay` gets the text of each comment, and throws if the import cannot afford it. */
+  constructor(pay?: (text: string) => void) {
+    this.#pay = pay;
+  }
 
   add(urgency: Urgency, text: string, ...path: Remark['path']): void {
+    this.#pay?.(text);
     if (!this.#all.has(text)) this.#all.set(text, { urgency, text, path });
   }
 
@@ -47,8 +54,8 @@ export class ServiceDraft extends Findings {
   readonly name: string;
   readonly #fields = new Map<string, unknown>();
 
-  constructor(name: string) {
-    super();
+  constructor(name: string, pay?: (text: string) => void) {
+    super(pay);
     this.name = name;
   }
 

@@ -2,6 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import { projectLimits } from '../../src/importing/compose/load/budget.ts';
+import { matchesOf } from '../../src/importing/compose/translate/traefik-rule.ts';
 import { ComposeApp } from './compose-app.ts';
 import { folderWith } from './folder.ts';
 
@@ -27,6 +28,15 @@ const importOf = (project: object, others: Readonly<Record<string, string>> = {}
 const one = servicesOf(1, () => ({}));
 const rule = times(50, (at) => `Host(\`h${at}.example\`)`).join(' || ');
 
+type Label = readonly [name: string, value: string];
+const labelled = (labels: readonly Label[]): object =>
+  servicesOf(1, () => ({
+    expose: ['80'],
+    labels: labels.map(([name, value]) => `traefik.http.${name}=${value}`),
+  }));
+const productOf = (length: number): string =>
+  `Host(${times(length, (at) => `\`h${at}\``).join()}) && PathPrefix(${times(length, (at) => `\`/${at}\``).join()})`;
+
 test.each<[string, object, Record<string, string>?]>([
   ['variables', servicesOf(1, () => ({ environment: mapOf(50, () => '$LONG') }))],
   ['variables without a value', servicesOf(50, () => ({ environment: ['LONG'] }))],
@@ -42,6 +52,27 @@ test.each<[string, object, Record<string, string>?]>([
   [
     'volumes_from',
     servicesOf(20, (at) => (at === 0 ? {} : { volumes_from: [`n${at - 1}`, `n${at - 1}:ro`] })),
+  ],
+  ['comments', { ...servicesOf(50, (at) => ({ volumes: [`n0:/${at}`] })), volumes: { n0: { name: long } } }],
+  ['exposed ports', servicesOf(4, () => ({ expose: ['1-512'] }))],
+  ['published ports', servicesOf(20, (at) => ({ ports: [`${at + 1}00-${at + 1}99:100-199`] }))],
+  [
+    'shared networks',
+    {
+      ...servicesOf(150, () => ({ networks: times(25, (at) => `n${at}`) })),
+      networks: mapOf(25, () => ({})),
+    },
+  ],
+  [
+    'products of rules',
+    labelled(times(25, (at) => [`routers.r${at}.rule`, `${productOf(30)} && Method(\`GET\`)`])),
+  ],
+  [
+    'chains of middlewares',
+    labelled([
+      ...times<Label>(100, (at) => [`routers.r${at}.middlewares`, 'm0']),
+      ...times<Label>(200, (at) => [`middlewares.m${at}.chain.middlewares`, `m${at + 1}`]),
+    ]),
   ],
   ['ranges of ports', servicesOf(1, () => ({ expose: ['1-60000'] }))],
   [
@@ -62,6 +93,17 @@ test.each<[string, object, Record<string, string>?]>([
   Object.assign(projectLimits, { valuesMax: 20_000, charsMax: 300_000 });
   expect(importOf(one).names).toHaveLength(1);
   expect(() => importOf(project, others)).toThrow(/the project is too large/);
+});
+
+test('a rule with too many combinations is not expanded', () => {
+  let built = 0;
+  expect(matchesOf(`${productOf(500)} && Host(\`a\`)`, (matches) => (built += matches))).toBeUndefined();
+  expect(built).toBeLessThan(2_000);
+});
+
+test('the name of a project is limited', () => {
+  const folder = folderWith({ 'compose.yaml': JSON.stringify({ ...one, name: long }) });
+  expect(() => new ComposeApp(folder, { name: undefined })).toThrow(/name .* 255/);
 });
 
 test('the largest app fits, with a large base and a shared env file', () => {

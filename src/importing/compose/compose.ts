@@ -9,6 +9,7 @@ import { basename, dirname } from '../../lib/posix-path.ts';
 import type { StoredValue } from '../../model/commit-plan.ts';
 import { Findings, type ManifestDraft } from '../draft.ts';
 import { validated } from '../validation.ts';
+import { costOfText } from './load/budget.ts';
 import type { Disk } from './load/disk.ts';
 import { overrideFileIn } from './load/file-names.ts';
 import { type LoadOptions, loadProject, type Project } from './load/project.ts';
@@ -47,7 +48,7 @@ export function convertCompose(
     { ...options, env: { ...options.env, ...unset.given } },
     unset.textFor,
   );
-  const findings = new Findings();
+  const findings = new Findings((text) => project.model.spend(costOfText(text)));
   reportFiles(project, findings);
   const volumes = project.model.get('volumes')?.entries() ?? [];
   const app: App = {

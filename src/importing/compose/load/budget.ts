@@ -9,6 +9,8 @@ export const projectLimits = { valuesMax: 1_000_000, charsMax: 16 * MiB } as con
 
 /** Opening a file takes about as long as reading so many values. */
 const valuesPerFile = 20;
+/** Reading a value takes about as long as so many comparisons. */
+const comparisonsPerValue = 25;
 
 /** The files of one project. */
 export interface ProjectDisk extends Disk {
@@ -20,6 +22,11 @@ export interface Cost {
   readonly values: number;
   readonly chars: number;
 }
+
+export const costOfText = (text: string): Cost => ({ values: 1, chars: text.length });
+
+/** Of a search that compares `items`. */
+export const costOfSearch = (items: number): Cost => ({ values: items / comparisonsPerValue, chars: 0 });
 
 export function withBudget(disk: Disk): ProjectDisk {
   const { valuesMax, charsMax } = projectLimits;

@@ -43,6 +43,9 @@ export interface Project {
   readonly oddities: readonly string[];
 }
 
+/** As for the name of a directory. It is part of the name of each service and volume. */
+const nameCharsMax = 255;
+
 /** `paths`: files, or one directory. Throws `USAGE`, TOO_LARGE, MALFORMED or INVALID, with file and line. */
 export function loadProject(
   source: Disk,
@@ -141,6 +144,11 @@ function nameOf(
     .toLowerCase()
     .replaceAll(/[^a-z0-9_-]/g, '')
     .replace(/^[_-]+/, '');
+  if (name.length > nameCharsMax)
+    throw new OrionError(
+      'TOO_LARGE',
+      `${files[0] ?? ''}: the name of the project has more than ${nameCharsMax} characters: shorten it`,
+    );
   if (name !== '') return name;
   throw new OrionError('USAGE', `"${title}" cannot name a project: add "name: my-app" to ${files[0] ?? ''}`);
 }

@@ -3,6 +3,7 @@
 import type { RandomRecipe } from '../../../lib/random-secret.ts';
 import type { ClusterFacts, StoredValue } from '../../../model/commit-plan.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
+import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import type { Project } from '../load/project.ts';
 import type { UnsetVariables } from './coolify.ts';
@@ -84,9 +85,17 @@ export interface App {
 export function definitionOf({ model }: Project, section: string, reference: Field): Field {
   const name = reference.text();
   const definitions = model.get(section)?.entries() ?? [];
+  reference.spend(costOfSearch(definitions.length));
   const [, definition] = definitions.find(([key]) => key === name) ?? [];
   if (definition !== undefined) return definition;
   throw reference.error(`"${name}" is not defined: add it to "${section}" at the top level of the file`);
+}
+
+/** Pays for one search through all members and their ports. */
+export function payForPortSearch({ project, members }: App): void {
+  let items = members.size;
+  for (const { ports } of members.values()) items += ports.length;
+  project.model.spend(costOfSearch(items));
 }
 
 /** The name of a volume, network, secret or config that Compose does not create; otherwise undefined. */

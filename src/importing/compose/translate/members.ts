@@ -1,6 +1,7 @@
 // Chooses the services of a project that can run, and says why the others are left out.
 
 import { type Findings, ServiceDraft } from '../../draft.ts';
+import { costOfText } from '../load/budget.ts';
 import type { Project } from '../load/project.ts';
 import type { Member } from './app.ts';
 import { buildOf } from './build.ts';
@@ -16,7 +17,7 @@ export function membersOf(project: Project, findings: Findings): ReadonlyMap<str
   }
   const members = new Map<string, Member>();
   for (const [title, service] of project.services) {
-    const draft = new ServiceDraft(names.of(title));
+    const draft = new ServiceDraft(names.of(title), (text) => service.spend(costOfText(text)));
     const build = buildOf(project, service);
     const image = service.get('image')?.text() ?? '';
     const member = { title, service, draft, container: {}, placement: {}, env: new Map(), ports: [] };

@@ -1,11 +1,15 @@
 // The names under which containers find each other. All networks of a project become the one network of its app.
 
+import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { containerNameOf } from './members.ts';
 
 /** How often the services of a project contain each word. */
 const wordCounts = new WeakMap<App['project'], Map<string, number>>();
+
+/** The names that `links` give to each service of an app, by its title. */
+const linkedNames = new WeakMap<App, Map<string, Set<string>>>();
 
 /** With their options. */
 function networksOf({ service }: Member): readonly (readonly [string, Field])[] {
@@ -26,16 +30,13 @@ export function setNames(member: Member, app: App): void {
     extraHosts: service.get('extra_hosts')?.items().flatMap(hostsOf),
   });
   if (network !== undefined) return;
-  const linked = [...app.members.values()]
-    .flatMap((other) => other.service.get('links')?.texts() ?? [])
-    .flatMap((link) => (link.startsWith(`${title}:`) ? [link.slice(title.length + 1)] : []));
   const isNamed = service.get('container_name') !== undefined || isMentioned(app, containerName);
   const aliases = [
     title,
     ...(isNamed ? [containerName] : []),
     ...(hostname === undefined ? [] : [hostname]),
     ...networksOf(member).flatMap(([, options]) => options.get('aliases')?.texts() ?? []),
-    ...linked,
+    ...linkedNamesOf(app, title),
   ];
   container['aliases'] = [...new Set(aliases)].filter((alias) => alias !== draft.name);
   for (const [, options] of networksOf(member)) {
@@ -46,6 +47,21 @@ export function setNames(member: Member, app: App): void {
       );
     }
   }
+}
+
+function linkedNamesOf(app: App, title: string): Iterable<string> {
+  let names = linkedNames.get(app);
+  if (names === undefined) {
+    names = new Map();
+    linkedNames.set(app, names);
+    for (const link of [...app.members.values()].flatMap(
+      ({ service }) => service.get('links')?.texts() ?? [],
+    )) {
+      const [target = '', name] = link.split(/:(.*)/s);
+      if (name !== undefined) names.set(target, (names.get(target) ?? new Set<string>()).add(name));
+    }
+  }
+  return names.get(title) ?? [];
 }
 
 /** Whether the services contain `word` at least `times`. */
@@ -95,7 +111,9 @@ export function checkNetworks({ project, members, findings }: App): void {
     }
   }
   const keys = attached.map((member) => networksOf(member).map(([key]) => key));
-  if (keys.some((one) => keys.some((other) => !one.some((key) => other.includes(key))))) {
+  const sets = keys.map((one) => new Set(one));
+  project.model.spend(costOfSearch(keys.flat().length * sets.length));
+  if (keys.some((one) => sets.some((other) => !one.some((key) => other.has(key))))) {
     findings.say(
       `The networks ${[...new Set(keys.flat())].join(', ')} become one, so all containers of this app reach each other.`,
     );

@@ -1,8 +1,9 @@
 // `ports` and `expose`. Their names never begin with `http`, so the proxy passes their bytes on unchanged.
 
 import { addressesOverlap, canonicalAddress } from '../../../model/network/listening-address.ts';
+import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import type { App, Member, Port } from './app.ts';
+import { type App, type Member, payForPortSearch, type Port } from './app.ts';
 
 /** Of one service. Each port costs a socket on every node. */
 const portsMax = 512;
@@ -27,7 +28,7 @@ export function setPorts(member: Member, app: App): void {
 
 const isProtocol = (text: string): text is 'tcp' | 'udp' => text === 'tcp' || text === 'udp';
 
-function addPublished(member: Member, { members }: App, item: Field): void {
+function addPublished(member: Member, app: App, item: Field): void {
   const { draft, ports } = member;
   const target = item.get('target');
   if (target === undefined) throw item.error('it needs a "target": the port in the container');
@@ -67,7 +68,8 @@ function addPublished(member: Member, { members }: App, item: Field): void {
       other.publish === port.publish &&
       other.protocol === port.protocol &&
       addressesOverlap(other.address, address);
-    const owner = [...members.values()].find((other) => other.ports.some(clashes));
+    payForPortSearch(app);
+    const owner = [...app.members.values()].find((other) => other.ports.some(clashes));
     if (owner === undefined) ports.push({ name: nameFor(ports, `${protocol}-${port.publish}`), ...port });
     else if (
       owner !== member ||
@@ -82,7 +84,8 @@ function addPublished(member: Member, { members }: App, item: Field): void {
 }
 
 /** The name of a port of `member` that leads to `target`. Adds an unpublished one if there is none. */
-export function portAt({ ports }: Member, target: number, protocol: 'tcp' | 'udp' = 'tcp'): string {
+export function portAt({ ports, service }: Member, target: number, protocol: 'tcp' | 'udp' = 'tcp'): string {
+  service.spend(costOfSearch(2 * ports.length)); // For the target, and for a free name.
   const known = ports.find((port) => port.target === target && (port.protocol ?? 'tcp') === protocol);
   const name = known?.name ?? nameFor(ports, `${protocol}-${target}`);
   if (known === undefined) ports.push({ name, target, ...protocolOf(protocol) });
@@ -93,7 +96,8 @@ const protocolOf = (protocol: 'tcp' | 'udp'): Pick<Port, 'protocol'> =>
   protocol === 'udp' ? { protocol } : {};
 
 function nameFor(ports: readonly Port[], wanted: string): string {
-  const taken = new Set(ports.map(({ name }) => name));
+  const alike = ports.filter(({ name }) => name.startsWith(wanted));
+  const taken = new Set(alike.map(({ name }) => name));
   let name = wanted;
   for (let next = 2; taken.has(name); next += 1) name = `${wanted}-${next}`;
   return name;

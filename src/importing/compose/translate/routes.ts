@@ -1,6 +1,6 @@
 // Adds the routes that labels and variables ask for.
 
-import type { App, Member } from './app.ts';
+import { type App, type Member, payForPortSearch } from './app.ts';
 import { portAt } from './ports.ts';
 
 interface Route {
@@ -27,6 +27,7 @@ export function addRoute(
   const place = `${host ?? '*'}${path}`;
   // Many hosts may share the options of one router.
   member.service.spend({ values: 1 + routes.length, chars: place.length + JSON.stringify(options).length });
+  payForPortSearch(app);
   const leaveOut = (why: string): false => {
     member.draft.todo(`Left out: the route ${place}, because ${why}.`);
     return false;

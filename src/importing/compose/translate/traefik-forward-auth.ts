@@ -2,6 +2,7 @@
 
 import { isLoopback } from '../../../lib/address.ts';
 import { serverUrlProblem } from '../../../model/manifest/route-rules.ts';
+import { costOfSearch } from '../load/budget.ts';
 import type { App } from './app.ts';
 import { portAt } from './ports.ts';
 
@@ -9,13 +10,17 @@ import { portAt } from './ports.ts';
 const known = /^forwardauth\.(?:address|authresponseheaders|trustforwardheader|maxresponsebodysize)$/;
 
 /** `settings`: those of one middleware. Undefined unless it has an exact equivalent. */
-export function forwardAuthOf({ members }: App, settings: ReadonlyMap<string, string>): object | undefined {
+export function forwardAuthOf(
+  { project, members }: App,
+  settings: ReadonlyMap<string, string>,
+): object | undefined {
   const address = settings.get('forwardauth.address') ?? '';
   if (serverUrlProblem(address) !== undefined || [...settings.keys()].some((key) => !known.test(key)))
     return undefined;
   const copyHeaders = settings.get('forwardauth.authresponseheaders')?.match(/[^\s,]+/g);
   const copied = copyHeaders && { copyHeaders };
   const { protocol, hostname, port, pathname, search } = new URL(address);
+  project.model.spend(costOfSearch(members.size));
   const member = [...members.values()].find(({ title, service }) =>
     [title, service.get('container_name')?.text()].includes(hostname),
   );

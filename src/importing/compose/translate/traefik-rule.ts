@@ -5,11 +5,13 @@ export interface Match {
   readonly path?: string;
 }
 
-/** Bounds the nesting, and the matches that `&&` multiplies. */
+/** Bounds the nesting. */
 const tokensMax = 200;
+/** Of one list, and of the product that `&&` makes of two. */
+const matchesMax = 1_000;
 
-/** Undefined for a rule that routes cannot express: only `Host`, `PathPrefix`, `&&`, `||` and brackets are known. */
-export function matchesOf(rule: string): readonly Match[] | undefined {
+/** Undefined for a rule that routes cannot express: only `Host`, `PathPrefix`, `&&`, `||` and brackets are known. `spend` may throw. */
+export function matchesOf(rule: string, spend: (matches: number) => void): readonly Match[] | undefined {
   const tokens = rule.match(/\w+\((?:\s*(?:`[^`]*`|"[^"]*")\s*,?)+\)|&&|\|\||\S/g) ?? [];
   let isKnown = tokens.length <= tokensMax;
   const skip = (token: string): boolean => isKnown && tokens[0] === token && tokens.shift() !== undefined;
@@ -25,6 +27,9 @@ export function matchesOf(rule: string): readonly Match[] | undefined {
       isKnown &&= !['host', 'path'].some((key) =>
         [matches, others].every((some) => some.some((one) => key in one)),
       );
+      isKnown &&= matches.length * others.length <= matchesMax;
+      if (!isKnown) return [];
+      spend(matches.length * others.length);
       matches = matches.flatMap((one) => others.map((other) => Object.assign({}, one, other)));
     }
     return matches;
@@ -38,6 +43,9 @@ export function matchesOf(rule: string): readonly Match[] | undefined {
     const [, matcher, list = ''] = /^(Host|PathPrefix)\((.*)\)$/s.exec(tokens.shift() ?? '') ?? [];
     isKnown &&= matcher !== undefined && !list.includes('{');
     const values = [...list.matchAll(/[`"]([^`"]*)[`"]/g)].map(([, value = '']) => value);
+    isKnown &&= values.length <= matchesMax;
+    if (!isKnown) return [];
+    spend(values.length);
     return values.map((value) =>
       matcher === 'Host' ? { host: value.toLowerCase() } : { path: value.replace(/(?<=.)\/$/, '') },
     );

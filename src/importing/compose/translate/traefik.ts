@@ -5,6 +5,7 @@
 // T2. If the app brings its own proxy, it gets no routes, and its containers keep their labels.
 
 import { hostProblem } from '../../../model/manifest/route-rules.ts';
+import { costOfSearch } from '../load/budget.ts';
 import type { App, Member } from './app.ts';
 import { addRoute, proxyOf } from './routes.ts';
 import { forwardAuthOf } from './traefik-forward-auth.ts';
@@ -12,6 +13,7 @@ import { type Match, matchesOf } from './traefik-rule.ts';
 
 /** By their names in lower case, which Traefik does not distinguish. */
 type Labels = ReadonlyMap<string, string>;
+type Groups = ReadonlyMap<string, Labels>;
 
 interface Router {
   readonly name: string;
@@ -35,9 +37,16 @@ const below = (labels: Labels, prefix: string): Labels =>
     ),
   );
 
-const firstWords = (labels: Labels): readonly string[] => [
-  ...new Set([...labels.keys()].map((name) => name.split('.')[0] ?? '')),
-];
+/** The labels of each router, service or middleware below `prefix`, by its name. */
+function groupsBelow(labels: Labels, prefix: string): Groups {
+  const groups = new Map<string, Map<string, string>>();
+  for (const [label, value] of below(labels, prefix)) {
+    const [name = '', key] = label.split(/\.(.*)/s);
+    const group = groups.get(name) ?? new Map<string, string>();
+    groups.set(name, key === undefined ? group : group.set(key, value));
+  }
+  return groups;
+}
 
 const listIn = (text = ''): readonly string[] =>
   text
@@ -65,7 +74,7 @@ export function addTraefikRoutes(app: App, labelsByMember: ReadonlyMap<Member, M
       );
     }
   }
-  const middlewares = below(
+  const middlewares = groupsBelow(
     new Map([...own.values()].flatMap((labels) => Array.from(labels))),
     'http.middlewares.',
   );
@@ -76,12 +85,13 @@ const protections = ({ options }: Router): number =>
   Number('allow' in options) + Number('forwardAuth' in options);
 const strictness = (router: Router): number => protections(router) * 2 + Number('tls' in router.options);
 
-function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Labels): void {
+function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Groups): void {
   const { draft } = member;
   if (/^(?:false|0)$/i.test(labels.get('enable') ?? ''))
     return draft.note("Left out: Traefik's labels, which are disabled.");
-  const all = below(labels, 'http.routers.');
-  const routers = firstWords(all).map((name) => routerOf(app, name, below(all, `${name}.`), middlewares));
+  const all = groupsBelow(labels, 'http.routers.');
+  const services = groupsBelow(labels, 'http.services.');
+  const routers = [...all].map(([name, own]) => routerOf(app, name, own, middlewares));
   const known =
     /^(?:enable$|(?:docker|swarm)\.network$|http\.(?:routers\.|middlewares\.|services\.[^.]+\.loadbalancer\.server\.(?:port|scheme)$))/;
   const others = [...labels.keys()].filter((name) => !known.test(name));
@@ -95,10 +105,12 @@ function addRoutesOf(app: App, member: Member, labels: Labels, middlewares: Labe
 
   for (const router of routers.toSorted((a, b) => strictness(b) - strictness(a))) {
     const { name } = router;
-    const target = problemOf(router, closed) ?? targetOf(member, labels, all.get(`${name}.service`));
+    const closedMatches = closed.reduce((sum, { matches = [] }) => sum + 1 + matches.length, 0);
+    member.service.spend(costOfSearch(closedMatches * (router.matches?.length ?? 1) + member.ports.length));
+    const target = problemOf(router, closed) ?? targetOf(member, services, all.get(name)?.get('service'));
     if (typeof target === 'string') {
       draft.todo(
-        `Left out: Traefik's router ${name} (${all.get(`${name}.rule`) ?? 'no rule'}), because ${target}`,
+        `Left out: Traefik's router ${name} (${all.get(name)?.get('rule') ?? 'no rule'}), because ${target}`,
       );
     }
     const isAdded = typeof target === 'number' && addRouter(app, member, router, target);
@@ -135,6 +147,7 @@ function addRouter(
   { name, matches = [], options, prefixes, dropped }: Router,
   target: number,
 ): boolean {
+  member.service.spend(costOfSearch(2 * prefixes.length * matches.length));
   const unused = prefixes.filter((prefix) => !matches.some(({ path }) => path === prefix));
   const lost = [...dropped, ...unused.map((prefix) => `stripprefix ${prefix}`)];
   if (lost.length > 0)
@@ -156,40 +169,36 @@ const mayOverlap = (some: Router['matches'], others: Router['matches']): boolean
   some.some(({ host }) => host === undefined || others.some((other) => (other.host ?? host) === host));
 
 /** The port of the container, or why there is none. */
-function targetOf({ ports }: Member, labels: Labels, service: string | undefined): number | string {
-  const services = below(labels, 'http.services.');
-  const [only, second] = firstWords(services);
+function targetOf({ ports }: Member, services: Groups, service: string | undefined): number | string {
+  const [only, second] = services.keys();
   const name = service?.toLowerCase().replace(/@(?:docker|swarm)$/, '') ?? only;
   if (service === undefined && second !== undefined)
     return 'it does not say which of several services it uses.';
-  if (
-    service !== undefined &&
-    !firstWords(services).includes(name ?? '') &&
-    (only !== undefined || name?.includes('@'))
-  ) {
+  if (service !== undefined && !services.has(name ?? '') && (only !== undefined || name?.includes('@'))) {
     return `it leads to ${service}, which this container does not define.`;
   }
-  const server = below(services, `${name}.loadbalancer.server.`);
-  if ((server.get('scheme') ?? 'http') !== 'http')
-    return `routes reach services by http, not ${server.get('scheme')}.`;
+  const settings = services.get(name ?? '');
+  const scheme = settings?.get('loadbalancer.server.scheme') ?? 'http';
+  if (scheme !== 'http') return `routes reach services by http, not ${scheme}.`;
   const lowest = Math.min(
     ...ports.filter(({ protocol }) => protocol === undefined).map(({ target }) => target),
   );
-  const port = Number(server.get('port') ?? lowest);
+  const port = Number(settings?.get('loadbalancer.server.port') ?? lowest);
   return Number.isInteger(port) && port > 0 ? port : 'the file does not name its port: add it to expose.';
 }
 
 const isWeb = (entryPoint: string): boolean => /^(?:web|http)$/i.test(entryPoint);
 const isSecure = (entryPoint: string): boolean => /^(?:web-?secure|https)$/i.test(entryPoint);
 
-function routerOf(app: App, name: string, labels: Labels, middlewares: Labels): Router {
+function routerOf(app: App, name: string, labels: Labels, middlewares: Groups): Router {
+  const { model } = app.project;
   const entryPoints = listIn(labels.get('entrypoints'));
 
   const isPlain = entryPoints.length > 0 && entryPoints.every(isWeb);
   const router: Router = {
     name,
     isPlain,
-    matches: matchesOf(labels.get('rule') ?? ''),
+    matches: matchesOf(labels.get('rule') ?? '', (values) => model.spend({ values, chars: 0 })),
     options: {},
     prefixes: [],
     guards: [],
@@ -210,7 +219,12 @@ function routerOf(app: App, name: string, labels: Labels, middlewares: Labels): 
   );
   const used = new Set(listIn(labels.get('middlewares')));
   for (const middleware of used) {
-    const settings = below(middlewares, `${middleware.toLowerCase().replace(/@(?:docker|swarm)$/, '')}.`);
+    const settings =
+      middlewares.get(middleware.toLowerCase().replace(/@(?:docker|swarm)$/, '')) ??
+      new Map<string, string>();
+    // Many routers may share a middleware, or a chain of them.
+    for (const [key, value] of settings)
+      model.spend({ values: 1 + listIn(value).length, chars: middleware.length + key.length + value.length });
     if (settings.size === 0) router.guards.push(`the middleware ${middleware}`);
     // A route asks one server, about the unchanged request.
     const isFirst =
@@ -242,13 +256,13 @@ function addMiddleware(
   if (/^ip(?:allow|white)list\.sourcerange$/.test(key) && !('allow' in options) && listIn(value).length > 0)
     options['allow'] = listIn(value);
   else if (key === 'stripprefix.prefixes')
-    prefixes.push(...listIn(value).map((prefix) => prefix.replace(/\/$/, '')));
+    for (const prefix of listIn(value)) prefixes.push(prefix.replace(/\/$/, ''));
   else if (key === 'redirectscheme.scheme' && value === 'https') options['tls'] = 'auto';
   else if (key === 'compress') options['compress'] = value !== 'false';
   else if (key === 'buffering.maxrequestbodybytes' && Number(value) > 0) options['bodyMax'] = Number(value);
   else if (header !== undefined && value !== '') {
     const field = side === 'request' ? 'requestHeaders' : 'headers';
-    options[field] = { ...(options[field] as object | undefined), [header]: value };
+    options[field] = Object.assign(options[field] ?? {}, { [header]: value });
   } else if (harmless.test(key)) dropped.push(`${middleware}.${key}`);
   else guards.push(`the middleware ${middleware} (${key.split('.')[0]})`);
 }
