@@ -1,9 +1,10 @@
 // Runs the programs of workloads in a mount namespace in which device files work only below /dev. One in a volume or in the mount of a
 // container would otherwise give them the disks of the node, whichever way it got there.
 //
-// D1. Every file system gets `nodev`, not only those of volumes: all process services share a user, and can reach each other's data.
+// D1. Every local file system gets `nodev`, not only those of volumes: all process services share a user, and can reach each other's data.
 // D2. The node's own mounts do not change. Its later mounts and unmounts still reach the namespace, with their own options.
-// D3. A program does not start if a local file system keeps its devices. One with a server may hang, and gets two seconds.
+// D3. A program does not start if a local file system keeps its devices. One with a server is left as it is: a remount hangs while
+//     the server is down, and would delay every start and every check.
 // D4. Each mount delays a start by some milliseconds. So those of containers are skipped, which are in directories that only root can enter.
 
 import { spawnSync } from 'node:child_process';
@@ -14,13 +15,10 @@ const script = String.raw`mounts=$(LC_ALL=C sed -nE 's/\\/\\0/g; s/^([^ ]+ ){4}(
 printf '%s\n' "$mounts" | {
   while read -r type options point; do
     case $point/ in /dev/* | /proc/* | /sys/*) continue ;; *\\*) point=$(printf %b "$point") ;; esac
-    case $type,$options, in *,nodev,* | autofs,* | nsfs,*) continue ;; esac
+    case $type,$options, in *,nodev,* | autofs,* | nsfs,* | nfs* | cifs,* | smb3,* | ceph,* | 9p,* | fuse*) continue ;; esac
     case $type:$point in overlay:*/merged | overlay*:*/rootfs/* | *:/run/orion-mounts/*) continue ;; esac
     set -- mount -n -i -c --options-source=mtab -o remount,bind,nodev "$point"
-    case $type in
-    nfs* | cifs | smb3 | ceph | 9p | fuse*) timeout -s KILL 2 "$@" 2> /dev/null || : ;;
-    *) "$@" 2> /dev/null || ! mountpoint -q "$point" || "$@" || exit 126 ;;
-    esac
+    "$@" 2> /dev/null || ! mountpoint -q "$point" || "$@" || exit 126
   done
 } && exec "$@"`;
 

@@ -101,9 +101,12 @@ export async function resultAs(...args: Parameters<typeof performAs>): Promise<s
   return result;
 }
 
-/** For a quick operation that must end before the agent continues. Ignores failures. */
-export function performNowAs(user: SystemUser, operation: FileOperation): void {
-  const [file = '', ...args] = commandAs(user, [process.execPath, program]);
+/** For a quick operation that must end before the agent continues. It runs without the confinement, so it may open no file. Ignores failures. */
+export function performNowAs(
+  user: SystemUser,
+  operation: Extract<FileOperation, { kind: 'unlinkSecrets' }>,
+): void {
+  const [file = '', ...args] = commandAs({ ...user, confinement: undefined }, [process.execPath, program]);
   spawnSync(file, args, {
     cwd: '/',
     env: {},

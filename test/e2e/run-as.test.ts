@@ -222,6 +222,20 @@ describe.skipIf(!canRun)('--run-as', () => {
     expect(stdout).toBe('ro,nodev,noexec,relatime\nro,noexec,relatime\n');
   });
 
+  test('a start does not touch file systems whose server may be down', () => {
+    const programs = temporaryDirectory();
+    const mounts = ['nfs4', 'cifs', 'fuse.sshfs', 'ext4'].map((type) => `echo ${type} rw /${type}`);
+    const scripts = { sed: mounts.join('\n'), mount: 'for last; do :; done; echo "$last"' };
+    for (const [name, source] of Object.entries(scripts))
+      fs.writeFileSync(join(programs, name), `#!/bin/sh\n${source}\n`, { mode: 0o755 });
+    const [program = '', ...args] = commandAs(nobody(), ['/bin/true']);
+    const env = { PATH: `${programs}:/usr/bin:/bin` };
+    expect(spawnSync(program, args, { cwd: '/', env, encoding: 'utf8' })).toMatchObject({
+      status: 0,
+      stdout: '/ext4\n',
+    });
+  });
+
   test("a workload's variables reach no process of root", async () => {
     const leader = await leaderWithHooks();
     const dataDir = await splitAgent(leader);
