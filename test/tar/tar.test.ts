@@ -20,6 +20,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { buffer } from 'node:stream/consumers';
+import { gzipSync } from 'node:zlib';
 import { afterAll, describe, expect, test } from 'vitest';
 import { filteredArchive } from '../../src/platform/tar/entry-filter.ts';
 import { decodeBlock, encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
@@ -288,8 +289,15 @@ describe('forwarding to an engine', () => {
 
   test.each<[string, (Partial<TarEntry> & { readonly path: string })[]]>([
     ['a path upwards', [{ path: '../a' }]],
-    ['an absolute link', [{ ...link, target: '/etc' }]],
-    ['a link outwards', [{ ...link, target: '../b' }]],
+    ['a file below an absolute link', [{ ...link, target: '/etc' }, { path: 'a/x' }]],
+    [
+      'a hard link through a link',
+      [
+        { ...link, target: '/etc' },
+        { path: 'c', kind: 'hardLink', target: 'a/passwd' },
+      ],
+    ],
+    ['a hard link outwards', [{ path: 'c', kind: 'hardLink', target: '../b' }]],
     ['a link that a NUL would cut short', [{ ...link, target: '..\0b' }]],
     ['a file below a link', [link, { path: 'a/x' }]],
     ['a link in place of a parent', [{ path: 'a/x' }, link]],
@@ -299,9 +307,35 @@ describe('forwarding to an engine', () => {
     await expect(forwarded(archive(...entries))).rejects.toMatchObject({ code: 'INVALID' });
   });
 
-  test('a device file is refused', async () => {
-    const device = execFileSync('tar', ['-C', '/dev', '-cf', '-', 'null']);
+  test.each(['/usr/bin/python3', '../../b', 'b/../c'])('a symbolic link may lead to %s', async (target) => {
+    const input = await forwarded(archive({ ...link, target }));
+    expect(String(execFileSync('tar', ['-tvf', '-'], { input }))).toContain(`a -> ${target}\n`);
+  });
+
+  test.each(['-cf', '-czf'])('a device file from tar %s is refused', async (flags) => {
+    const device = execFileSync('tar', ['-C', '/dev', flags, '-', 'null']);
     await expect(forwarded(device)).rejects.toMatchObject({ code: 'INVALID' });
+  });
+
+  test('gzip is unpacked, within the limit on both sides', async () => {
+    const plain = archive({ path: 'BZh9' }, link);
+    const packed = gzipSync(plain);
+    expect(await forwarded(packed)).toEqual(await forwarded(plain));
+    await expect(forwarded(packed.subarray(0, -9))).rejects.toMatchObject({ code: 'MALFORMED' });
+    const emptyMembers = Array.from({ length: 1_000 }, () => gzipSync(''));
+    for (const large of [gzipSync(Buffer.alloc(20_000)), Buffer.concat([...emptyMembers, packed])]) {
+      const output = filteredArchive(inParts(large), { ...limits, bytesMax: 10_000 });
+      await expect(buffer(output)).rejects.toMatchObject({ code: 'TOO_LARGE' });
+    }
+  });
+
+  test.each([
+    ['bzip2', '425a6839314159265359'],
+    ['xz', 'fd377a585a000004e6d6'],
+    ['zstd', '28b52ffd0458a5020062'],
+  ])('the refusal of %s names it', async (format, start) => {
+    const refusal = { code: 'INVALID', message: expect.stringContaining(format) };
+    await expect(forwarded(Buffer.from(start, 'hex'))).rejects.toMatchObject(refusal);
   });
 
   test.each(['gnu', 'pax'])(

@@ -46,6 +46,15 @@ export class ByteReader {
     return part;
   }
 
+  /** All that is left, without copying. Throws `TOO_LARGE`. */
+  async *rest(): AsyncGenerator<Uint8Array, void, undefined> {
+    while (this.#held.length > 0 || (await this.#receive())) {
+      const part = this.#held;
+      this.#held = new Uint8Array();
+      yield part;
+    }
+  }
+
   /** Reads to the end of the stream. */
   async drain(): Promise<void> {
     do this.#held = new Uint8Array();

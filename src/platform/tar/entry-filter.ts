@@ -2,13 +2,15 @@
 //
 // F1. An entry is a file, a directory or a link. Device files, pipes and sparse files are refused (next-entry.ts).
 // F2. A path is relative and has no `..`. No earlier entry has made one of its parents a link or a file.
-// F3. A symbolic link resolves within the archive (link-target.ts, L1). A hard link names an earlier file of the archive.
+// F3. A symbolic link resolves within the archive (link-target.ts, L1), except in a container, which can make any link itself.
+//     A hard link names an earlier file of the archive.
 // F4. A directory never replaces anything else, nor the reverse.
 // F5. Modes lose the setuid and setgid bits.
 
 import { OrionError } from '../../lib/errors.ts';
 import { MiB } from '../../lib/limits.ts';
 import { ByteReader } from './byte-reader.ts';
+import { decompressed } from './compression.ts';
 import { linkFault } from './link-target.ts';
 import { nextEntry, type ReadEntry, refused } from './next-entry.ts';
 import { blockBytes, encodeHeader, paddedBytes } from './tar-header.ts';
@@ -21,6 +23,9 @@ export interface ArchiveLimits {
   readonly as?: string | undefined;
 }
 
+/** Where symbolic links may lead (F3). */
+type LinkReach = 'within' | 'anywhere';
+
 /** PATH_MAX. */
 const pathBytesMax = 4_096;
 /** Memory for the paths of one archive, and for the targets of its links. Each path costs `overheadBytes` more. */
@@ -30,6 +35,7 @@ const overheadBytes = 64;
 export class EntryFilter {
   readonly #reader: ByteReader;
   readonly #limits: ArchiveLimits;
+  readonly #links: LinkReach;
   /** What each path is by now, including the parents that have no entry. */
   readonly #kinds = new Map<string, 'file' | 'folder' | 'link'>([['', 'folder']]);
   #entries = 0;
@@ -37,9 +43,10 @@ export class EntryFilter {
   /** The offset of the next header. */
   #nextAt = 0;
 
-  constructor(source: AsyncIterable<Uint8Array>, limits: ArchiveLimits) {
+  constructor(source: AsyncIterable<Uint8Array>, limits: ArchiveLimits, links: LinkReach = 'within') {
     this.#reader = new ByteReader(source, limits.bytesMax);
     this.#limits = limits;
+    this.#links = links;
   }
 
   /** Right after an entry was yielded, the offset of its content. */
@@ -89,7 +96,7 @@ export class EntryFilter {
     }
     const isSymbolic = kind === 'link';
     const linked = isSymbolic ? target : this.#placed(target);
-    const fault = isSymbolic ? (textFault(target) ?? linkFault(path, target)) : this.#hardLinkFault(linked);
+    const fault = isSymbolic ? this.#linkFault(path, target) : this.#hardLinkFault(linked);
     if (fault !== undefined) throw refused(path, fault); // F3
     this.#spend(linked);
     this.#record(path, isSymbolic ? 'link' : 'file');
@@ -106,6 +113,10 @@ export class EntryFilter {
     const { as } = this.#limits;
     if (as !== undefined && names.length > 0) names[0] = as;
     return names.join('/');
+  }
+
+  #linkFault(path: string, target: string): string | undefined {
+    return textFault(target) ?? (this.#links === 'within' ? linkFault(path, target) : undefined);
   }
 
   #hardLinkFault(target: string): string | undefined {
@@ -138,14 +149,14 @@ function textFault(text: string): string | undefined {
 }
 
 /**
- * `source` for an engine. The headers are written again, so its parser cannot read anything into them that the filter has not seen.
+ * `source`, which may be gzipped, for a container. The headers are written again, so its parser cannot read anything into them that the filter has not seen.
  * Throws like {@link EntryFilter.entries}, before the end marker.
  */
 export async function* filteredArchive(
   source: AsyncIterable<Uint8Array>,
   limits: ArchiveLimits,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const filter = new EntryFilter(source, limits);
+  const filter = new EntryFilter(decompressed(source, limits.bytesMax), limits, 'anywhere');
   for await (const entry of filter.entries()) {
     yield encodeHeader(entry, entry.stamp);
     yield* filter.content(entry);
