@@ -245,7 +245,15 @@ test('only the paths of inference reach a server, however another one is spelled
     '/v1/completions?a=1&%6Dodel=b',
   ])
     expect([path, await statusOf(path)]).toEqual([path, expect.toBeOneOf([400, 404])]);
-  const allowed = ['/v1/embeddings', '/v1/messages?beta=true'];
+  const allowed = [
+    '/v1/embeddings',
+    '/v1/messages?beta=true',
+    '/v1/responses/input_tokens',
+    '/v1/responses/compact',
+    '/v1/fim/completions',
+    '/v1/classify',
+    '/v1/tokenize',
+  ];
   for (const path of allowed) expect(await statusOf(path)).toBe(200);
   expect(server.received.map(({ request }) => request.url)).toEqual(allowed);
 });
