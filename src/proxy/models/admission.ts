@@ -11,6 +11,8 @@ export interface Admission {
 }
 
 export interface Caller {
+  /** Its key lists the models that it may use. */
+  readonly isRestricted: boolean;
   /** Other models are neither listed nor found, and are skipped as fallbacks. */
   mayUse(model: string): boolean;
   /** Runs once for each request to a known model, before that model is woken. */

@@ -18,7 +18,7 @@ import type { Access, Admission, Caller } from './admission.ts';
 import { Bodies } from './bodies.ts';
 import { Catalog } from './catalog.ts';
 import { Delivery, type DeliveryContext } from './delivery.ts';
-import { ModelError, overloaded, sendError } from './errors.ts';
+import { invalidRequest, ModelError, overloaded, sendError } from './errors.ts';
 import { inferencePathOf } from './inference-paths.ts';
 import { gatewayLimits } from './limits.ts';
 import { parsePayload } from './payload.ts';
@@ -112,6 +112,7 @@ export class Gateway {
     const caller = this.#options.admission.identify(access, (name) => exchange.header(name));
     if (caller instanceof ModelError) throw caller;
     return {
+      isRestricted: caller.isRestricted,
       mayUse: (model) => caller.mayUse(model),
       mayRequest: (model) => (names === '*' || names.includes(model)) && caller.mayUse(model),
       admit: (request) => caller.admit(request),
@@ -138,7 +139,11 @@ export class Gateway {
     const body = await this.#bodies.read(exchange, to.bodyBytesMax, closed);
     const payload = await parsePayload(body, path, exchange.header('content-type'));
     closed.throwIfAborted();
-    const { model, isUsageAdded } = payload;
+    const { model, isUsageAdded, fallbackField } = payload;
+    if (caller.isRestricted && fallbackField !== undefined)
+      throw invalidRequest(
+        `This key is limited to certain models: remove "${fallbackField}" from the request.`,
+      );
     const all = caller.mayRequest(model) ? this.#catalog.chainOf(model) : [];
     const chain = all.filter(({ name }) => caller.mayUse(name));
     if (chain.length === 0) throw notFound(model);

@@ -7,6 +7,8 @@ import { gatewayLimits } from './limits.ts';
 
 export interface Payload {
   readonly model: string;
+  /** The name of a field that asks the server for further models. */
+  readonly fallbackField: string | undefined;
   /** Equal for all turns of a conversation. */
   readonly conversation: string | undefined;
   readonly isUsageAdded: boolean;
@@ -22,6 +24,9 @@ interface Edit {
 
 const { fieldsMax, fieldBytesMax } = gatewayLimits;
 
+/** OpenRouter's `models`, and LiteLLM's `fallbacks`, `context_window_fallbacks` and so on. A form names them as `models[]`. */
+const fallbackFields = /^(models|(\w+_)?fallbacks)($|[.[])/iu;
+
 export async function parsePayload(body: Buffer, path: string, contentType = ''): Promise<Payload> {
   const isForm = /^multipart\/form-data/i.test(contentType);
   const fields = await (isForm
@@ -35,6 +40,7 @@ export async function parsePayload(body: Buffer, path: string, contentType = '')
   const usage = !isForm && path.endsWith('/completions') ? usageEdits(fields) : [];
   return {
     model,
+    fallbackField: fields.find(({ name }) => fallbackFields.test(name))?.name,
     conversation: isForm ? undefined : await conversationOf(fields),
     isUsageAdded: usage.length > 0,
     bodyFor: (name) =>

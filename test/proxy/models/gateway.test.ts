@@ -275,12 +275,17 @@ test('a key gets only the fallbacks that it may use, also those that the route d
     c: { on: { near: await says('c') } },
   };
   const { post } = await gateways(models, { models: ['a'], public: undefined }, keys);
-  const texts = Object.keys(keys.tokens).map(async (name) => {
+  const postAs = async (name: string, fields = {}): Promise<Response> => {
     const subject = { name, uid: name, role: 'model', expiresMs: undefined };
     const key = await new AccessTokens(() => [signer]).sign(subject, undefined);
-    return textOf(post({ model: 'a' }, { headers: { authorization: `Bearer ${key}` } }));
-  });
+    return post({ model: 'a', ...fields }, { headers: { authorization: `Bearer ${key}` } });
+  };
+  const texts = Object.keys(keys.tokens).map((name) => textOf(postAs(name)));
   expect(await Promise.all(texts)).toEqual(['a', 'c', 'b']);
+  for (const field of ['models', 'Fallbacks', 'context_window_fallbacks']) {
+    const responses = await Promise.all(['two', 'all'].map((name) => postAs(name, { [field]: ['b'] })));
+    expect(responses.map(({ status }) => status)).toEqual([400, 200]);
+  }
 });
 
 test('a body above the limit is refused, with or without a length', async () => {

@@ -49,6 +49,7 @@ export class KeyAdmission implements Admission {
 
   #caller(key: Key): Caller {
     return {
+      isRestricted: key.models !== undefined,
       mayUse: (model) => key.models?.includes(model) ?? true,
       admit: (request) => this.#admit(key, request),
     };
