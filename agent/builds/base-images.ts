@@ -10,15 +10,19 @@ import { Images, notServed, type Waiting } from '../runtimes/containers/images.t
 import type { ImageBuild } from './image-build.ts';
 import { invalid } from './instructions.ts';
 import { buildLimits } from './limits.ts';
-import { type Base, isSafeTrigger } from './recipe.ts';
+import { type Base, isSafeDockerTrigger, isSafeTrigger } from './recipe.ts';
 
 /** As for the `image` of a service, a pushed image comes first, then a local build, then a registry. */
 export async function obtainBase(name: string, build: ImageBuild): Promise<Base> {
   const { engine, archives, secrets, cache } = build;
   const images = new Images(engine, secrets, cache.owned, archives);
   const base = (await fetchPushed(name, images, build)) ?? (await pullBase(name, images, build));
-  if (!(await triggersOf(base, images, build)).every(isSafeTrigger))
-    throw invalid(name, 'its ONBUILD instructions use mounts or other images, which builds may not');
+  const isSafe = (await engine.isPodman()) ? isSafeTrigger : isSafeDockerTrigger;
+  if (!(await triggersOf(base, images, build)).every(isSafe))
+    throw invalid(
+      name,
+      'its ONBUILD instructions use mounts, other images or options of RUN, which builds may not',
+    );
   return base;
 }
 

@@ -53,6 +53,15 @@ const mountOptions =
 export const isSafeTrigger = (trigger: string): boolean =>
   /^(?!from|onbuild)[a-z]+ +(--(chown|chmod)=[\w:.-]+ +)*[!-,.-~][^\r\n]*$/i.test(trigger);
 
+/**
+ * R3, for the base images of Docker. It expands no variables in the names of flags, but removes quotes and escapes, so a name must be
+ * plain and a value must end at the next space. Flags end at the first other word, and Docker refuses a trigger with a second instruction.
+ */
+export const isSafeDockerTrigger = (trigger: string): boolean =>
+  /^(?!from|onbuild)[a-z]+[ \t]+(--(?!from|mount|network|security|device)[a-z-]+(=([!#-&(-[\]-~]|"[!#-&(-[\]-~]*")*)?[ \t]+)*[!-,.-[\]-~]/i.test(
+    trigger,
+  );
+
 /** Throws INVALID, with the line. */
 export function recipeOf(content: string, input: RecipeInput): Recipe {
   const { file, target, args, secrets } = input.dockerfile;

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { BuildContext } from '../../agent/builds/context.ts';
-import { type Recipe, recipeOf } from '../../agent/builds/recipe.ts';
+import { isSafeDockerTrigger, type Recipe, recipeOf } from '../../agent/builds/recipe.ts';
 import { contextFilter } from '../../src/platform/tar/docker-ignore.ts';
 import { encodeHeader, type TarEntry } from '../../src/platform/tar/tar-header.ts';
 import { temporaryDirectory } from './rig.ts';
@@ -85,4 +85,25 @@ test.each([
     false,
     true,
   ]);
+});
+
+test.each([
+  ['COPY --chown=$USER:${GROUP} . /app', true],
+  ['COPY --link --chown="app" . /app', true],
+  ['HEALTHCHECK --interval=5s --start-period=1m CMD true', true],
+  ['RUN uvx --from tool run', true],
+  ['RUN <<END\ntrue\nEND', true],
+  ['COPY --link --from=a b c', false],
+  ['run\t--mount=target=/a true', false],
+  ['RUN --network=host true', false],
+  ['RUN --security=insecure true', false],
+  ['COPY --fr"om"=a b c', false],
+  ['COPY --fr\\om=a b c', false],
+  ['COPY --$FLAG=a b c', false],
+  ['COPY --chown="a b" --from=a b c', false],
+  ['COPY --chown=a\\ b --from=a b c', false],
+  ['COPY --chown=a\u00A0--from=a b c', false],
+  ['COPY \\\n--from=a b c', false],
+])('on Docker, the trigger %j of a base image is safe: %s', (trigger, isSafe) => {
+  expect(isSafeDockerTrigger(trigger)).toBe(isSafe);
 });
