@@ -118,6 +118,7 @@ journey(
       const [token, ca] = [await tokenFor(cluster, 'ada'), locked.signer.certificate];
       env = { ORION_TOKEN: token, ORION_CA: ca };
       client = new OrionClient({ peers: cluster.peerUrls(), ca, token });
+      for (const { metadata } of (await client.listAll('nodes')).items) await client.trust(metadata.name);
       shop = await gitea.createRepository('shop');
       const secrets = {
         gitea: `${gitea.user}:${gitea.token}`,
