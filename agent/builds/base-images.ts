@@ -3,6 +3,7 @@
 import { text } from 'node:stream/consumers';
 import { pushedImageName } from '../../src/model/services/image-name.ts';
 import { engineNameOf } from '../../src/model/services/stored-image.ts';
+import { isPullable, referencesOf } from '../../src/platform/engine/image-references.ts';
 import { SavedImage } from '../../src/platform/engine/saved-image.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { nameImage } from '../images/fetch-image.ts';
@@ -16,7 +17,10 @@ import { type Base, isSafeDockerTrigger, isSafeTrigger } from './recipe.ts';
 export async function obtainBase(name: string, build: ImageBuild): Promise<Base> {
   const { engine, archives, secrets, cache } = build;
   const images = new Images(engine, secrets, cache.owned, archives);
-  const base = (await fetchPushed(name, images, build)) ?? (await pullBase(name, images, build));
+  const base =
+    (await fetchPushed(name, images, build)) ??
+    (await findLocal(name, images)) ??
+    (await pullBase(name, images, build));
   const isSafe = (await engine.isPodman()) ? isSafeTrigger : isSafeDockerTrigger;
   if (!(await triggersOf(base, images, build)).every(isSafe))
     throw invalid(
@@ -42,6 +46,14 @@ async function fetchPushed(image: string, images: Images, build: ImageBuild): Pr
   // The engine may have had it under another tag, which a pull could move before the build reads it.
   if (!(await build.engine.isPodman())) await nameImage(build.engine, Id, storedImage);
   return { id: Id, name: engineNameOf(storedImage) };
+}
+
+/** On Docker, too, `FROM base` may mean `localhost/base`, as `podman build -t base` names its result. */
+async function findLocal(image: string, images: Images): Promise<Base | undefined> {
+  const [name] = referencesOf(image, true);
+  if (name === undefined || isPullable(name)) return undefined;
+  const facts = await images.find(name);
+  return facts && { id: facts.Id, name };
 }
 
 /** The credentials name no registry, so only one that refuses an anonymous pull gets them. */
