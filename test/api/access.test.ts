@@ -5,6 +5,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from 'vitest';
+import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
@@ -12,9 +13,11 @@ import { buildApi } from '../../src/server/api/api.ts';
 import { type CallerFacts, everyone } from '../../src/server/api/callers.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 import { routes } from '../../src/server/api/spec/table.ts';
+import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { assignment, setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
+import { secure } from '../state/roles.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { stubParts } from './stub-parts.ts';
 
@@ -118,6 +121,50 @@ test('without a token there is nothing but health, releases, and what has a proo
   expect(open.toSorted()).toEqual(
     [...proving, ...releases, ...health, '/hooks/{name}', '/hooks/git/{name}'].toSorted(),
   );
+});
+
+test('the role readonly cannot list secrets', async () => {
+  const statusFor = async (role: Role): Promise<number> =>
+    (await read('/api/secrets', await bearer(role))).statusCode;
+  expect([await statusFor('readonly'), await statusFor('developer')]).toEqual([403, 200]);
+});
+
+test('a developer reaches neither the queue nor the history of the volume of a privileged job', async () => {
+  const lab = secure(4);
+  const mounts = [{ volume: 'x', target: '/x' }];
+  const job = {
+    name: 'x',
+    image: 'app',
+    container: { privileged: true },
+    mounts,
+    triggers: [{ queue: 'x' }],
+  };
+  const config = { apiVersion: 'orion/v1', kind: 'Config', metadata: { name: 'ops' }, spec: { jobs: [job] } };
+  lab.run({
+    kind: 'manifest.apply',
+    manifests: parseManifests(JSON.stringify(config), 'json'),
+    prune: false,
+  });
+  const { app: own } = buildApi({
+    ...stubParts(),
+    access: { ...everyone, isLocked: () => true, machineOf: () => ({ role: 'peer', name: 'pi-1' }) },
+    controlPlane: Object.assign(peer, { view: lab.state }) as unknown as ControlPlane,
+  });
+  onTestFinished(() => own.close());
+  const guarded = routes.filter(
+    ({ method, path }) =>
+      /^\/api\/volumes\/.*\/(restore|history\/.*)$/.test(path) ||
+      (path.startsWith('/api/queues/') && (method !== 'get' || path.endsWith('/next'))),
+  );
+  expect(guarded.length).toBeGreaterThan(9);
+  for (const { method, path } of guarded) {
+    const headers = { 'orion-caller': 'developer dev' };
+    const response = await own.inject({ method, url: path.replaceAll(/\{\w+\}/g, 'x'), headers });
+    expect([path, response.json()]).toMatchObject([
+      path,
+      { code: 'FORBIDDEN', detail: expect.stringContaining('job "x"') },
+    ]);
+  }
 });
 
 test('a follower catches up before it refuses a token that the cluster has signed', async () => {

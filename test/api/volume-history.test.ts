@@ -5,6 +5,7 @@ import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { RestoreStarted, VolumeHistory } from '../../src/model/volumes/history-schema.ts';
 import type { ApiOptions } from '../../src/server/api/api.ts';
+import { everyone } from '../../src/server/api/callers.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
 import { followerOf } from './volume-follower.ts';
 
@@ -123,4 +124,23 @@ test('an import creates its volume, which belongs to the first manifest that wri
   world.applyApp({ services: { next: mounting('old') } });
   await world.pass(2);
   expect([world.row('old').metadata.owner, world.rows('next')]).toEqual(['shop', []]);
+});
+
+test('only admin restores a backup of an earlier volume of the same name', async () => {
+  const earlier = {
+    snapshot: '1'.repeat(64),
+    time: day(1),
+    target: 'nas',
+    uid: 'earlier',
+    isSuccessor: false,
+  };
+  const { ask } = await started({
+    backups: { list: async () => [earlier] },
+    access: { ...everyone, isLocked: () => true, machineOf: () => ({ role: 'peer', name: 'pi-1' }) },
+  });
+  const by = (role: string) => ({ headers: { 'orion-caller': `${role} ann` }, body: { as: 'copy' } });
+  expect(await ask(restore, '403 FORBIDDEN', by('developer'))).toMatchObject({
+    detail: expect.stringContaining('11111111'),
+  });
+  await ask(restore, '202', by('admin'));
 });

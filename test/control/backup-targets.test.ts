@@ -69,6 +69,13 @@ test('the credentials of a remote target go to no untrusted node that has none o
   expect(new Set(at.mock.calls.flat())).toEqual(new Set(['n1', holderOf(backups)]));
 });
 
+test('trusted nodes are the first choice for a target', async () => {
+  const { world, targets } = await BackupWorld.with({ data: {} });
+  world.lab.raiseLevel(4);
+  world.run({ kind: 'node.trust', name: 'n1', trusted: false });
+  expect(targets.connected()).toEqual([...nodes.filter((node) => node !== 'n1'), 'n1']);
+});
+
 describe('a path', () => {
   test('that the holder has not mounted gets its backup from the owner, and alerts until it is mounted', async () => {
     const backups = await onShare();

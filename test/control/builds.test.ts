@@ -38,6 +38,7 @@ function cluster(
   lab: Lab;
   builds: Map<string, BuildState>;
   bases: string[][];
+  uncached: boolean[];
   obstacles: (string | undefined)[];
   settle: () => Promise<string[]>;
 } {
@@ -59,6 +60,7 @@ function cluster(
   lab.run(applying());
   const builds = new Map<string, BuildState>();
   const bases: string[][] = [];
+  const uncached: boolean[] = [];
   const obstacles: (string | undefined)[] = [];
   const controller = new BuildController(
     {
@@ -66,6 +68,7 @@ function cluster(
       async ask(node, _image, order) {
         const { kind } = order;
         if (kind === 'start') bases.push(order.pushed.map(({ reference }) => reference));
+        if (kind === 'start') uncached.push(order.isPrivileged === true);
         if (kind === 'start') builds.set(node, { kind: 'running' });
         if (kind === 'drop') builds.delete(node);
         return {
@@ -89,7 +92,7 @@ function cluster(
     }
     return [...builds.keys()].toSorted();
   };
-  return { lab, builds, bases, obstacles, settle };
+  return { lab, builds, bases, uncached, obstacles, settle };
 }
 
 test('each architecture is built once for all services, where the cache is', async () => {
@@ -110,7 +113,7 @@ test('each architecture is built once for all services, where the cache is', asy
 });
 
 test('a service that shares a volume with a privileged one runs nothing that a developer supplied', async () => {
-  const { lab, builds, bases, settle } = cluster();
+  const { lab, builds, bases, uncached, settle } = cluster();
   secure(4, 'locked', lab);
   const pushing = (reference: string, byDeveloper?: true): CommandBody => ({
     kind: 'image.push',
@@ -145,6 +148,7 @@ test('a service that shares a volume with a privileged one runs nothing that a d
   await finish();
   expect(lab.assignment(id).spec.storedImage).toMatchObject({ arch: 'x64' });
   expect(bases).toEqual([['trusted:1', 'untrusted:1'], ['trusted:1']]);
+  expect(uncached).toEqual([false, true]);
   const commands = [
     pushing('trusted:1', true),
     { kind: 'image.delete', name: 'trusted-1' } as const,

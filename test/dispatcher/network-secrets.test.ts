@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { Pacer } from '../../src/lib/pacer.ts';
 import type { Route } from '../../src/model/objects.ts';
+import { localCasSecret } from '../../src/model/security/own-secrets.ts';
 import type { SealedSecretRow, SecurityRow } from '../../src/model/security/security.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
@@ -22,6 +23,8 @@ function start() {
   const versions = new Map([
     ['users', 'v1'],
     ['of-a-service', 'v1'],
+    ['of-the-export', 'v1'],
+    [localCasSecret, 'v1'],
   ]);
   Object.assign(peer.view, {
     security: {
@@ -104,4 +107,13 @@ test('many secrets are sealed over many turns, and a change meanwhile follows', 
   clock.advance(1_000);
   const sizes = take().map((message) => Object.keys((message as { secrets: object }).secrets).length);
   expect(sizes).toEqual([200, 201, 200, 201]); // by agent
+});
+
+test('proxies get neither the secret of OpenTelemetry nor the CA for local names', () => {
+  const { peer, clock, take } = start();
+  const otel = settingRow('orion-otel', '{ endpoint: "https://example.org", secret: of-the-export }');
+  peer.write({ after: otel }, { after: route('blog', localCasSecret) });
+  clock.advance(dispatcherLimits.networkCollectMs);
+  const told = { type: 'network.secrets', secrets: { users: expect.anything() } };
+  expect(take()).toEqual([told, told]);
 });

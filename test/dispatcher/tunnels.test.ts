@@ -8,7 +8,7 @@ import { limits } from '../../src/lib/limits.ts';
 import { decodeFrame, encodeFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { like } from '../wording.ts';
-import { clock, type FakeAgent, gateway, joined, peer, server, useGateway } from './harness.ts';
+import { clock, events, type FakeAgent, gateway, joined, peer, server, useGateway } from './harness.ts';
 
 useGateway();
 
@@ -51,4 +51,16 @@ test('a program that ends does not wait for input on its way', async () => {
   tunnel.close();
   await once(client, 'close');
   expect(client.readyState).toBe(client.CLOSED);
+});
+
+test('a copy is recorded with its caller, replica and node, and a connection to a port is no event', async () => {
+  await agent.next('tunnel');
+  const copying = new WebSocket(client.url);
+  await once(copying, 'open');
+  onTestFinished(() => copying.terminate());
+  copying.send(JSON.stringify({ kind: 'read', path: '/data' }));
+  await agent.next('tunnel');
+  expect(events.filter(({ regarding }) => regarding.kind === 'Service')).toMatchObject([
+    { reason: 'FilesCopied', message: like('ann … replica 0 … n1') },
+  ]);
 });

@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { describe, expect, onTestFinished, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import { gitLimits } from '../../agent/git/limits.ts';
 import { prepareCommit } from '../../agent/git/prepare.ts';
 import { Sandbox } from '../../agent/git/sandbox.ts';
@@ -200,6 +200,16 @@ describe.skipIf(!canRunAs(nobody))('with root', () => {
     stop.abort();
     await expect(first).rejects.toThrow('aborted');
     expect(isInProcessList(name)).toBe(false);
+  });
+
+  test('with --run-as, git does not run where `unshare` fails', async () => {
+    const directory = temporaryDirectory();
+    fs.writeFileSync(join(directory, 'unshare'), '#!/bin/sh\necho not permitted >&2; exit 1', {
+      mode: 0o755,
+    });
+    vi.stubEnv('PATH', `${directory}:${process.env['PATH']}`);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    await expect(Sandbox.open({ mustIsolate: true, log: () => {} })).rejects.toThrow('not permitted');
   });
 
   test('with --run-as, the git user must be able to read a local repository, and evaluates its PM2 file', async () => {

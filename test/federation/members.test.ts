@@ -1,10 +1,13 @@
 // The members of a hub: invitations, and the state of their links.
 
 import { setImmediate } from 'node:timers/promises';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test } from 'vitest';
+import { encodeInvitation, hashOf } from '../../src/features/federation/invitation.ts';
 import { federationLimits } from '../../src/features/federation/limits.ts';
 import { MemberLinks } from '../../src/features/federation/member-links.ts';
 import type { Cluster } from '../../src/features/federation/schema.ts';
+import { buildApi } from '../../src/server/api/api.ts';
+import { stubParts } from '../api/stub-parts.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { labCluster } from '../security/lab-cluster.ts';
 import type { Lab } from '../state/lab.ts';
@@ -37,6 +40,26 @@ test('an invitation admits one key, until it is replaced, expires, or its genera
   expect(enrol(lab, 'b')).toBe('FORBIDDEN');
   invite(lab, 'c', 0);
   expect(enrol(lab, 'c')).toBe('FORBIDDEN');
+});
+
+test('a member sends its invitation only to a hub with the CA that it names', async () => {
+  const [hub, { controlPlane, registrar, security }] = [await labCluster(), await labCluster()];
+  const { app } = buildApi({
+    ...stubParts(),
+    controlPlane,
+    registrar,
+    federation: { secret: () => security.secrets.at(-1), memberLinks: () => expect.unreachable() },
+  });
+  onTestFinished(() => app.close());
+  invite(hub.lab, hashOf('secret'));
+  const join = async (ca = ''): Promise<unknown[]> => {
+    const addresses = [new URL(hub.url).host];
+    const token = encodeInvitation({ hub: 'home', member: 'cabin', secret: 'secret', ca, addresses });
+    const response = await app.inject({ method: 'POST', url: '/api/hubs', payload: { token } });
+    return [response.json().code, hub.lab.state.table('cluster').get('cabin')?.status.keyHash];
+  };
+  expect(await join('0'.repeat(64))).toEqual(['CLUSTER_UNREACHABLE', undefined]);
+  expect(await join(hub.security.signer?.fingerprint)).toEqual([undefined, expect.any(String)]);
 });
 
 test('a brief loss of the link writes nothing, a long one makes the member away, and removal closes it', async () => {

@@ -53,6 +53,14 @@ test('a proxy is fine if one of its sockets is reachable outside /tmp', async ()
   });
 });
 
+test('an installation whose services run as the user of the agent is found', async () => {
+  const unconverted = { ...agent, uid: 901, commandLine: 'orion agent start' };
+  expect(await find('users', { agent: unconverted })).toMatchObject({
+    state: 'wrong',
+    found: expect.stringContaining('user of the agent'),
+  });
+});
+
 test('a proxy that does not start is found', async () => {
   const cluster = { builds: {}, proxyProblems: ['it does not run'], openToDevelopers: [] };
   expect(await find('proxy', { cluster })).toMatchObject({ state: 'wrong', found: 'it does not run' });

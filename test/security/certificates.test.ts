@@ -84,6 +84,17 @@ test('an authority vouches for its own cluster alone', async () => {
   expect(domainOf(new X509Certificate(own.certificate))).toBe(own.domain);
 });
 
+test('a browser that trusts the CA of a cluster accepts no public name from it', async () => {
+  const authority = await caOf(newDomain());
+  const ca = join(await tempDirectory(), 'ca.pem');
+  writeFileSync(ca, authority.certificate);
+  const input = (await leafOf({ ...authority, domain: 'example.org' })).toString();
+  const openssl = ['verify', '-attime', String(nowMs / 1_000), '-CAfile', ca];
+  expect(() => execFileSync('openssl', openssl, { input, stdio: 'pipe' })).toThrow(
+    'permitted subtree violation',
+  );
+});
+
 test('names of certificates are compared whole', () => {
   const domain = 'abc.orion.internal';
   expect(identityOf('pi-1.peer.abc.orion.internal', domain)).toEqual({ role: 'peer', name: 'pi-1' });

@@ -124,6 +124,23 @@ test('a box joins with a token, once, and gets the next one', async () => {
   expect(third.next).toBeDefined();
 });
 
+test('an agent joins within 15 minutes, keeps its private keys, and gets neither the cluster secret nor an invitation', async () => {
+  const { registrar, lab } = await labCluster();
+  const received = vi.spyOn(registrar, 'join');
+  const { token } = await registrar.invite('agent', origin);
+  const invite = lab.state.security.invite(inviteIdOf(parseInvitation(token)));
+  expect(Date.parse(invite?.expires ?? '') - lab.time).toBeLessThanOrEqual(15 * 60_000);
+  const [, agent] = await box('pi-2');
+  expect(await joinCluster(token, [agent])).not.toHaveProperty('next');
+  const keys = present(new CredentialFile(agent.directory).current, 'it has joined');
+  const sent = JSON.stringify(received.mock.calls);
+  expect(sent).toContain(keys.box.publicKey);
+  for (const key of [keys.privateKey, keys.box.privateKey]) expect(sent).not.toContain(JSON.stringify(key));
+  await registrar.rotate({ finish: false }, origin);
+  const recipients = lab.state.security.cluster?.secrets.flatMap(({ sealed }) => Object.keys(sealed));
+  expect(new Set(recipients)).toEqual(new Set(['recovery', 'peer/pi-1']));
+});
+
 test('tokens that are altered, expired or of another cluster let nobody in', async () => {
   const [cluster, other] = [await labCluster(), await labCluster()];
   const { token } = cluster.founded;

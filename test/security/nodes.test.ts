@@ -18,6 +18,7 @@ import { noArchives } from '../api/no-archives.ts';
 import { stubParts } from '../api/stub-parts.ts';
 import { applying, type Lab } from '../state/lab.ts';
 import { joinMachine, lockedLab } from '../state/locked-lab.ts';
+import { secure } from '../state/roles.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
 const digestOf = (digit: number): string => `sha256:${String(digit).repeat(64)}`;
@@ -148,6 +149,14 @@ describe('trust', () => {
     expect(examine()).toMatchObject([{ state: 'warning', found: expect.stringMatching(/: a, b$/) }]);
     for (const name of ['a', 'b']) lab.run({ kind: 'node.trust', name, trusted: name === 'a' });
     expect(examine()).toMatchObject([{ state: 'good', found: expect.stringMatching(/: a$/) }]);
+  });
+
+  test('is inherited by the nodes that exist when the cluster is locked', () => {
+    const lab = secure(4, 'converting');
+    lab.register('a');
+    lab.run({ kind: 'security.lock' });
+    lab.register('b');
+    expect(trusted(lab)).toEqual(['a']);
   });
 
   test('must last until the plan of an admin has arrived', async () => {

@@ -1,6 +1,8 @@
 // The certificate of a node's proxy: how the agent gets it, and what it opens.
 
 import { X509Certificate } from 'node:crypto';
+import { statSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Isolation } from '../../agent/network/isolation.ts';
 import { ProxyCredentials } from '../../agent/network/proxy-credentials.ts';
@@ -48,6 +50,7 @@ test('a proxy gets a key of its own, which belongs to its node and renews nothin
   const own = present(agent.credentials.current, 'the agent has credentials');
   const passed = JSON.stringify(new Isolation(agent.directory, agent.credentials).facts(first));
   for (const key of [own.privateKey, own.box.privateKey]) expect(passed).not.toContain(JSON.stringify(key));
+  expect(statSync(join(agent.directory, 'proxy-credentials.json')).mode & 0o777).toBe(0o600);
   const leaf = new X509Certificate(first.certificates[0] ?? '');
   expect(new Trust(own.authorities).verify({ leaf, authorities: [] })).toMatchObject({
     identity: { role: 'proxy', name: 'pi-1' },
@@ -75,6 +78,21 @@ test('it outlives the agent, gets a new key with each renewal, and is dropped wh
   expect((await renew()).privateKey).not.toBe(first.privateKey);
   credentials.replace({ ...present(credentials.current, 'it has some'), box: newBoxKeys() });
   expect([restarted().current, restarted().wasIssued]).toEqual([undefined, true]);
+});
+
+test('a rotation gives the proxy a new key, and ends the old one', async () => {
+  const { cluster, renew, first } = await renewing();
+  const origin = { actor: 'ann', agent: '', from: '', method: 'POST', operation: '1', path: '/' };
+  for (const finish of [false, true]) await cluster.registrar.rotate({ finish }, origin);
+  const second = await renew();
+  expect(second.privateKey).not.toBe(first.privateKey);
+  const verdicts = [first, second].map(({ certificates, authorities }) =>
+    new Trust(second.authorities).verify({
+      leaf: new X509Certificate(certificates[0] ?? ''),
+      authorities: authorities.map((pem) => new X509Certificate(pem)),
+    }),
+  );
+  expect(verdicts).toMatchObject([{ kind: 'refused' }, { kind: 'trusted' }]);
 });
 
 test('there is none below level 4, and an agent still renews with a peer that refuses the request for it', async () => {

@@ -197,14 +197,15 @@ test('a developer cannot move a privileged service by another member of its app'
 
 test('settings named orion-… need admin, unless developers had them before', () => {
   const lab = secure(2);
-  for (const name of ['orion-notes', 'orion-mounts']) lab.run(setting(name, '/data'));
+  for (const name of ['orion-notes', 'orion-mounts', 'orion-proxy']) lab.run(setting(name, '/data'));
   lab.raiseLevel(3);
   const names = ['orion-mounts', 'orion-new', 'orion-notes', 'orion-acme', 'orion-dns', 'orion'];
   expect(names.filter((name) => asDeveloper(lab, setting(name, '/')) !== 'OK')).toEqual([
     'orion-mounts',
     'orion-new',
   ]);
-  expect(asDeveloper(lab, { kind: 'setting.delete', name: 'orion-mounts' })).toBe('FORBIDDEN');
+  for (const name of ['orion-mounts', 'orion-proxy'])
+    expect(asDeveloper(lab, { kind: 'setting.delete', name })).toBe('FORBIDDEN');
 });
 
 test('a developer cannot direct the OpenTelemetry export, not even with a setting from before the upgrade', () => {

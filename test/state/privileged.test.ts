@@ -1,6 +1,7 @@
 // What level 4 reserves for admins: commands, connections between programs, and secrets.
 
 import { expect, test } from 'vitest';
+import { dnsZonesOf } from '../../src/features/dns-records/feature.ts';
 import { type CommandBody, commandLevels } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { localCasSecret } from '../../src/model/security/own-secrets.ts';
@@ -241,6 +242,8 @@ const appWith = (web: object, ...others: object[]): CommandBody =>
 test.each<[string, CommandBody, string]>([
   ['placement', appWith({ placement: { labels: { name: 'b' } } }), 'FORBIDDEN'],
   ['resources', appWith({ resources: { cpu: 64 } }), 'FORBIDDEN'],
+  ['ports', appWith({ ports: [{ name: 'http', target: 80 }] }), 'FORBIDDEN'],
+  ['mounts', appWith({ mounts: [{ source: '/srv/a', target: '/a' }] }), 'FORBIDDEN'],
   ['members', appWith({}, container('more')), 'FORBIDDEN'],
   ['replicas', { kind: 'service.scale', name: 'web', replicas: 9 }, 'FORBIDDEN'],
   ['image and variables', appWith({ image: 'app:2', env: { A: 'b' } }), 'OK'],
@@ -316,4 +319,32 @@ test('a developer does not move an app with a privileged member through the volu
     [true, true],
     [false, false],
   ]);
+});
+
+test('a secret that is reserved later is not opened for a DNS provider', () => {
+  const lab = secure(4);
+  const zone = { zone: 'a.example', provider: 'cloudflare', secret: 'key' };
+  accept(lab, secret('key'), setting('orion-dns', [zone]));
+  const zones = dnsZonesOf({ peer: { view: lab.state }, openSecret: () => 'token' } as never);
+  const leading = { mayWrite: () => false, signal: AbortSignal.abort() };
+  const open = (): unknown => zones.all.map((one) => zones.open(one, leading));
+  expect(open()).toHaveLength(1);
+  accept(lab, following('home', { role: 'admin', credentials: 'key' }));
+  expect(open).toThrow(expect.objectContaining({ code: 'FORBIDDEN' }));
+});
+
+test.each([
+  { kind: 'volume.begin', operation: 'move', name: 'data' },
+  { kind: 'volume.begin', operation: 'restore', name: 'new', sources: { data: {} } },
+  { kind: 'volume.startTask', task: 'copy', name: 'data' },
+  { kind: 'volume.failover', volumes: [{ name: 'data' }] },
+  { kind: 'volume.accept', volumes: [{ name: 'data' }] },
+  { kind: 'volume.delete', name: 'data' },
+])('%j needs admin if a privileged service has the volume', (command) => {
+  const refusals = [raised, {}].map((fields) => {
+    const lab = secure(4);
+    accept(lab, manifest('ops', { services: [container('db', fields, 'data')] }));
+    return refusalForDeveloper(lab.state, command as unknown as CommandBody, []);
+  });
+  expect(refusals).toMatchObject([{ code: 'FORBIDDEN' }, undefined]);
 });

@@ -14,6 +14,7 @@ import {
   readlinkSync,
   rmSync,
   symlinkSync,
+  truncateSync,
   utimesSync,
   writeFileSync,
 } from 'node:fs';
@@ -289,6 +290,7 @@ describe('forwarding to an engine', () => {
 
   test.each<[string, (Partial<TarEntry> & { readonly path: string })[]]>([
     ['a path upwards', [{ path: '../a' }]],
+    ['a path that is not UTF-8', [{ path: 'a\uFFFD' }]],
     ['a file below an absolute link', [{ ...link, target: '/etc' }, { path: 'a/x' }]],
     [
       'a hard link through a link',
@@ -315,6 +317,16 @@ describe('forwarding to an engine', () => {
   test.each(['-cf', '-czf'])('a device file from tar %s is refused', async (flags) => {
     const device = execFileSync('tar', ['-C', '/dev', flags, '-', 'null']);
     await expect(forwarded(device)).rejects.toMatchObject({ code: 'INVALID' });
+  });
+
+  test.each(['gnu', 'pax'])('a pipe and a sparse file of the format %s are refused', async (format) => {
+    const directory = folderOf({ sparse: '' });
+    truncateSync(join(directory, 'sparse'), 1_000_000);
+    execFileSync('mkfifo', [join(directory, 'pipe')]);
+    for (const name of ['pipe', 'sparse']) {
+      const bytes = execFileSync('tar', ['-C', directory, `--format=${format}`, '-Scf', '-', name]);
+      await expect(forwarded(bytes)).rejects.toMatchObject({ code: 'INVALID' });
+    }
   });
 
   test('gzip is unpacked, within the limit on both sides', async () => {
