@@ -1,6 +1,8 @@
 // `orion cert …` and `orion cluster invite`: what is sent, and what people read.
 
 import { afterEach, expect, test } from 'vitest';
+import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
+import { openSecret } from '../../src/platform/pki/secrets.ts';
 import type { SecurityResponse } from '../../src/protocol/api/machines.ts';
 import { FakeApi } from './fake-api.ts';
 import { orion } from './terminal.ts';
@@ -72,4 +74,23 @@ test('cluster invite prints the token alone, and beside it what to do with it', 
   expect(stdout).toBe('T0KEN\n');
   expect(stderr).toContain('orion cluster join T0KEN');
   expect(api.asked.at(-1)?.body).toBe('{"role":"agent"}');
+});
+
+test.each([
+  ['', []],
+  ['/clusters/cabin', ['--cluster', 'cabin']],
+])('secret set sends only the encrypted value to %s/api', async (base, flags) => {
+  const keys = newBoxKeys();
+  const secretKey = { generation: 1, publicKey: keys.publicKey };
+  const api = await apiWith({
+    'GET /api/cluster': { body: { name: 'home' } },
+    'GET /api/clusters?consistency=stale': { body: { items: [{ metadata: { name: 'cabin' }, status: {} }] } },
+    'GET /clusters/cabin/api/cluster': { body: { clusterId: 'm', appliedIndex: 7, peers: [] } },
+    [`GET ${base}/api/security`]: { body: { ...locked, secretKey } },
+    [`PUT ${base}/api/secrets/db`]: { body: {} },
+  });
+  await orion(['secret', 'set', 'db', '-f', '-', ...flags, '--peers', api.url], {}, {}, { input: 'hunter2' });
+  const body = api.asked.at(-1)?.body ?? '';
+  expect(body).not.toContain('hunter2');
+  expect(openSecret('db', JSON.parse(body).sealed, keys).toString()).toBe('hunter2');
 });
