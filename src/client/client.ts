@@ -274,6 +274,15 @@ export class OrionClient {
     return this.#json({ method: 'PUT', path, ...jsonBody(files, options), ...keyOf(options) });
   }
 
+  /** Deletes the CAs for local names with their certificates. The cluster then creates new ones. */
+  async replaceLocalCas(options: WriteOptions = {}): Promise<void> {
+    await this.#connection.text({
+      method: 'DELETE',
+      path: '/api/security/local-authorities',
+      ...keyOf(options),
+    });
+  }
+
   /** The queues that have messages. */
   async queues(): Promise<readonly Queue[]> {
     return (await this.#json<{ items: Queue[] }>({ method: 'GET', path: '/api/queues' })).items;

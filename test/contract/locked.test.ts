@@ -113,6 +113,7 @@ test('every operation of a locked cluster answers what the document says', async
   await ask('post /api/join', { secret, machines: [{ ...machine, proof }] });
   await ask('post /api/certificates/renew', { addresses: ['127.0.0.1'] });
   await askFederation();
+  await ask('delete /api/security/local-authorities');
   await ask('post /api/security/rotate', {});
   await ask('get /api/security');
 

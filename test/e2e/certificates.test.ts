@@ -119,13 +119,25 @@ journey('a public CA, first without a DNS zone and then with one', (step) => {
   });
 });
 
-test('the authority of the cluster signs for local names', async () => {
+test('the authority of the cluster signs for local names, and can be replaced', async () => {
   await apply(['shop.lan']);
   await issued('shop-lan');
   const { stdout } = await orion(['cert', 'authority', '--peers', cluster.peerUrls().join(',')], env);
   expect(await cluster.until('the proxy serves it', () => curl('shop.lan', stdout))).toBe(
     `shop.lan:${https}`,
   );
+
+  const authority = (...flags: string[]) =>
+    orion(['cert', 'authority', ...flags, '--peers', cluster.peerUrls().join(',')], env);
+  await cluster.atHighestLevel();
+  expect(await authority('--replace')).toMatchObject({ exitCode: 2 });
+  expect(await authority()).toMatchObject({ stdout });
+  expect(await authority('--replace', '--yes')).toMatchObject({ exitCode: 0 });
+  await cluster.until('a new CA has signed', async () => {
+    const next = await authority();
+    return next.stdout !== stdout && curl('shop.lan', next.stdout);
+  });
+  await expect(curl('shop.lan', stdout)).rejects.toMatchObject({ code: 60 });
 });
 
 test('a route shows a certificate from files; files that do not fit are refused with the reason', async () => {

@@ -65,3 +65,19 @@ test('the certificates of the cluster are its own, and a report about an earlier
   expect(lab.run({ kind: 'certificate.forget', fence, name: 'shop', uid })).toEqual({ kind: 'deleted' });
   expect(lab.state.security.secrets()).toEqual([]);
 });
+
+test('the local CAs go with their certificates, and no other', () => {
+  const lab = lockedLab();
+  lab.raiseLevel(4);
+  lab.run(setting('shop'));
+  for (const issuer of ['acme', 'local'] as const)
+    lab.run({ kind: 'certificate.want', fence, name: issuer, issuer, host: `${issuer}.example` });
+  for (const name of ['authorities/local', 'acme/account', 'certificate/local'])
+    lab.run({ kind: 'secret.keep', fence, sealed: { ...keyOf(''), name } });
+  lab.run({ kind: 'certificate.dropLocalCas' });
+  const certificates = Array.from(lab.state.table('certificate').values(), ({ metadata }) => metadata.name);
+  expect(new Set(certificates)).toEqual(new Set(['acme', 'shop']));
+  expect(new Set(lab.state.security.secrets().map(({ name }) => name))).toEqual(
+    new Set(['acme/account', 'certificate/shop']),
+  );
+});

@@ -6,7 +6,7 @@
 import type { CommandResult } from '../../model/command.ts';
 import type { Condition } from '../../model/metadata.ts';
 import type { Certificate } from '../../model/objects.ts';
-import { certificateSecret } from '../../model/security/own-secrets.ts';
+import { certificateSecret, localCasSecret } from '../../model/security/own-secrets.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import { routesNeeding } from '../../server/state/apply/route.ts';
 import { unopenable } from '../../server/state/apply/secret.ts';
@@ -26,6 +26,7 @@ export const certificateState = {
   appliers: {
     'certificate.put': putCertificate,
     'certificate.delete': deleteCertificate,
+    'certificate.dropLocalCas': dropLocalCas,
     'certificate.want': wantCertificate,
     'certificate.report': reportCertificate,
     'certificate.forget': forgetCertificate,
@@ -40,6 +41,7 @@ export const certificateState = {
       notAfter: 'developer',
     },
     'certificate.delete': { name: 'developer' },
+    'certificate.dropLocalCas': 'admin',
   },
 } satisfies FeatureState<CertificateCommand>;
 
@@ -85,6 +87,15 @@ function deleteCertificate(overlay: Overlay, command: CommandOf<'certificate.del
   }
   drop(overlay, existing);
   return { kind: 'deleted' };
+}
+
+/** An order that an old CA is signing meanwhile has lost its certificate, so its report is refused. */
+function dropLocalCas(overlay: Overlay): CommandResult {
+  const keys = overlay.security.secret(localCasSecret);
+  if (keys !== undefined) overlay.security.delete(keys);
+  for (const certificate of overlay.all('certificate'))
+    if (certificate.spec.issuer === 'local') drop(overlay, certificate);
+  return { kind: 'done' };
 }
 
 function wantCertificate(overlay: Overlay, command: CommandOf<'certificate.want'>): CommandResult {

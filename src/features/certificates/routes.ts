@@ -1,4 +1,4 @@
-// The routes that upload and delete certificates. No response contains a private key.
+// The routes that upload and delete certificates, and replace the local CAs. No response contains a private key.
 
 import type { FastifyInstance } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
@@ -7,17 +7,19 @@ import { parseFields } from '../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import { certificateSecret } from '../../model/security/own-secrets.ts';
 import { keepsNoSecrets } from '../../model/security/security.ts';
-import { type ApiContext, sendWritten } from '../../server/api/context.ts';
+import { accepted, type ApiContext, sendWritten } from '../../server/api/context.ts';
 import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
 import { deleteRoute } from '../../server/api/resources/deleting.ts';
 import { deletion, sealedWrite } from '../../server/api/spec/object-writes.ts';
-import type { Route } from '../../server/api/spec/route.ts';
+import { idempotencyKey, nothing, type Route, submitting } from '../../server/api/spec/route.ts';
 import { submit } from '../../server/api/submit.ts';
 import { readCertificateFiles } from './certificate-files.ts';
 import { certificateBodySchema } from './schema.ts';
 
 /** Keywords of a route's `tls`, which cannot be names. */
 const reserved = new Set(['auto', 'off']);
+
+const localCasPath = '/api/security/local-authorities';
 
 export const certificateSpec: readonly Route[] = [
   sealedWrite('Certificate', 'CertificateBody', {
@@ -28,10 +30,27 @@ export const certificateSpec: readonly Route[] = [
     summary: 'Delete a certificate that no route uses',
     description: 'If a route with `tls: auto` needs it, it is ordered again.',
   }),
+  {
+    method: 'delete',
+    path: localCasPath,
+    access: 'admin',
+    tag: 'certificates',
+    summary: 'Replace the CAs for local names',
+    description: 'Their certificates are deleted too. New CAs sign those that routes need.',
+    headers: [idempotencyKey],
+    responses: { 204: nothing('the cluster no longer has their keys') },
+    errors: submitting,
+  },
 ];
 
 export function certificateRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
   deleteRoute(app, context, 'Certificate', 'certificate.delete');
+  app.delete(localCasPath, async (request, reply) => {
+    queryOf(request, []);
+    preconditionsOf(request, { match: false, create: false });
+    accepted((await submit(context, request, { kind: 'certificate.dropLocalCas' })).result);
+    return reply.code(204).send();
+  });
   app.put<{ Params: { name: string } }>('/api/certificates/:name', async (request, reply) => {
     queryOf(request, []);
     const { name } = request.params;

@@ -86,6 +86,8 @@ export type CertificateCommand =
     } & CertificateFacts &
       Preconditions)
   | ({ readonly kind: 'certificate.delete'; readonly name: string } & Preconditions)
+  /** Deletes the local CAs, and the certificates that they have signed. The controller replaces those that routes need. */
+  | { readonly kind: 'certificate.dropLocalCas' }
   /** Creates a managed certificate that has yet to be issued. Refused if the name is taken. */
   | (Fenced & {
       readonly kind: 'certificate.want';
@@ -109,6 +111,7 @@ export const certificateModel = {
   commands: commandSet<CertificateCommand>({
     'certificate.put': 2,
     'certificate.delete': 2,
+    'certificate.dropLocalCas': 4,
     'certificate.want': 2,
     'certificate.report': 2,
     'certificate.forget': 2,

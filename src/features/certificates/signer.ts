@@ -114,11 +114,11 @@ export class Signer {
 
   async #localCa(host: string, order: Order): Promise<LocalCa> {
     const { texts, name, issue, wallMs } = this.#options;
-    const authorities = readLocalCas(texts);
-    const known = caFor(authorities, host);
+    const known = caFor(readLocalCas(texts), host);
     if (known !== undefined) return known;
     const authority = await newLocalCa(host, { cluster: name, nowMs: wallMs(), issue });
-    await this.#keep(order, localCasSecret, JSON.stringify([...authorities, authority]));
+    // An admin may have dropped the others meanwhile.
+    await this.#keep(order, localCasSecret, JSON.stringify([...readLocalCas(texts), authority]));
     return authority;
   }
 

@@ -1,9 +1,10 @@
-// `orion cert set|authority`: uploads certificates for routes, and prints CA certificates.
+// `orion cert set|authority`: uploads certificates for routes, and prints or replaces CA certificates.
 
 import { Option } from 'clipanion';
 import { readFileSync } from 'node:fs';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
+import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { unreadable } from '../../project/input-text.ts';
@@ -49,6 +50,7 @@ export class CertCaCommand extends OutputCommand {
     examples: [
       ['Trust routes with local names', '$0 cert authority > orion.pem'],
       ['Trust the peers, in a browser or with curl --cacert', '$0 cert authority --cluster > ca.pem'],
+      ['Replace the CA for local names after a leak', '$0 cert authority --replace'],
     ] as [string, string][],
   };
 
@@ -56,14 +58,35 @@ export class CertCaCommand extends OutputCommand {
   isCluster = Option.Boolean('--cluster', false, {
     description: "Print the cluster CA, which signs the peers' certificates",
   });
+  replace = Option.Boolean('--replace', false, {
+    description: 'Replace the CAs for local names, and their certificates',
+  });
+  yes = Option.Boolean('--yes', false, { description: 'Do not ask for confirmation' });
 
   protected override async run(): Promise<void> {
+    if (this.replace) return this.#replace();
     const format = this.outputFormat();
     const security = await this.client().security();
     await this.show(format, this.isCluster ? clusterCas(security) : localCas(security), {
       table: (all) => all.map((pem) => `${pem.trimEnd()}\n`).join(''),
       names: (all) => all,
     });
+  }
+
+  async #replace(): Promise<void> {
+    if (this.isCluster)
+      throw new OrionError(
+        'USAGE',
+        '--replace is for local names: `orion cert rotate` replaces the cluster CA',
+      );
+    const client = this.client();
+    localCas(await client.security());
+    if (!this.yes)
+      await confirm(this.context, 'browsers will refuse routes with local names until they trust the new CA');
+    await client.replaceLocalCas();
+    this.say(
+      'The old CAs are deleted: remove them from your browsers. Once `orion get certificates` shows the new certificates, `orion cert authority` prints the new CAs.',
+    );
   }
 }
 
