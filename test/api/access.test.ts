@@ -13,7 +13,6 @@ import { buildApi } from '../../src/server/api/api.ts';
 import { type CallerFacts, everyone } from '../../src/server/api/callers.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 import { routes } from '../../src/server/api/spec/table.ts';
-import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { assignment, setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
@@ -148,7 +147,7 @@ test('a developer reaches neither the queue nor the history of the volume of a p
   const { app: own } = buildApi({
     ...stubParts(),
     access: { ...everyone, isLocked: () => true, machineOf: () => ({ role: 'peer', name: 'pi-1' }) },
-    controlPlane: Object.assign(peer, { view: lab.state }) as unknown as ControlPlane,
+    controlPlane: Object.assign(peer, { view: lab.state }),
   });
   onTestFinished(() => own.close());
   const guarded = routes.filter(
