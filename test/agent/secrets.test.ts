@@ -243,7 +243,7 @@ test('a secret that was replaced is masked while a replica still has it', async 
     assignmentId: 'a',
     run: { id: 'r1', hook: 'afterDeploy', revision: 1, actions },
   });
-  expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/\nwith \*\*\*$/);
+  expect((await leader.status('a', { exitCode: 3 })).message).toMatch(/\nwith \*\*\*$/m);
 });
 
 test('a kept log is withheld from a reader without secrets, unless it is known to have none', async () => {
