@@ -3,7 +3,7 @@
 import type { BackoffOptions } from '../src/lib/backoff.ts';
 import { limits } from '../src/lib/limits.ts';
 import { agentLimits } from './limits.ts';
-import type { FileTiming } from './named-files/limits.ts';
+import type { FileTiming } from './llm/limits.ts';
 import type { ReplicaTiming } from './replicas/replica.ts';
 
 export interface AgentTiming extends ReplicaTiming {

@@ -121,7 +121,7 @@ const renamers = [
   'src/platform/fs/durable-file.ts',
   'src/server/storage/', // has its own Disk port, which the simulator replaces
   // These stream more than fits in memory.
-  'agent/named-files/transfer.ts',
+  'agent/llm/transfer.ts',
   'src/platform/fs/backup-file.ts',
   'src/cli/install/command-link.ts',
   'src/platform/fs/installed-releases.ts',

@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { desiredSchema, type Desired } from '../../src/protocol/agent/agent-directory.ts';
 import type { AgentDown, Assigned, SetVersion } from '../../src/protocol/agent/agent.ts';
 import { readWhole, writeWhole } from '../files.ts';
-import { withFilePaths } from '../named-files/paths.ts';
+import { withFilePaths } from '../llm/paths.ts';
 import { placed } from '../sources/versions.ts';
 import { withVolumePaths } from '../volumes/paths.ts';
 import { endClusterChange, isClusterChangeAllowed } from './cluster-change.ts';

@@ -15,7 +15,7 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { OrionError } from '../../src/lib/errors.ts';
 import { makeDirectory } from '../files.ts';
-import { filesDirectoryOf } from '../named-files/paths.ts';
+import { filesDirectoryOf } from '../llm/paths.ts';
 import { shareOutputDirectory } from '../replicas/output.ts';
 import { isAlive } from '../runtimes/process/process-table.ts';
 import { readRun } from '../runtimes/process/shim.ts';

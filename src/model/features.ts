@@ -3,7 +3,7 @@
 export { addressModel } from '../features/address/schema.ts';
 export { alertModel } from '../features/alerts/schema.ts';
 export { assistantModel } from '../features/assistant/schema.ts';
-export { backupModel } from '../features/backups/schema.ts';
+export { backupModel } from '../features/volume-backups/schema.ts';
 export { buildModel } from '../features/builds/schema.ts';
 export { certificateModel } from '../features/certificates/schema.ts';
 export { channelModel } from '../features/channels/schema.ts';

@@ -5,7 +5,7 @@ export { alertFeature } from '../features/alerts/feature.ts';
 export { archiveFeature } from '../features/archives/feature.ts';
 export { assistantFeature } from '../features/assistant/feature.ts';
 export { autoscalingFeature } from '../features/autoscaling/feature.ts';
-export { backupFeature } from '../features/backups/feature.ts';
+export { backupFeature } from '../features/volume-backups/feature.ts';
 export { buildFeature } from '../features/builds/feature.ts';
 export { certificateFeature } from '../features/certificates/feature.ts';
 export { channelFeature } from '../features/channels/feature.ts';

@@ -1,8 +1,8 @@
 // An agent's decisions about the shared address. test/hosts and test/chaos run them against real kernels.
 
 import { expect, test } from 'vitest';
-import { Holder, type Orders } from '../../agent/network/address/holder.ts';
-import { linkFor } from '../../agent/network/address/link.ts';
+import { Holder, type Orders } from '../../agent/address/holder.ts';
+import { linkFor } from '../../agent/address/link.ts';
 import { addressSpecSchema } from '../../src/model/network/address-schema.ts';
 import { sharedLabel } from '../../src/platform/net/interfaces.ts';
 

@@ -2,7 +2,7 @@
 
 import { expect, test } from 'vitest';
 import { forIsolation, type Isolated } from '../../agent/runtimes/isolated.ts';
-import { checkService } from '../../agent/volumes/backups/test-check.ts';
+import { checkService } from '../../agent/volume-backups/test-check.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { Health } from '../../src/model/services/health.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';

@@ -129,7 +129,7 @@ export const bugs: Readonly<Record<CheckName, Bug>> = {
   },
   address: {
     description: 'the kernel keeps the shared address of a frozen holder',
-    file: 'agent/network/address/limits.js',
+    file: 'agent/address/limits.js',
     replace: ['lifetimeSeconds: 3', 'lifetimeSeconds: 300'],
     symptom: /^two nodes had the address/,
     scenario: 'shared-address',

@@ -1,10 +1,10 @@
 // The real state, orders and controller of backups, with a model of the agents' restic.
 
 import { expect } from 'vitest';
-import { RepositoryChecks } from '../../src/features/backups/checks.ts';
-import { BackupController } from '../../src/features/backups/controller.ts';
-import { backupOrdersFor } from '../../src/features/backups/orders.ts';
-import { TargetReview } from '../../src/features/backups/target-review.ts';
+import { RepositoryChecks } from '../../src/features/volume-backups/checks.ts';
+import { BackupController } from '../../src/features/volume-backups/controller.ts';
+import { backupOrdersFor } from '../../src/features/volume-backups/orders.ts';
+import { TargetReview } from '../../src/features/volume-backups/target-review.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import {

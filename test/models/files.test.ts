@@ -7,7 +7,7 @@ import { followRollouts } from '../../src/cli/commands/services/rollout-follow.t
 import { OrionClient } from '../../src/client/index.ts';
 import { present } from '../../src/lib/assert.ts';
 import type { Assignment, Node } from '../../src/model/objects.ts';
-import { MiB, Origin } from '../agent/named-files/origin.ts';
+import { MiB, Origin } from '../agent/llm/origin.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { startLocked, tokenFor } from '../e2e/locked.ts';

@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
-import { parseCredentials, withRestCredentials } from '../../agent/volumes/backups/credentials.ts';
-import { failureIn } from '../../agent/volumes/backups/failures.ts';
-import { sightTarget } from '../../agent/volumes/backups/identity.ts';
-import { BackupQueries } from '../../agent/volumes/backups/queries.ts';
-import { applyRetention } from '../../agent/volumes/backups/removal.ts';
+import { parseCredentials, withRestCredentials } from '../../agent/volume-backups/credentials.ts';
+import { failureIn } from '../../agent/volume-backups/failures.ts';
+import { sightTarget } from '../../agent/volume-backups/identity.ts';
+import { BackupQueries } from '../../agent/volume-backups/queries.ts';
+import { applyRetention } from '../../agent/volume-backups/removal.ts';
 import {
   listSnapshots,
   type OpenRepository,
@@ -17,8 +17,8 @@ import {
   prepareRepository,
   restoreSnapshot,
   writeSnapshot,
-} from '../../agent/volumes/backups/repository.ts';
-import { StateUpload } from '../../agent/volumes/backups/state-upload.ts';
+} from '../../agent/volume-backups/repository.ts';
+import { StateUpload } from '../../agent/volume-backups/state-upload.ts';
 import { LeaderClock } from '../../agent/volumes/clocks.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';

@@ -11,7 +11,7 @@ import { posix } from 'node:path';
 import type { Workload } from '../../../src/model/objects.ts';
 import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { agentLimits } from '../../limits.ts';
-import { pathInContainer } from '../../named-files/paths.ts';
+import { pathInContainer } from '../../llm/paths.ts';
 import { expand } from '../placeholders.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';

@@ -2,7 +2,7 @@
 
 import { Option } from 'clipanion';
 import { existsSync } from 'node:fs';
-import { parseCredentials } from '../../../agent/volumes/backups/credentials.ts';
+import { parseCredentials } from '../../../agent/volume-backups/credentials.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { saveBackupFile } from '../../platform/fs/backup-file.ts';
 import { parseRecoveryKey } from '../../platform/pki/recovery-key.ts';

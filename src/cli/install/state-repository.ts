@@ -3,8 +3,8 @@
 import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
-import { withRestCredentials } from '../../../agent/volumes/backups/credentials.ts';
-import { failureIn } from '../../../agent/volumes/backups/failures.ts';
+import { withRestCredentials } from '../../../agent/volume-backups/credentials.ts';
+import { failureIn } from '../../../agent/volume-backups/failures.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { inOrderOfCreation } from '../../model/volumes/retention.ts';

@@ -1,4 +1,4 @@
-// The shared address. The leader names its holder; agents add and remove it (agent/network/address/).
+// The shared address. The leader names its holder; agents add and remove it (agent/address/).
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Feature } from '../../server/feature.ts';

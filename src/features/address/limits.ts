@@ -1,4 +1,4 @@
-// The leader's bounds and timing for the shared address. agent/network/address/limits.ts has those of agents.
+// The leader's bounds and timing for the shared address. agent/address/limits.ts has those of agents.
 
 export const addressLimits = {
   /** How long a node waits for an ARP reply from a silent holder. */

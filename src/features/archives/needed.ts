@@ -5,9 +5,9 @@ import { blobsOf, type StoredImage } from '../../model/services/stored-image.ts'
 import type { Assigned } from '../../protocol/agent/agent.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import type { View } from '../../server/state/view.ts';
-import { testedReplica } from '../backups/orders.ts';
 import { isWaiting } from '../builds/controller.ts';
 import { isRunning } from '../upgrades/schema.ts';
+import { testedReplica } from '../volume-backups/orders.ts';
 
 /** Their digests. */
 export function archivesNeededBy(view: View, node: string): ReadonlySet<string> {

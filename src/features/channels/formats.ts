@@ -1,7 +1,7 @@
 // The HTTP request for each type of channel. Summaries can contain text of users, so markup and mentions are disabled.
 
 import type { ChannelType } from '../../model/channels.ts';
-import { forDiscord, forSlack } from '../plugins/notify/markup.ts';
+import { forDiscord, forSlack } from '../../platform/notify/markup.ts';
 import { channelLimits } from './limits.ts';
 import type { Message } from './message.ts';
 import { bodyOf, digestOf, textOf, titleOf } from './text.ts';

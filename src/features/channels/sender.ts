@@ -8,7 +8,7 @@ import { channelTypeOf, isWebUrl } from '../../model/channels.ts';
 import type { Channel } from '../../model/objects.ts';
 import { channelUses, type SecretUse } from '../../model/security/secret-uses.ts';
 import { partsOf } from '../../model/services/reference-parts.ts';
-import { callWebhook } from '../plugins/notify/http.ts';
+import { callWebhook } from '../../platform/notify/http.ts';
 import type { SendFailure } from './delivery.ts';
 import { formats } from './formats.ts';
 import { channelLimits } from './limits.ts';
@@ -82,7 +82,7 @@ async function transmit(
 ): Promise<SendFailure | undefined> {
   const type = channelTypeOf(spec);
   if (type === 'email') {
-    const { sendEmail } = await import('../plugins/notify/smtp.ts');
+    const { sendEmail } = await import('../../platform/notify/smtp.ts');
     const { title, body } = digestOf(cluster, messages);
     const server = present(spec.email, 'an email channel has a server');
     await sendEmail(server, { subject: title, text: body }, { lookup, signal });

@@ -29,6 +29,6 @@ export const pluginLimits = {
   /** Default time for an answer to the scheduler. */
   scoreSeconds: 2,
   scoresKeptMs: 5_000,
-  /** For an answer of a webhook or a mail server. */
+  /** The longest wait for the response of a webhook. */
   notifyMs: 15_000,
 } as const;

@@ -1,4 +1,4 @@
-// The limits of a token with the role `model`. Proxies enforce them (src/proxy/models/keys/).
+// The limits of a token with the role `model`. Proxies enforce them (src/proxy/llm/keys/).
 
 import { z } from 'zod';
 import { modelNameSchema } from '../services/model-schema.ts';

@@ -25,7 +25,7 @@ export const secretPurposes = {
   /** The token selects the account that receives all logs. */
   otel: { recipient: 'agent and peer', isReserving: true },
   assistant: { recipient: 'peer', isReserving: true },
-  /** It opens and changes the backups of privileged services (B2 of src/features/backups/schema.ts). */
+  /** It opens and changes the backups of privileged services (B2 of src/features/volume-backups/schema.ts). */
   backup: { recipient: 'agent', isReserving: true },
   /** The credentials may allow a push, which deploys as admin. */
   adminRepository: { recipient: 'agent', isReserving: true },

@@ -122,7 +122,7 @@ export const fromProxySchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
   /** The on-demand services that it uses, after `attach` and after each change. */
   z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
-  /** The model usage of each key (src/proxy/models/keys/ledger.ts). */
+  /** The model usage of each key (src/proxy/llm/keys/ledger.ts). */
   z.strictObject({ type: z.literal('model.usage'), report: usageReportSchema }),
 ]);
 

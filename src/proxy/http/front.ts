@@ -10,7 +10,7 @@ import { proxyLimits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { DiallingSecurity } from '../../platform/pki/agent-dialling.ts';
 import type { Backends } from '../backends.ts';
-import type { Gateway } from '../models/gateway.ts';
+import type { Gateway } from '../llm/gateway.ts';
 import type { Observer } from '../observer.ts';
 import type { ProxySecrets } from '../secrets.ts';
 import type { NetworkTable } from '../table.ts';

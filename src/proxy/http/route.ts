@@ -1,7 +1,7 @@
 // Compiles a route: keeps the middleware that it uses, and chains their request hooks in front of `forward`.
 
 import { type RouteSpec, routeTimeoutSeconds } from '../../model/network/route-schema.ts';
-import { gatewayLimits } from '../models/limits.ts';
+import { gatewayLimits } from '../llm/limits.ts';
 import { middleware } from './middleware/list.ts';
 import type { Handler, Hooks, MiddlewareContext } from './middleware/middleware.ts';
 import { refuse } from './pages.ts';

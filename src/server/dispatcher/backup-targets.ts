@@ -1,8 +1,8 @@
 // Finds a node that sees a backup target, and records in the target's status which nodes do not. Agents verify the identity again
-// at each use (agent/volumes/backups/identity.ts).
+// at each use (agent/volume-backups/identity.ts).
 // Owns: the order of the surveys of each target, and which repositories are being checked.
 
-import type { TargetReport } from '../../features/backups/schema.ts';
+import type { TargetReport } from '../../features/volume-backups/schema.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';

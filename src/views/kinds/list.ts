@@ -2,7 +2,6 @@
 
 import { addressView } from '../../features/address/view.ts';
 import { alertView, silenceView } from '../../features/alerts/view.ts';
-import { backupTargetView } from '../../features/backups/view.ts';
 import { certificateView } from '../../features/certificates/view.ts';
 import { channelView } from '../../features/channels/view.ts';
 import { clusterView, hubView } from '../../features/federation/view.ts';
@@ -13,6 +12,7 @@ import { pluginView } from '../../features/plugins/view.ts';
 import { releaseView } from '../../features/releases/view.ts';
 import { backupView } from '../../features/state-backups/view.ts';
 import { upgradeView } from '../../features/upgrades/view.ts';
+import { backupTargetView } from '../../features/volume-backups/view.ts';
 import { volumeView } from '../../features/volumes/view.ts';
 import type { ObjectOf } from '../../model/objects.ts';
 import type { PeerView } from '../../protocol/api/api.ts';

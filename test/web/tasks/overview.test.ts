@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Locator, Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { backupLimits } from '../../../src/features/backups/limits.ts';
+import { backupLimits } from '../../../src/features/volume-backups/limits.ts';
 import type { Node } from '../../../src/model/objects.ts';
 import { freePorts } from '../../e2e/ports.ts';
 import { startCluster } from '../../hosts/cluster.ts';

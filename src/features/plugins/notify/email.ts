@@ -2,8 +2,8 @@
 
 import { messageOf } from '../../../lib/errors.ts';
 import type { EmailConfig } from '../../../platform/config/plugins.ts';
+import { sendEmail } from '../../../platform/notify/smtp.ts';
 import { type Channel, lineOf, titleOf } from './channel.ts';
-import { sendEmail } from './smtp.ts';
 
 export function emailChannel(config: EmailConfig, cluster: string): Channel {
   return {

@@ -4,10 +4,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../lib/errors.ts';
 import type { WebhookConfig } from '../../../platform/config/plugins.ts';
+import { callWebhook, type WebhookResponse } from '../../../platform/notify/http.ts';
+import { forDiscord, forSlack } from '../../../platform/notify/markup.ts';
 import { pluginLimits } from '../limits.ts';
 import { type Channel, detailOf, lineOf, type Notice, titleOf } from './channel.ts';
-import { callWebhook, type WebhookResponse } from './http.ts';
-import { forDiscord, forSlack } from './markup.ts';
 
 type Template = (cluster: string, notices: readonly Notice[]) => object | string;
 

@@ -1,7 +1,7 @@
 // The contract of a middleware: one route option, compiled each time the routes change. list.ts has the order.
 
 import type { RouteSpec } from '../../../model/network/route-schema.ts';
-import type { Gateway } from '../../models/gateway.ts';
+import type { Gateway } from '../../llm/gateway.ts';
 import type { Certificates } from '../certificates.ts';
 import type { BodySink, Exchange } from '../exchange.ts';
 import type { Destination } from '../passage.ts';

@@ -1,6 +1,6 @@
-// `models`: passes requests to the model gateway (src/proxy/models/).
+// `models`: passes requests to the model gateway (src/proxy/llm/).
 
-import type { Offer } from '../../models/gateway.ts';
+import type { Offer } from '../../llm/gateway.ts';
 import type { Middleware } from './middleware.ts';
 
 export const models: Middleware = (spec, { gateway }) => {

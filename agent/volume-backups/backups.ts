@@ -1,0 +1,230 @@
+// Carries out the leader's orders for restic: backups, restore tests, and the staging of restores.
+//
+// A1. Backups run one group at a time, and so do tests. Work whose order is gone is aborted, and has ended before the next begins.
+// A2. Only the order of a leader starts work. It goes on without a leader: restic's locks keep two writers of a repository apart.
+// A3. restic reads a generation whose uid is that of the order. It is held only while restic reads it.
+
+import { present } from '../../src/lib/assert.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { Log } from '../../src/lib/log.ts';
+import { isPath } from '../../src/model/volumes/targets.ts';
+import type {
+  BackupOrder,
+  BackupOrders,
+  BackupOutcome,
+  Repository,
+  TestOrder,
+} from '../../src/protocol/agent/backup-orders.ts';
+import type { VolumeOrders, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
+import type {
+  ExtensionState,
+  HeldGeneration,
+  Staging,
+  VolumeExtension,
+  VolumeHost,
+  Work,
+} from '../volumes/orders/extension.ts';
+import { applyRetention } from './removal.ts';
+import {
+  type Listed,
+  type OpenRepository,
+  openRepository,
+  prepareRepository,
+  restoreSnapshot,
+  writeSnapshot,
+} from './repository.ts';
+import { type TestParts, testRestore } from './restore-test.ts';
+
+export interface BackupsOptions extends TestParts {
+  readonly host: Pick<VolumeHost, 'layout' | 'orders' | 'withGenerations' | 'onChange'>;
+  readonly log: Log;
+}
+
+interface Task {
+  readonly id: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly abort: AbortController;
+  progress: VolumeState['progress'][number];
+  result?: VolumeState['results'][number];
+}
+
+/** A backup whose repository is open. */
+interface Run {
+  readonly order: BackupOrder;
+  readonly task: Task;
+  readonly repository: OpenRepository;
+  readonly earlier: readonly Listed[] | undefined;
+  outcome?: BackupOutcome;
+}
+
+const errorCharsMax = 4_096;
+
+export class Backups implements VolumeExtension {
+  readonly #options: BackupsOptions;
+  /** By id, until their orders are gone. */
+  readonly #tasks = new Map<string, Task>();
+  #orders: BackupOrders | undefined;
+  /** A1: the last work of each kind. Neither rejects. */
+  #backups = Promise.resolve();
+  #tests = Promise.resolve();
+
+  constructor(options: BackupsOptions) {
+    this.#options = options;
+  }
+
+  onOrders({ restic, groups }: VolumeOrders): void {
+    this.#orders = restic;
+    const { backups = [], tests = [] } = restic ?? {};
+    for (const { id, abort } of this.#tasks.values()) {
+      if ([...backups, ...tests].some((order) => order.id === id)) continue;
+      abort.abort(new Error('the leader has ended it'));
+      this.#tasks.delete(id);
+    }
+    for (const { volumes } of groups) {
+      const batch = backups.filter(
+        ({ id, volume }) => !this.#tasks.has(id) && volumes.some(({ uid }) => uid === volume.uid),
+      );
+      const members = batch.map((order) => ({ order, task: this.#add(order, 'waiting for another backup') }));
+      if (members.length > 0) this.#backups = this.#backups.then(() => this.#backUp(members));
+    }
+    for (const order of tests.filter(({ id }) => !this.#tasks.has(id))) {
+      const task = this.#add(order, 'waiting for another restore test');
+      this.#tests = this.#tests.then(() => this.#test(order, task));
+    }
+  }
+
+  stage({ volume, source, data, ...work }: Staging): Promise<void> | undefined {
+    if (source.kind !== 'backup') return undefined;
+    const repository = this.#options.host.orders().restic?.repositories[volume.uid];
+    if (repository === undefined)
+      return Promise.reject(
+        new Error(`the secrets of the backup target "${source.target}" did not arrive: set them again`),
+      );
+    return this.#open(repository, work.signal).then((open) =>
+      restoreSnapshot(open, { snapshot: source.snapshot, data }, work),
+    );
+  }
+
+  state(): ExtensionState {
+    const tasks = [...this.#tasks.values()];
+    return {
+      progress: tasks.flatMap(({ progress, result }) => (result === undefined ? progress : [])),
+      results: tasks.flatMap(({ result }) => result ?? []),
+    };
+  }
+
+  close(): void {
+    for (const { abort } of this.#tasks.values()) abort.abort(new Error('its agent has stopped'));
+  }
+
+  #open(repository: Repository, signal: AbortSignal): Promise<OpenRepository> {
+    const { directory, host } = this.#options;
+    return openRepository({ directory, clock: host.layout.clock }, repository, signal);
+  }
+
+  /** The moment of a generation by the leader's clock. An owner of 0.3.0 sends only its own date, but has just made the copy. */
+  #timeOf({ generation, uptimeMs }: HeldGeneration, isOnOwner: boolean): string {
+    const { clock } = this.#options.host.layout;
+    if (uptimeMs !== undefined) return clock.atUptime(uptimeMs);
+    return isOnOwner ? clock.translate(generation.time) : new Date(clock.nowMs()).toISOString();
+  }
+
+  #add({ id, volume: { name, uid } }: BackupOrder | TestOrder, activity: string): Task {
+    const task = { id, name, uid, abort: new AbortController(), progress: { id, uid, activity } };
+    this.#tasks.set(id, task);
+    return task;
+  }
+
+  #workOf(tasks: readonly Task[]): Work {
+    return {
+      signal: AbortSignal.any(tasks.map(({ abort }) => abort.signal)),
+      onProgress: (progress) => {
+        for (const task of tasks) task.progress = { ...progress, id: task.id, uid: task.uid };
+        this.#options.host.onChange();
+      },
+    };
+  }
+
+  #end(task: Task, ending: { readonly backup?: BackupOutcome } | { readonly cause: unknown }): void {
+    const { id, uid, name, abort } = task;
+    if ('cause' in ending) {
+      const error = messageOf(abort.signal.aborted ? abort.signal.reason : ending.cause).slice(
+        0,
+        errorCharsMax,
+      );
+      this.#options.log({ volume: name, task: id, error }, 'backup or restore test failed');
+      task.result = { id, uid, error };
+    } else task.result = { id, uid, ...ending };
+    this.#options.host.onChange();
+  }
+
+  /** Runs `step` for a task that has not ended, and ends the task if it fails. */
+  async #attempt(task: Task, step: (work: Work) => Promise<void>): Promise<void> {
+    if (task.result !== undefined) return;
+    try {
+      task.abort.signal.throwIfAborted();
+      await step(this.#workOf([task]));
+    } catch (cause) {
+      this.#end(task, { cause });
+    }
+  }
+
+  #test(order: TestOrder, task: Task): Promise<void> {
+    return this.#attempt(task, async (work) => {
+      work.onProgress({ activity: 'starting the restore test' });
+      await testRestore(this.#options, order, work);
+      this.#end(task, {});
+    });
+  }
+
+  async #backUp(members: readonly { readonly order: BackupOrder; readonly task: Task }[]): Promise<void> {
+    const runs: Run[] = [];
+    for (const { order, task } of members) {
+      await this.#attempt(task, async ({ signal, onProgress }) => {
+        onProgress({ activity: `opening the repository at ${order.repository.target}` });
+        const repository = await this.#open(order.repository, signal);
+        runs.push({ order, task, repository, earlier: await prepareRepository(repository, signal) });
+      });
+    }
+    if (runs.length > 0) await this.#writeSnapshots(runs);
+    for (const { order, task, repository, outcome } of runs) {
+      if (outcome === undefined) continue;
+      await this.#attempt(task, async ({ signal, onProgress }) => {
+        // A share that was unmounted meanwhile may have uncovered an older repository.
+        if (isPath(order.repository.location)) await repository.verify(signal);
+        onProgress({ activity: 'removing old backups' });
+        const latest = this.#orders?.backups.find(({ id }) => id === task.id) ?? order;
+        const retentionError = await applyRetention(repository, latest, { ...outcome, signal });
+        this.#end(task, { backup: { ...outcome, ...(retentionError !== undefined && { retentionError }) } });
+      });
+    }
+  }
+
+  /** A3. Gives each run its outcome, or ends its task. */
+  async #writeSnapshots(runs: readonly Run[]): Promise<void> {
+    const volumes = runs.map(({ order }) => order.volume);
+    const write = async (held: readonly HeldGeneration[], signal: AbortSignal): Promise<void> => {
+      const time = this.#timeOf(present(held[0], 'a group has a volume'), runs[0]?.order.isOnOwner === true);
+      for (const run of runs) {
+        const { order, task, repository, earlier } = run;
+        const { data } = present(
+          held.find(({ uid }) => uid === task.uid),
+          'each volume is held',
+        );
+        const work = { ...this.#workOf([task]), signal };
+        try {
+          run.outcome = await writeSnapshot(repository, { order, earlier, data, time }, work);
+        } catch (cause) {
+          if (signal.aborted) throw cause; // The host knows the reason.
+          this.#end(task, { cause });
+        }
+      }
+    };
+    try {
+      await this.#options.host.withGenerations(volumes, this.#workOf(runs.map(({ task }) => task)), write);
+    } catch (cause) {
+      for (const { task } of runs) if (task.result === undefined) this.#end(task, { cause });
+    }
+  }
+}

@@ -1,0 +1,71 @@
+// The identity of a backup target: the id of an empty restic repository below it. So it works for every kind of target, and a share
+// that hangs blocks restic, not the agent. That repository has no data, and so a password that is no secret.
+
+import { z } from 'zod';
+import { messageOf } from '../../src/lib/errors.ts';
+import { isPath } from '../../src/model/volumes/targets.ts';
+import type { Repository, Sighting, TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
+import { ownMountPoints } from '../mounts/mount-points.ts';
+import { openMs, within } from './deadline.ts';
+import { type Restic, ResticFailure, resticFor } from './restic.ts';
+
+const configSchema = z.object({ id: z.string().max(64) });
+const late = 'the target did not respond in time';
+
+async function readIdentity(restic: Restic, signal: AbortSignal): Promise<string> {
+  let text = '';
+  await restic(['cat', 'config', '--quiet', '--no-lock', '--no-cache'], {
+    signal,
+    onLine: (line) => (text += line),
+  });
+  return configSchema.parse(JSON.parse(text)).id;
+}
+
+/** Rejects unless this node sees the target that the leader means. `directory`: the agent's. */
+export async function verifyTarget(
+  directory: string,
+  repository: Repository,
+  signal: AbortSignal,
+): Promise<void> {
+  const { target, identity, credentials } = repository;
+  if (identity === undefined) return;
+  const restic = resticFor(directory, { location: identity.location, credentials });
+  const id = await within(signal, openMs, late, (limited) => readIdentity(restic, limited)).catch(
+    (cause: unknown) => {
+      throw signal.aborted
+        ? cause
+        : new Error(`the backup target "${target}" is missing: ${messageOf(cause)}`, { cause });
+    },
+  );
+  if (id !== identity.id)
+    throw new Error(`the backup target "${target}" is missing: ${identity.location} belongs to another one`);
+}
+
+/** What this node sees at a target. With `create`, it gives an identity to one that has none. */
+export async function sightTarget(directory: string, place: TargetPlace, create: boolean): Promise<Sighting> {
+  const restic = resticFor(directory, place);
+  const read = async (signal: AbortSignal): Promise<string> => {
+    try {
+      return await readIdentity(restic, signal);
+    } catch (error) {
+      if (!create || !(error instanceof ResticFailure) || !error.mayBeMissing) throw error;
+      await restic(['init', '--no-cache'], { signal });
+      return readIdentity(restic, signal);
+    }
+  };
+  const seen = await within(new AbortController().signal, create ? 2 * openMs : openMs, late, read).then(
+    (id) => ({ id }),
+    (error: unknown) => ({ error: messageOf(error).slice(0, 1_000) }),
+  );
+  return { ...seen, mountDepth: isPath(place.location) ? mountDepthOf(place.location) : 0 };
+}
+
+/** The number of components of the mount point that contains `path`. It reads nothing below that, which might hang. */
+function mountDepthOf(path: string): number {
+  try {
+    const containing = [...ownMountPoints()].filter((point) => point !== '' && path.startsWith(`${point}/`));
+    return Math.max(0, ...containing.map((point) => point.split('/').length - 1));
+  } catch {
+    return 0; // /proc cannot be read.
+  }
+}

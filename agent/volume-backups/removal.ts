@@ -1,0 +1,60 @@
+// Removes the backups that retention gives up (src/model/volumes/retention.ts). A failure here never fails a backup.
+
+import { messageOf } from '../../src/lib/errors.ts';
+import { hasCollapsed } from '../../src/model/volumes/backups.ts';
+import { surplusOfBackups } from '../../src/model/volumes/retention.ts';
+import type { BackupOrder, BackupOutcome } from '../../src/protocol/agent/backup-orders.ts';
+import { within } from './deadline.ts';
+import { type Listed, listSnapshots, type OpenRepository } from './repository.ts';
+import { ResticFailure } from './restic.ts';
+
+const removalMs = 6 * 3_600_000;
+/** Bounds the command line. The next backup removes the rest. */
+const removedMax = 1_000;
+
+/** Touches only the backups of this volume, and none after its size has collapsed. Returns why it has failed. */
+export async function applyRetention(
+  repository: OpenRepository,
+  { volume, keep, expectedBytes }: BackupOrder,
+  { sizeBytes, time, signal }: Pick<BackupOutcome, 'sizeBytes' | 'time'> & { readonly signal: AbortSignal },
+): Promise<string | undefined> {
+  if (keep === undefined || hasCollapsed(expectedBytes, sizeBytes)) return undefined;
+  const surplus = (snapshots: readonly Listed[]): readonly Listed[] =>
+    surplusOfBackups(
+      snapshots.filter(({ uid }) => uid === volume.uid),
+      keep,
+      Date.parse(time),
+    );
+  return removeBackups(repository, surplus, signal);
+}
+
+/** Returns why it has failed. `choose` gets all snapshots, newest first. */
+export async function removeBackups(
+  repository: OpenRepository,
+  choose: (snapshots: readonly Listed[]) => readonly Listed[],
+  outer: AbortSignal,
+): Promise<string | undefined> {
+  const remove = async (signal: AbortSignal): Promise<string | undefined> => {
+    const ids = choose((await listSnapshots(repository, signal)) ?? [])
+      .slice(-removedMax)
+      .map(({ snapshot }) => snapshot);
+    if (ids.length === 0) return undefined;
+    if (!repository.clock.isAgreed())
+      return 'the clocks of this node and the leader differ, so their ages are in doubt: set the wrong clock';
+    // Current versions report success although the server has refused, so only a new list shows what is gone.
+    const failure = await repository.restic(['forget', ...ids], { signal }).then(
+      () => undefined,
+      (error: unknown) => error,
+    );
+    if (failure instanceof ResticFailure && failure.kind !== undefined) return failure.message;
+    const left =
+      (await listSnapshots(repository, signal))?.filter(({ snapshot }) => ids.includes(snapshot)) ?? [];
+    if (left.length === 0) return repository.restic(['prune', '--quiet'], { signal }).then(() => undefined);
+    const detail = failure === undefined ? '' : ` (${messageOf(failure)})`;
+    return `the target refused to remove ${left.length} of them: if it is append-only, set \`keep: off\` in the \`backup\` of its volumes${detail}`;
+  };
+  return (await within(outer, removalMs, 'it took more than 6 hours', remove).catch(messageOf))?.slice(
+    0,
+    4_096,
+  );
+}

@@ -1,0 +1,278 @@
+// The backups of one volume name: a restic repository whose snapshots have the directory `data`.
+//
+// R1. A snapshot is tagged with the uid of its volume, and retention touches only that uid. So a new volume never pushes out the
+//     backups of an earlier one of its name.
+// R2. Only an incomplete snapshot, or retention, removes a snapshot. Retention always keeps the newest.
+// R3. Locks are removed only if restic finds them stale: their process is gone, or has not renewed them for 30 minutes. That
+//     needs a right clock. The leader knows the writers of its cluster, but not an operator's restic or a restored twin of
+//     the cluster, and a backup during a prune loses data.
+// R4. Readers take no lock, so a killed one leaves none, and the lock of a lost machine cannot block a restore.
+// R5. Each snapshot has a number, which orders them whatever their dates say.
+// R6. Nothing is read or written at a target without its identity, and a repository that has had backups is never created again.
+// R7. A new repository is created also if restic's message is unknown. `restic init` refuses one that exists.
+
+import * as fs from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { z } from 'zod';
+import { mebibytes } from '../../src/model/quantity.ts';
+import { type BackupReason, inOrderOfCreation } from '../../src/model/volumes/retention.ts';
+import { replacedHint } from '../../src/model/volumes/targets.ts';
+import type {
+  BackupOrder,
+  BackupOutcome,
+  Repository,
+  Snapshot,
+} from '../../src/protocol/agent/backup-orders.ts';
+import { freeBytesIn } from '../sources/disk-space.ts';
+import type { LeaderClock } from '../volumes/clocks.ts';
+import { removeDeviceFiles } from '../volumes/device-files.ts';
+import { isDirectory, removeAll } from '../volumes/directories.ts';
+import type { Work } from '../volumes/orders/extension.ts';
+import { dataName } from '../volumes/paths.ts';
+import { deadlineOf, openMs, within } from './deadline.ts';
+import { verifyTarget } from './identity.ts';
+import { type Restic, ResticFailure, resticFor } from './restic.ts';
+
+const host = 'orion';
+const uidTag = 'uid:';
+const numberTag = 'number:';
+const successorTag = 'successor';
+
+/** A backup that has read nothing for this long is given up. */
+const stalledMs = 30 * 60_000;
+
+const listSchema = z
+  .array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).nullish() }))
+  .nullable();
+
+const backupLineSchema = z.union([
+  z.object({ snapshot_id: z.string(), total_bytes_processed: z.number().default(0) }),
+  z.object({
+    message_type: z.literal('status'),
+    bytes_done: z.number().default(0),
+    files_done: z.number().default(0),
+    total_bytes: z.number().optional(),
+  }),
+]);
+
+export interface Listed extends Snapshot {
+  /** R5. Absent in snapshots of 0.3.0. */
+  readonly number: number | undefined;
+  readonly reason: BackupReason | undefined;
+  readonly tags: readonly string[];
+}
+
+/** A repository whose target has the right identity. */
+export interface OpenRepository {
+  readonly spec: Repository;
+  readonly restic: Restic;
+  readonly clock: LeaderClock;
+  /** Rejects if the target has gone missing since. */
+  readonly verify: (signal: AbortSignal) => Promise<void>;
+}
+
+/** R6. `directory`: the agent's. */
+export async function openRepository(
+  { directory, clock }: { readonly directory: string; readonly clock: LeaderClock },
+  spec: Repository,
+  signal: AbortSignal,
+): Promise<OpenRepository> {
+  const verify = (limited: AbortSignal): Promise<void> => verifyTarget(directory, spec, limited);
+  await verify(signal);
+  return { spec, restic: resticFor(directory, spec), clock, verify };
+}
+
+/** The tag of the snapshot that follows `earlier` (R5). */
+export const nextNumberTag = (earlier: readonly Listed[] = []): string =>
+  `${numberTag}${earlier.reduce((last, { number = 0 }) => Math.max(last, number), 0) + 1}`;
+
+/** Newest first. Undefined if the repository does not exist yet. */
+export async function listSnapshots(
+  { spec, restic, clock }: OpenRepository,
+  signal: AbortSignal,
+): Promise<readonly Listed[] | undefined> {
+  try {
+    const json = await within(signal, openMs, 'the repository could not be opened in time', (limited) =>
+      jsonOf(restic, ['snapshots', '--host', host], limited),
+    );
+    return inOrderOfCreation((listSchema.parse(json) ?? []).map(listedOf), clock.nowMs());
+  } catch (error) {
+    if (!(error instanceof ResticFailure) || error.kind !== 'missing') throw error;
+    if (spec.isKnown !== true) return undefined;
+    const hint = `bring it back, or ${replacedHint(spec.target)}`;
+    throw new Error(`the repository ${spec.location} has vanished with its backups: ${hint}`, {
+      cause: error,
+    }); // R6
+  }
+}
+
+function listedOf({ id, time, tags: written }: NonNullable<z.infer<typeof listSchema>>[number]): Listed {
+  const tags = written ?? [];
+  const number = Number(tags.find((tag) => tag.startsWith(numberTag))?.slice(numberTag.length));
+  return {
+    snapshot: id.slice(0, 8),
+    time: new Date(time).toISOString(),
+    uid: tags.find((tag) => tag.startsWith(uidTag))?.slice(uidTag.length, 64) ?? '',
+    isSuccessor: tags.includes(successorTag),
+    number: Number.isSafeInteger(number) ? number : undefined,
+    reason: tags.includes('manual')
+      ? 'manual'
+      : tags.includes('scheduled') || tags.includes('daily')
+        ? 'scheduled'
+        : undefined,
+    tags,
+  };
+}
+
+/** Creates the repository if it does not exist yet. Returns its snapshots as {@link listSnapshots} found them. */
+export async function prepareRepository(
+  repository: OpenRepository,
+  signal: AbortSignal,
+): Promise<readonly Listed[] | undefined> {
+  const { spec, restic, clock } = repository;
+  const run = (command: string): Promise<void> =>
+    within(signal, stalledMs, 'the target did not respond in time', (limited) =>
+      restic([command], { signal: limited }),
+    );
+  const isInDoubt = (error: unknown): boolean =>
+    error instanceof ResticFailure && error.mayBeMissing && spec.isKnown !== true;
+  // R7. Only a failure that repeats while the target responds counts.
+  const snapshots = await listSnapshots(repository, signal).catch(async (first: unknown) => {
+    if (!isInDoubt(first)) throw first;
+    await repository.verify(signal);
+    return listSnapshots(repository, signal).catch((second: unknown) => {
+      if (!isInDoubt(second)) throw second;
+      return undefined;
+    });
+  });
+  if (snapshots === undefined) await run('init');
+  else if (clock.isAgreed()) await run('unlock'); // R3
+  return snapshots;
+}
+
+/** `data` must not change meanwhile. `earlier`: from {@link prepareRepository}. */
+export async function writeSnapshot(
+  { restic }: OpenRepository,
+  {
+    order,
+    earlier,
+    data,
+    time,
+  }: {
+    readonly order: BackupOrder;
+    readonly earlier: readonly Listed[] | undefined;
+    readonly data: string;
+    readonly time: string;
+  },
+  { signal, onProgress }: Work,
+): Promise<BackupOutcome> {
+  // restic would report success for a link or for nothing.
+  if (basename(data) !== dataName || !isDirectory(data)) throw new Error(`${data} is missing`);
+  const { uid } = order.volume;
+  const isSuccessor = order.isYoung && earlier?.some((one) => one.uid !== uid) === true;
+  const args = ['backup', '--json', '--cleanup-cache', '--host', host, '--tag', `${uidTag}${uid}`];
+  args.push('--tag', nextNumberTag(earlier));
+  if (order.reason !== undefined) args.push('--tag', order.reason);
+  if (isSuccessor) args.push('--tag', successorTag);
+  // A snapshot of btrfs keeps inodes and times, by which restic would skip a file that was changed through mmap.
+  if (order.isOnOwner) args.push('--force');
+  args.push('--time', time.replace('T', ' ').replace('Z', ''), dataName);
+  const deadline = deadlineOf(signal, stalledMs, 'the backup has made no progress for 30 minutes');
+  const seen: { done: number; made?: Pick<BackupOutcome, 'snapshot' | 'sizeBytes'> } = { done: 0 };
+  const onLine = (text: string): void => {
+    const line = backupLineSchema.safeParse(parseJson(text)).data;
+    if (line === undefined) return;
+    if ('snapshot_id' in line) {
+      seen.made = { snapshot: line.snapshot_id.slice(0, 8), sizeBytes: line.total_bytes_processed };
+      return;
+    }
+    const { bytes_done: doneBytes, files_done: files, total_bytes: totalBytes } = line;
+    if (doneBytes + files > seen.done) deadline.extend();
+    seen.done = doneBytes + files;
+    onProgress({
+      activity: `sending to ${order.repository.target}`,
+      doneBytes,
+      ...(totalBytes !== undefined && { totalBytes }),
+    });
+  };
+  try {
+    await restic(args, { signal: deadline.signal, cwd: dirname(data), onLine });
+  } catch (error) {
+    // R2: restic also saves a snapshot when it could not read some files. The first error is the one to report.
+    if (seen.made !== undefined) await restic(['forget', seen.made.snapshot], deadline).catch(() => {});
+    throw error;
+  } finally {
+    deadline.end();
+  }
+  if (seen.made === undefined) throw new Error('restic reported no snapshot');
+  return {
+    ...seen.made,
+    target: order.repository.target,
+    time,
+    isSuccessor,
+    isNewRepository: earlier === undefined,
+  };
+}
+
+/** Creates `data` with the files of a snapshot. */
+export async function restoreSnapshot(
+  repository: OpenRepository,
+  { snapshot, data }: { readonly snapshot: string; readonly data: string },
+  { signal, onProgress }: Work,
+): Promise<void> {
+  const { restic } = repository;
+  if ((await listSnapshots(repository, signal))?.some((one) => one.snapshot === snapshot) !== true)
+    throw new Error(`the backup ${snapshot} is not in its repository`);
+  const stats = await jsonOf(restic, ['stats', snapshot], signal);
+  const { total_size: totalBytes } = z.object({ total_size: z.number() }).parse(stats);
+  const options = new Set<string>();
+  await restic(['restore', '--help'], {
+    signal,
+    onLine: (line) => options.add(line.trim().split(' ')[0] ?? ''),
+  });
+  const directory = dirname(data);
+  if ((await freeBytesIn(directory)) < totalBytes)
+    throw new Error(
+      `the backup needs ${mebibytes(totalBytes)}, and the disk lacks that besides its reserve: free some space`,
+    );
+  const target = fs.mkdtempSync(join(directory, 'restic-'));
+  const deadline = deadlineOf(signal, stalledMs, 'the restore has made no progress for 30 minutes');
+  let written = 0;
+  const onWritten = (bytes: number): void => {
+    if (bytes > written) deadline.extend();
+    written = bytes;
+    onProgress({
+      activity: `restoring the backup ${snapshot}`,
+      doneBytes: Math.min(bytes, totalBytes),
+      totalBytes,
+    });
+  };
+  try {
+    const sparse = options.has('--sparse') ? ['--sparse'] : [];
+    await restic(['restore', '--quiet', '--no-lock', ...sparse, '--target', target, snapshot], {
+      signal: deadline.signal,
+      onWritten,
+    });
+    if (!isDirectory(join(target, dataName))) throw new Error(`the snapshot ${snapshot} is not of a volume`);
+    await removeDeviceFiles(target);
+    fs.renameSync(join(target, dataName), data);
+  } finally {
+    deadline.end();
+    await removeAll(target);
+  }
+}
+
+/** R4. */
+async function jsonOf(restic: Restic, args: readonly string[], signal: AbortSignal): Promise<unknown> {
+  let last = '';
+  await restic([...args, '--json', '--no-lock'], { signal, onLine: (line) => (last = line) });
+  return parseJson(last);
+}
+
+function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,87 @@
+// Runs one restic command for the agent, which never sees the secrets of a target (restic.ts).
+//
+// M1. Secrets reach restic only through its environment, and are masked in its errors.
+// M2. restic ends when the agent disconnects or dies. It first gets time to remove its lock.
+
+import { spawn } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { setPriority } from 'node:os';
+import { messageOf } from '../../src/lib/errors.ts';
+import type { Credentials } from '../../src/platform/pki/credentials.ts';
+import { openSecret } from '../../src/platform/pki/secrets.ts';
+import { isErrno } from '../files.ts';
+import { lineOf } from '../secrets/opened.ts';
+import { parseCredentials, withRestCredentials } from './credentials.ts';
+import { type Failure, failureIn } from './failures.ts';
+import type { ResticReport, ResticRequest } from './restic.ts';
+
+const graceMs = 10_000;
+const reportMs = 1_000;
+const errorCharsMax = 16_384;
+/** Of the identity of a target, which has no data. */
+const publicPassword = 'orion';
+
+const report = (message: ResticReport, then = (): void => {}): void => void process.send?.(message, then);
+const fail = (message: string): void => report({ kind: 'failed', message }, () => process.exit(1));
+
+process.once('message', (request: ResticRequest) => {
+  try {
+    run(request);
+  } catch (error) {
+    fail(messageOf(error));
+  }
+});
+
+function run({ keyFile, repository: { location, password, credentials }, args }: ResticRequest): void {
+  const { box } = JSON.parse(readFileSync(keyFile, 'utf8')) as Credentials;
+  const key =
+    password === undefined ? publicPassword : lineOf(openSecret(password.name, password, box)).toString();
+  if (key === '' || /[\0\ufffd]/.test(key))
+    throw new Error(`the secret "${password?.name}" must be a text to serve as a password`);
+  const variables =
+    credentials === undefined
+      ? {}
+      : parseCredentials(credentials.name, openSecret(credentials.name, credentials, box).toString());
+  const hidden = Object.entries({ ...variables, ...(password && { RESTIC_PASSWORD: key }) })
+    .filter(([name, value]) => /KEY|SECRET|TOKEN|SAS|PASSWORD/.test(name) && value !== '')
+    .flatMap(([, value]) => [value, encodeURIComponent(value)]);
+  setPriority(19);
+  const restic = spawn('restic', args, {
+    env: {
+      ...process.env,
+      ...variables,
+      RESTIC_PASSWORD: key,
+      RESTIC_REPOSITORY: withRestCredentials(location, variables),
+    },
+    stdio: ['ignore', 'inherit', 'pipe'],
+  });
+  let errors = '';
+  restic.stderr.setEncoding('utf8').on('data', (text: string) => {
+    errors = `${errors}${text}`.slice(-errorCharsMax);
+  });
+  const failure = (): Failure => failureIn(errors, hidden, restic.exitCode);
+  setInterval(
+    () => report({ kind: 'running', failure: failure(), writtenBytes: writtenBy(restic.pid) }),
+    reportMs,
+  );
+  restic.once('error', (error) =>
+    fail(
+      isErrno(error, 'ENOENT')
+        ? 'restic is not installed: install it, such as with `apt install restic`'
+        : `restic cannot be started: ${messageOf(error)}`,
+    ),
+  );
+  restic.once('close', (code) => report({ kind: 'ended', code, failure: failure() }, () => process.exit()));
+  process.once('disconnect', () => {
+    restic.kill('SIGINT');
+    setTimeout(() => process.kill(0, 'SIGKILL'), graceMs); // Its process group, with ssh or rclone.
+  });
+}
+
+function writtenBy(pid: number | undefined): number | undefined {
+  try {
+    return Number(/^wchar: (\d+)/m.exec(readFileSync(`/proc/${pid}/io`, 'latin1'))?.[1] ?? 0);
+  } catch {
+    return undefined; // It has exited, or there is no /proc.
+  }
+}

@@ -1,0 +1,133 @@
+// Runs restic commands, each through a helper process that opens the secrets (restic-main.ts). Works with restic 0.14 and later.
+
+import { fork } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { present, unreachable } from '../../src/lib/assert.ts';
+import { messageOf } from '../../src/lib/errors.ts';
+import { helperPath } from '../../src/platform/helper-programs.ts';
+import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
+import type { Repository, TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
+import type { Failure } from './failures.ts';
+
+/** Without a password, it is the identity of a target. */
+type Place = TargetPlace & Partial<Pick<Repository, 'password'>>;
+
+export interface ResticRequest {
+  /** The file with the agent's key. */
+  readonly keyFile: string;
+  readonly repository: Place;
+  readonly args: readonly string[];
+}
+
+export type ResticReport =
+  | { readonly kind: 'running'; readonly failure: Failure; readonly writtenBytes: number | undefined }
+  | { readonly kind: 'ended'; readonly failure: Failure; readonly code: number | null }
+  | { readonly kind: 'failed'; readonly message: string };
+
+interface ResticCall {
+  readonly signal: AbortSignal;
+  readonly cwd?: string;
+  readonly onLine?: (line: string) => void;
+  /** Called every second with all that restic has written. */
+  readonly onWritten?: (bytes: number) => void;
+}
+
+/** Rejects with a message for the user. */
+export type Restic = (args: readonly string[], call: ResticCall) => Promise<void>;
+
+/** restic has run, and failed. */
+export class ResticFailure extends Error {
+  /** Undefined if its output was not recognized. */
+  readonly kind: Failure['cause'];
+  /** Nothing shows that the repository exists, or that the target is unreachable. */
+  readonly mayBeMissing: boolean;
+
+  constructor(message: string, kind: Failure['cause'], isAborted: boolean) {
+    super(message);
+    this.kind = kind;
+    this.mayBeMissing = kind === 'missing' || (kind === undefined && !isAborted);
+  }
+}
+
+/** The same for every directory, so that restic records one path wherever the data is. */
+const fixedDirectory = '/proc/self/cwd';
+
+const inherited = /^(PATH|HOME|TMPDIR|SSL_CERT_(FILE|DIR)|(HTTPS?|NO)_PROXY)$/i;
+
+/** `directory`: the agent's. */
+export const resticFor =
+  (directory: string, repository: Place): Restic =>
+  async (args, { signal, cwd = '/', onLine, onWritten }) => {
+    signal.throwIfAborted();
+    const helper = fork(helperPath('restic'), {
+      cwd,
+      env: {
+        ...Object.fromEntries(Object.entries(process.env).filter(([name]) => inherited.test(name))),
+        PWD: fixedDirectory,
+        TZ: 'UTC',
+        RESTIC_CACHE_DIR: join(directory, 'restic-cache'),
+        RESTIC_PROGRESS_FPS: '1',
+      },
+      execArgv: [],
+      stdio: ['ignore', 'pipe', 'ignore', 'ipc'],
+      detached: true,
+    });
+    const stop = (): void => void (helper.connected && helper.disconnect());
+    const reports: { last?: ResticReport } = {};
+    helper.on('message', (report: ResticReport) => {
+      if (reports.last === undefined || reports.last.kind === 'running') reports.last = report;
+      if (report.kind !== 'running') return;
+      if (report.writtenBytes !== undefined) onWritten?.(report.writtenBytes);
+      // Current versions retry a missing bucket for 15 minutes, except in `init`, which creates it.
+      if (report.failure.cause === 'missing' && args[0] !== 'init') stop();
+    });
+    helper.once('exit', () => killGroup(helper.pid));
+    const lines = createInterface(present(helper.stdout ?? undefined, 'its output is a pipe'));
+    lines.on('line', (line) => onLine?.(line));
+    signal.addEventListener('abort', stop);
+    const request: ResticRequest = { keyFile: join(directory, fileNameOfCredentials), repository, args };
+    helper.send(request, () => {}); // Its exit reports the failure.
+    try {
+      await Promise.all([once(helper, 'exit'), once(helper, 'disconnect'), once(lines, 'close')]);
+    } finally {
+      signal.removeEventListener('abort', stop);
+    }
+    const { last } = reports;
+    if (last?.kind === 'failed') throw new Error(last.message);
+    if (last?.kind === 'ended' && last.code === 0) return;
+    const summary = signal.aborted
+      ? messageOf(signal.reason)
+      : `restic ${args[0]} failed for ${repository.location}`;
+    const failure = last?.failure ?? { cause: undefined, detail: '' };
+    throw new ResticFailure(explain(repository, summary, failure), failure.cause, signal.aborted);
+  };
+
+/** A helper that was killed must not leave restic behind. */
+function killGroup(pid: number | undefined): void {
+  try {
+    if (pid !== undefined) process.kill(-pid, 'SIGKILL');
+  } catch {
+    // No process is left.
+  }
+}
+
+function explain({ location, password }: Place, summary: string, { cause, detail }: Failure): string {
+  switch (cause) {
+    case 'password':
+      return password === undefined
+        ? `${location} is a repository that orion has not created: move it away`
+        : `the secret "${password.name}" is not the password of ${location}: set it to the one with which that repository was created`;
+    case 'unreachable':
+      return `${location} is unreachable: ${detail}`;
+    case 'missing':
+      return `there is no repository at ${location}`;
+    case 'locked':
+      return `another restic has locked ${location}; the lock of one that was killed expires after 30 minutes: ${detail}`;
+    case undefined:
+      return detail === '' ? summary : `${summary}: ${detail}`;
+    default:
+      return unreachable(cause);
+  }
+}

@@ -1,0 +1,95 @@
+// Collects a sealed backup of the cluster's state from the leader, and stores it at a target. The agent cannot open it.
+
+import * as fs from 'node:fs/promises';
+import { join } from 'node:path';
+import { messageOf } from '../../src/lib/errors.ts';
+import { protectedOf } from '../../src/model/volumes/retention.ts';
+import { isPath } from '../../src/model/volumes/targets.ts';
+import { sealedBackupFile } from '../../src/platform/pki/sealed-backup.ts';
+import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import { type StateOrder, type StateStep, stateUploadMs } from '../../src/protocol/agent/backup-orders.ts';
+import { freeBytesIn } from '../sources/disk-space.ts';
+import type { LeaderClock } from '../volumes/clocks.ts';
+import { removeBackups } from './removal.ts';
+import { type Listed, nextNumberTag, openRepository, prepareRepository } from './repository.ts';
+
+export class StateUpload {
+  readonly #directory: string;
+  readonly #file: string;
+  readonly #clock: LeaderClock;
+  #session = new AbortController();
+  /** Steps run in order, so that a new leader's upload waits for the end of an aborted one. */
+  #last = Promise.resolve();
+
+  /** `directory`: the agent's. */
+  constructor(directory: string, clock: LeaderClock) {
+    this.#clock = clock;
+    this.#directory = directory;
+    this.#file = join(directory, sealedBackupFile);
+  }
+
+  onStep(
+    { requestId, step }: Extract<AgentDown, { type: 'state.upload' }>,
+    send: (response: AgentUp) => void,
+  ): void {
+    const { signal } = this.#session;
+    this.#last = this.#last.then(async () => {
+      const outcome = await this.#perform(step, signal).then(
+        (retentionError) => (retentionError === undefined ? {} : { retentionError }),
+        (error: unknown) => ({ error: messageOf(error).slice(0, 4_096) }),
+      );
+      if ('error' in outcome || 'order' in step) await this.#discard();
+      if (!signal.aborted) send({ type: 'state.uploaded', requestId, ...outcome });
+    });
+  }
+
+  onSessionEnd(): void {
+    this.#session.abort();
+    this.#session = new AbortController();
+    this.#last = this.#last.then(() => this.#discard());
+  }
+
+  async #perform(step: StateStep, signal: AbortSignal): Promise<string | undefined> {
+    if (step.offset === 0) await fs.writeFile(this.#file, '', { mode: 0o600 });
+    if ((await fs.stat(this.#file)).size !== step.offset) throw new Error('a part of the backup was lost');
+    if ('order' in step)
+      return this.#store(step.order, AbortSignal.any([signal, AbortSignal.timeout(stateUploadMs)]));
+    if ((await freeBytesIn(this.#directory)) < step.text.length)
+      throw new Error('the disk has no room for the backup besides its reserve: free some space');
+    await fs.appendFile(this.#file, step.text, { flush: true });
+    return undefined;
+  }
+
+  /** Returns why old backups were not removed. */
+  async #store(
+    { repository: spec, clusterId, name, reason, time, keep }: StateOrder,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const repository = await openRepository({ directory: this.#directory, clock: this.#clock }, spec, signal);
+    const earlier = await prepareRepository(repository, signal);
+    // A retry must not add a second snapshot, which would push out an older backup.
+    if (earlier?.some(({ uid, tags }) => uid === clusterId && tags.includes(`name:${name}`)) !== true) {
+      const tags = [`uid:${clusterId}`, reason, `name:${name}`, nextNumberTag(earlier)].join(',');
+      const about = ['--host', 'orion', '--tag', tags, '--time', time.replace('T', ' ').replace('Z', '')];
+      await repository.restic(['backup', '--force', '--quiet', ...about, sealedBackupFile], {
+        signal,
+        cwd: this.#directory,
+      });
+    }
+    if (isPath(spec.location)) await repository.verify(signal);
+    const surplus = (snapshots: readonly Listed[]): readonly Listed[] => {
+      const own = snapshots.filter(({ uid }) => uid === clusterId);
+      const young = protectedOf(own, Date.parse(time));
+      return own
+        .filter(({ tags }) => tags.includes(reason))
+        .slice(keep)
+        .filter((one) => !young.has(one));
+    };
+    return removeBackups(repository, surplus, signal);
+  }
+
+  /** If this fails, the next upload overwrites the file. */
+  #discard(): Promise<void> {
+    return fs.rm(this.#file, { force: true }).catch(() => {});
+  }
+}
