@@ -76,7 +76,7 @@ import { exportVolume } from './volumes/history/export.ts';
 import { KeptRemoval } from './volumes/history/removal.ts';
 import { RolloutKeeper } from './volumes/history/rollouts.ts';
 import { localSources } from './volumes/history/sources.ts';
-import { OrderFollower } from './volumes/orders/follower.ts';
+import { VolumeReconciler } from './volumes/orders/reconciler.ts';
 import { Pausing } from './volumes/pausing/pausing.ts';
 import { spareBytesIn, usageOf } from './volumes/space.ts';
 import { Volumes } from './volumes/volumes.ts';
@@ -211,7 +211,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     assigned: () => supervisor.assigned,
     log,
   });
-  const volumeHost: OrderFollower = new OrderFollower({
+  const volumeHost: VolumeReconciler = new VolumeReconciler({
     directory: directory.path,
     nodeId,
     credentials,

@@ -9,7 +9,7 @@ import { OrionError } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { namedFileLimits } from '../../src/model/services/named-files.ts';
 import type { FilePlan } from '../../src/protocol/agent/named-files.ts';
-import { bytesOf } from '../../src/views/text.ts';
+import { formatBytes } from '../../src/views/text.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
 import { fileLimits } from './limits.ts';
 import type { FileStore, StoredFile } from './store.ts';
@@ -49,7 +49,7 @@ export class Cleanup {
     throw new OrionError(
       'DISK_FULL',
       lackingBytes > 0
-        ? `it needs ${bytesOf(lackingBytes)} more in ${store.directory}: free some disk space`
+        ? `it needs ${formatBytes(lackingBytes)} more in ${store.directory}: free some disk space`
         : `this node has ${namedFileLimits.perNodeMax} named files, and all are in use`,
     );
   }

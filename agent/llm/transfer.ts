@@ -6,7 +6,7 @@ import { createReadStream, createWriteStream, mkdirSync, statSync } from 'node:f
 import { chmod, open, rename } from 'node:fs/promises';
 import { finished } from 'node:stream/promises';
 import { OrionError } from '../../src/lib/errors.ts';
-import { bytesOf } from '../../src/views/text.ts';
+import { formatBytes } from '../../src/views/text.ts';
 import { isErrno } from '../files.ts';
 import { withinFreeSpace } from '../sources/disk-space.ts';
 import { fileLimits } from './limits.ts';
@@ -53,8 +53,8 @@ export class Transfer {
   get text(): string {
     if (this.progress === undefined) return 'connecting';
     const { activity, doneBytes, totalBytes = 0 } = this.progress;
-    if (totalBytes === 0) return `${activity}, ${bytesOf(doneBytes)}`;
-    return `${activity}, ${Math.floor((doneBytes / totalBytes) * 100)} % of ${bytesOf(totalBytes)}`;
+    if (totalBytes === 0) return `${activity}, ${formatBytes(doneBytes)}`;
+    return `${activity}, ${Math.floor((doneBytes / totalBytes) * 100)} % of ${formatBytes(totalBytes)}`;
   }
 
   /** Throws DISK_FULL, or the error of the source. The received bytes are kept. */

@@ -14,8 +14,8 @@ import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { type DiallingSecurity, diallingWith } from '../../src/platform/pki/agent-dialling.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
-import { Entrance } from '../../src/platform/pki/entrance.ts';
 import { isAmong, MemberConnections, type Members, noMember } from '../../src/platform/pki/members.ts';
+import { TlsListener } from '../../src/platform/pki/tls-listener.ts';
 import { verdictOf } from '../../src/platform/pki/tls.ts';
 import { isErrno } from '../files.ts';
 
@@ -47,7 +47,7 @@ export class NodeTransport {
   readonly #members = new MemberConnections((node, key) => isAmong(this.#options.members(), node, key));
   #credentials: Credentials | undefined;
   #dialling: DiallingSecurity | undefined;
-  #entrance = entranceOf(undefined);
+  #tlsListener = createTlsListener(undefined);
   #isInsecure = false;
   #server: Server | undefined;
   #listening: Promise<void> | undefined;
@@ -62,7 +62,7 @@ export class NodeTransport {
     if (!isDeepStrictEqual(credentials, this.#credentials)) {
       this.#credentials = credentials;
       this.#dialling = credentials && diallingWith(credentials);
-      this.#entrance = entranceOf(credentials);
+      this.#tlsListener = createTlsListener(credentials);
     }
     if (listens) {
       if (this.#server === undefined) this.#listening = this.#listen();
@@ -125,7 +125,7 @@ export class NodeTransport {
     raw.on('error', () => {});
     const { remoteAddress = '' } = raw;
     const isSecure = this.#credentials !== undefined;
-    this.#entrance.accept(raw, (socket) => {
+    this.#tlsListener.accept(raw, (socket) => {
       socket.on('error', () => {});
       const verdict = verdictOf(socket);
       const from =
@@ -144,8 +144,8 @@ export class NodeTransport {
   }
 }
 
-const entranceOf = (current: Credentials | undefined): Entrance =>
-  new Entrance({ credentials: { current, onChange: () => () => {} }, isConverting: () => false });
+const createTlsListener = (current: Credentials | undefined): TlsListener =>
+  new TlsListener({ credentials: { current, onChange: () => () => {} }, isConverting: () => false });
 
 async function listenOnFreePort(server: Server, firstPort: number): Promise<number> {
   for (let port = firstPort; ; port++) {

@@ -19,7 +19,7 @@ const pollMs = 100;
 export const namespaceStep = (runtimes: Runtimes): ReplicaStep => ({
   name: 'namespaces',
   run({ replica: { assigned }, isWanted, waitFor }) {
-    const awaited = (): string | undefined => runtimes[assigned.workload.runtime].awaitedBy?.(assigned);
+    const awaited = (): string | undefined => runtimes[assigned.workload.runtime].startBlocker?.(assigned);
     const wait = async (): Promise<void> => {
       while (awaited() !== undefined && isWanted()) await sleep(pollMs);
     };

@@ -196,7 +196,7 @@ export interface Runtime {
   /** What a start is missing although the service asks for it, such as a memory limit that the kernel does not support. */
   warningsOf?(assigned: Assigned): readonly string[];
   /** What a start has to wait for, such as "the container of vpn". Undefined if nothing. Polled. */
-  awaitedBy?(assigned: Assigned): string | undefined;
+  startBlocker?(assigned: Assigned): string | undefined;
   /** Why a running replica has to be restarted. Undefined if it need not. Polled. */
   faultOf?(assigned: Assigned): string | undefined;
   /** The check of that image, if it applies. */

@@ -23,12 +23,12 @@ interface View {
 
 type Range = readonly [from: number, to: number];
 
-const bytesOf = (text: string): string => Buffer.from(text).toString('latin1');
+const toLatin1 = (text: string): string => Buffer.from(text).toString('latin1');
 /** Forms encode a space as a plus. */
 const withoutPlus = (text: string): string => text.replaceAll('+', ' ');
 
 export function mask(text: string, secrets: readonly Buffer[]): string {
-  const bytes = bytesOf(text);
+  const bytes = toLatin1(text);
   const needles = [...new Set(secrets.flatMap(needlesOf))];
   const plain: View = { text: bytes, offsets: Array.from({ length: bytes.length + 1 }, (_, at) => at) };
   const unescaped = withoutBackslashes(plain);
@@ -54,7 +54,7 @@ export function mask(text: string, secrets: readonly Buffer[]): string {
 
 // M1, M2
 function needlesOf(secret: Buffer): readonly string[] {
-  const whole = bytesOf(secret.toString().trim()); // Output that is not UTF-8 was decoded in the same way.
+  const whole = toLatin1(secret.toString().trim()); // Output that is not UTF-8 was decoded in the same way.
   const lines = whole.split(/[\r\n]+/).map((line) => line.replace(/^[ \t]+|[ \t]+$/g, ''));
   const values = [
     /:\/\/[^:/@ \n]*:([^ \n]+)@/g,
@@ -100,7 +100,7 @@ function* rangesIn(text: string, needles: readonly string[]): Generator<Range> {
     }
   }
   for (const piece of found) yield* occurrences(text, piece);
-  const cuts = ['\n', cutMark, bytesOf('…'), bytesOf('\ufffd')].flatMap((cut) =>
+  const cuts = ['\n', cutMark, toLatin1('…'), toLatin1('\ufffd')].flatMap((cut) =>
     Array.from(occurrences(text, cut)),
   );
   for (const [end, start] of [[text.length, 0] as const, ...cuts]) {
@@ -129,7 +129,7 @@ const withoutBackslashes = (view: View): View =>
       .split('\\')
       .slice(1)
       .map((digits) => Number.parseInt(digits.slice(1), 16));
-    return escape.length === 4 ? String.fromCharCode(...codes) : bytesOf(String.fromCharCode(...codes));
+    return escape.length === 4 ? String.fromCharCode(...codes) : toLatin1(String.fromCharCode(...codes));
   });
 
 function decode(view: View, escapes: RegExp, meaningOf: (escape: string) => string): View {

@@ -8,7 +8,7 @@
 // V4. The operations on one name run one at a time.
 // V5. The marker loses `isNew`, durably, before the first start. Until then another volume may replace the directory, but only
 //     while it is empty: an operator may have copied data into it.
-// V6. A replica waits while the orders hold its volume back (orders/follower.ts). From then until it has ended, it counts as a user.
+// V6. A replica waits while the orders hold its volume back (orders/reconciler.ts). From then until it has ended, it counts as a user.
 // V7. A held replica is prepared even if its volumes are still on another node. They are verified after its release.
 
 import * as fs from 'node:fs';
@@ -29,7 +29,7 @@ import { type Failure, failureIf, type Launch, type ReplicaStep } from '../repli
 import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { SystemUser } from '../users/users.ts';
 import { isEmpty, markerName, type VolumeDirectories } from './directories.ts';
-import type { OrderFollower } from './orders/follower.ts';
+import type { VolumeReconciler } from './orders/reconciler.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
 
 /** How often a waiting replica looks at its assignment. */
@@ -43,8 +43,8 @@ export interface VolumesOptions {
   readonly assigned: () => readonly Assigned[];
   readonly running: () => readonly Assigned[];
   readonly orders: Pick<
-    OrderFollower,
-    'directories' | 'place' | 'inspect' | 'awaitedBy' | 'refusalOf' | 'onUsers' | 'remove'
+    VolumeReconciler,
+    'directories' | 'place' | 'inspect' | 'startBlocker' | 'startError' | 'onUsers' | 'remove'
   >;
   readonly send: (message: Extract<AgentUp, { type: 'volumes' }>) => void;
   readonly log: Log;
@@ -123,7 +123,7 @@ export class Volumes {
       const claim = claims.find(({ name }) => name === volume);
       return (
         claim === undefined ||
-        (claim.isNew === undefined && this.#options.orders.awaitedBy(claim) !== undefined)
+        (claim.isNew === undefined && this.#options.orders.startBlocker(claim) !== undefined)
       );
     };
     return held === true && workload.volumes?.some(isAway) === true;
@@ -145,7 +145,7 @@ export class Volumes {
       const assigned = launch.latest();
       orders.inspect();
       const isSettled = before.every(
-        (claim) => (orders.awaitedBy(claim) ?? orders.refusalOf(claim)) === undefined,
+        (claim) => (orders.startBlocker(claim) ?? orders.startError(claim)) === undefined,
       );
       if (!isSettled || !isDeepStrictEqual(before, assigned.volumes)) continue;
       this.#admitted.set(assigned.assignmentId, assigned);
@@ -181,7 +181,7 @@ export class Volumes {
     const awaited = (): string | undefined => {
       const claim = launch.latest().volumes?.find(({ name }) => name === volume);
       if (claim === undefined || claim.isNew === true || !launch.isWanted()) return undefined;
-      return this.#options.orders.awaitedBy(claim);
+      return this.#options.orders.startBlocker(claim);
     };
     const whileAwaited = async (what: string): Promise<void> => {
       while (awaited() === what) await sleep(pollMs);
@@ -206,7 +206,9 @@ export class Volumes {
         return `the volume ${name} was deleted, or is on another node: apply the manifest again to create a deleted one`;
       const { isNew, ...volume } = claim;
       if (isNew === undefined)
-        return this.#options.orders.refusalOf(volume) ?? this.#inTurn(name, () => this.#open(volume, seeder));
+        return (
+          this.#options.orders.startError(volume) ?? this.#inTurn(name, () => this.#open(volume, seeder))
+        );
       await waitWhile(() => this.#options.orders.place.isUndecided);
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
       const problem = await this.#inTurn(name, () => this.#create(volume, seeder));

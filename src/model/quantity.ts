@@ -7,8 +7,8 @@ const unitBytes: Readonly<Record<string, number>> = {
   Ti: 1024 ** 4,
 };
 
-/** Bytes of `256Mi`, `1.5Gi`, `"1048576"` or a whole number; undefined when it is none of these, or not below 2^53. */
-export function bytesOf(quantity: string | number): number | undefined {
+/** Parses `256Mi`, `1.5Gi`, `"1048576"` or a whole number. Returns undefined for anything else, and from 2^53 on. */
+export function parseBytes(quantity: string | number): number | undefined {
   if (typeof quantity === 'number') return wholeBytes(quantity);
   const match = /^(\d{1,16}(?:\.\d{1,9})?) ?(?:(Ki|Mi|Gi|Ti)B?)?$/.exec(quantity);
   if (match === null) return undefined;

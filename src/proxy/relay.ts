@@ -2,13 +2,13 @@
 //
 // R1. A connection names a replica and one of its ports (preamble.ts). Only replicas of nodes that are attached here are reached, and only
 //     those that are ready, or were until they began to leave.
-// R2. In a secure cluster, only the cluster's current nodes may connect (src/platform/pki/entrance.ts limits the handshakes).
+// R2. In a secure cluster, only the cluster's current nodes may connect (src/platform/pki/tls-listener.ts limits the handshakes).
 // R3. Connections from a dead machine are reset, so that replicas release their locks and sessions.
 
 import type { Socket } from 'node:net';
 import type { NetworkRowOf } from '../model/network/network-rows.ts';
 import { proxyRoles } from '../platform/pki/agent-dialling.ts';
-import { Entrance } from '../platform/pki/entrance.ts';
+import { TlsListener } from '../platform/pki/tls-listener.ts';
 import { verdictOf } from '../platform/pki/tls.ts';
 import { type DatagramReader, type Datagrams, framedDatagrams } from './datagrams.ts';
 import type { Dialler } from './dialler.ts';
@@ -32,21 +32,21 @@ interface RelayOptions {
 
 export class Relay {
   readonly #options: RelayOptions;
-  readonly #entrance: Entrance;
+  readonly #tlsListener: TlsListener;
   /** A cache, cleared on each change. */
   #relays: readonly NetworkRowOf['node'][] | undefined;
 
   constructor(options: RelayOptions) {
     this.#options = options;
     options.table.onChange(() => (this.#relays = undefined));
-    this.#entrance = new Entrance({ credentials: options.security, isConverting: () => false });
+    this.#tlsListener = new TlsListener({ credentials: options.security, isConverting: () => false });
   }
 
   /** `raw` allows half-open connections. */
   take(raw: Socket): void {
     raw.on('error', () => undefined);
     raw.setNoDelay(true);
-    this.#entrance.accept(raw, (socket) => {
+    this.#tlsListener.accept(raw, (socket) => {
       if (socket !== raw) keepUnderlying(socket, raw);
       socket.on('error', () => undefined);
       const verdict = verdictOf(socket);
@@ -60,7 +60,7 @@ export class Relay {
   }
 
   close(): void {
-    this.#entrance.close();
+    this.#tlsListener.close();
   }
 
   /** R3. Keep-alive covers a machine that its address does not identify, but only while no data is in flight. */

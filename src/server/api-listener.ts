@@ -17,17 +17,13 @@ import { messageOf, OrionError } from '../lib/errors.ts';
 import { Gatherer } from '../lib/gatherer.ts';
 import { limits } from '../lib/limits.ts';
 import { Pacer } from '../lib/pacer.ts';
+import type { TlsListener } from '../platform/pki/tls-listener.ts';
 import { servingLimits } from './api/limits.ts';
 
 const loopbackHosts = ['127.0.0.1', '::1'];
 
 /** Error codes for an unsupported address family. */
 const absentCodes: ReadonlySet<unknown> = new Set(['EADDRNOTAVAIL', 'EAFNOSUPPORT']);
-
-/** Detects whether a connection uses TLS (src/platform/pki/tls.ts). */
-interface Entrance {
-  accept(socket: Socket, take: (socket: Socket) => void): void;
-}
 
 /**
  * Listens until `app` is closed; the returned function adds an address. Throws CONFIG_INVALID with the unavailable address, after
@@ -36,9 +32,9 @@ interface Entrance {
 export async function listenAt(
   app: FastifyInstance,
   { host, port }: Address,
-  entrance: Entrance,
+  tlsListener: Pick<TlsListener, 'accept'>,
 ): Promise<(address: Address) => Promise<void>> {
-  lookFirst(app.server, entrance);
+  lookFirst(app.server, tlsListener);
   const others: Server[] = [];
   app.addHook('preClose', (done) => {
     for (const other of others) other.close();
@@ -59,7 +55,7 @@ export async function listenAt(
 }
 
 /** The server's own listeners get a connection once its protocol is known. */
-function lookFirst(server: Server, entrance: Entrance): void {
+function lookFirst(server: Server, tlsListener: Pick<TlsListener, 'accept'>): void {
   const listeners = server.listeners('connection');
   server.removeAllListeners('connection');
   const take = (socket: Socket): void => {
@@ -72,7 +68,7 @@ function lookFirst(server: Server, entrance: Entrance): void {
     socket.on('error', drop).on('end', drop); // No other listener is attached yet. A socket with unread data does not end.
     const serve = (): void => {
       socket.off('error', drop).off('end', drop);
-      if (!socket.destroyed) entrance.accept(socket, take);
+      if (!socket.destroyed) tlsListener.accept(socket, take);
     };
     gatherer.take(() => pacer.take(serve));
   });

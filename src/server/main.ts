@@ -13,7 +13,7 @@ import { systemClock } from '../lib/clock.ts';
 import { messageOf } from '../lib/errors.ts';
 import { findOwnPlace } from '../platform/discovery/own-place.ts';
 import { helperPath } from '../platform/helper-programs.ts';
-import { securityToPeers } from '../platform/pki/entrance.ts';
+import { securityToPeers } from '../platform/pki/tls-listener.ts';
 import { keepInReach } from './address-changes.ts';
 import { listenAt } from './api-listener.ts';
 import { createBodies } from './api/bodies.ts';
@@ -74,7 +74,7 @@ async function startParts(
   onStop: PeerHost['onStop'],
   onSecurity: (security: ClusterSecurity) => void,
 ): Promise<void> {
-  const { id, config, configFile, dataDir, listed, credentials, resolver, ports, apiEntrance, log } = site;
+  const { id, config, configFile, dataDir, listed, credentials, resolver, ports, apiTls, log } = site;
   const [apiAt, raftAt] = await site.ownAddresses;
   const moving = { mayMove: () => storage.log.identity.clusterId !== undefined, report: log };
   const configured = { api: listed.api, raft: listed.raft, apiAt, raftAt };
@@ -93,7 +93,7 @@ async function startParts(
     credentials,
     links: transport,
     onLocked: () => {
-      apiEntrance.endPlain();
+      apiTls.endPlain();
       transport.endPlain();
     },
     localCas: (): readonly string[] => features.ports.localCas(),
@@ -169,7 +169,7 @@ async function startParts(
     ownApi: () => place.api,
   });
   onStop(() => api.app.close());
-  const listenAlsoAt = await listenAt(api.app, place.apiAt, apiEntrance);
+  const listenAlsoAt = await listenAt(api.app, place.apiAt, apiTls);
   onStop(() => peer.stop());
   onStop(() => (hasFailed ? Promise.resolve() : api.drain())); // Skip draining after a fatal error.
   await peer.start();

@@ -1,7 +1,7 @@
 // Formats the GPUs of a node and their load.
 
 import type { Gpu, GpuUsage } from '../model/scheduling/machine-facts.ts';
-import { bytesOf } from './text.ts';
+import { formatBytes } from './text.ts';
 
 /** `2 NVIDIA A100, AMD 0x744c`: equal ones are counted. */
 export function gpuModels(gpus: readonly Gpu[] = []): string {
@@ -14,7 +14,7 @@ export function gpuModels(gpus: readonly Gpu[] = []): string {
 function gpuLoad({ memory: total }: Gpu, { load, memory, celsius }: GpuUsage): string {
   const parts = [
     load === undefined ? '' : `${Math.round(load * 100)}%`,
-    memory === undefined ? '' : `${bytesOf(memory)}${total === 0 ? '' : `/${bytesOf(total)}`}`,
+    memory === undefined ? '' : `${formatBytes(memory)}${total === 0 ? '' : `/${formatBytes(total)}`}`,
     celsius === undefined ? '' : `${Math.round(celsius)}°C`,
   ];
   return parts.filter((part) => part !== '').join(' ');

@@ -70,8 +70,8 @@ export function untilText(timestamp: string, nowMs: number): string {
   return timeMs <= nowMs ? 'now' : `in ${ageOf(new Date(nowMs).toISOString(), timeMs)}`;
 }
 
-/** Bytes with a binary unit and at most one decimal: `512B`, `1.5Ki`, `3.9Gi`. */
-export function bytesOf(bytes: number): string {
+/** Formats a size with a binary unit and at most one decimal: `512B`, `1.5Ki`, `3.9Gi`. */
+export function formatBytes(bytes: number): string {
   const units = ['B', 'Ki', 'Mi', 'Gi', 'Ti'];
   let value = bytes;
   let unit = 0;

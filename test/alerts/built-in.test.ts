@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { repositoryBodySchema } from '../../src/features/git/schema.ts';
 import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
-import { epochOf } from '../../src/server/control/volumes/copies.ts';
+import { volumeEpoch } from '../../src/server/control/volumes/copies.ts';
 import { BackupWorld, manifest } from '../control/backup-world.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
 import { AlertWorld, channels } from './alert-world.ts';
@@ -319,7 +319,7 @@ test('a volume that is held back fires, with the ways out', async () => {
   const { world } = it;
   world.lab.raiseLevel(4);
   world.stalled.add('n1');
-  const volume = epochOf(world.row());
+  const volume = volumeEpoch(world.row());
   const faults = [{ ...volume, kind: 'heldBack', message: '' } as const];
   world.states.onReport('n1', {
     ...present(world.states.current.get('n1'), 'a report'),

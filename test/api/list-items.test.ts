@@ -12,14 +12,14 @@ afterEach(() => void vi.useRealTimers());
 test('an object is serialised once, and another version of it anew', () => {
   const items = new ListItems(bounds);
   const object = { name: 'a', data: 'ä' };
-  expect(items.bytesOf(object)).toBe(items.bytesOf(object));
-  expect(items.bytesOf(object).toString()).toBe(',{"name":"a","data":"ä"}');
-  expect(items.bytesOf({ ...object, data: 'b' }).toString()).toBe(',{"name":"a","data":"b"}');
+  expect(items.encode(object)).toBe(items.encode(object));
+  expect(items.encode(object).toString()).toBe(',{"name":"a","data":"ä"}');
+  expect(items.encode({ ...object, data: 'b' }).toString()).toBe(',{"name":"a","data":"b"}');
 });
 
 test('a full cache takes no more until its time is over', () => {
   const items = new ListItems(bounds);
-  const isKept = (object: object): boolean => Object.is(items.bytesOf(object), items.bytesOf(object));
+  const isKept = (object: object): boolean => Object.is(items.encode(object), items.encode(object));
   const objects = [large(), large(), large()];
   expect(objects.map(isKept)).toEqual([true, true, false]);
   vi.advanceTimersByTime(bounds.listKeptMs);

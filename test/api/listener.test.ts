@@ -12,7 +12,7 @@ import { app, useApi } from './harness.ts';
 useApi();
 
 /** Of a peer without credentials. */
-const openEntrance = { accept: (socket: Socket, take: (socket: Socket) => void) => take(socket) };
+const plainListener = { accept: (socket: Socket, take: (socket: Socket) => void) => take(socket) };
 
 const taken: Server[] = [];
 afterEach(() => {
@@ -44,7 +44,7 @@ function statusAt(host: string, port: number): Promise<number | string | undefin
 
 test.skipIf(!hasIpv6)('an API at localhost is the same server on both loopback addresses', async () => {
   const port = await freePort();
-  await listenAt(app, { host: 'localhost', port }, openEntrance);
+  await listenAt(app, { host: 'localhost', port }, plainListener);
   expect([await statusAt('127.0.0.1', port), await statusAt('::1', port)]).toEqual([200, 200]);
   for (const host of ['127.0.0.1', '[::1]']) {
     const socket = new WebSocket(`ws://${host}:${port}/api/watch`);
@@ -64,7 +64,7 @@ test.skipIf(!hasIpv6).each([
 ])('a port that is taken at $host alone is told, and the other address is left', async (one) => {
   const port = await freePort();
   expect(await take(one.host, port)).toBe(true);
-  await expect(listenAt(app, { host: 'localhost', port }, openEntrance)).rejects.toMatchObject({
+  await expect(listenAt(app, { host: 'localhost', port }, plainListener)).rejects.toMatchObject({
     code: 'CONFIG_INVALID',
     message: expect.stringContaining(`the API cannot listen at ${one.named}:${port} (`),
   });
@@ -73,7 +73,7 @@ test.skipIf(!hasIpv6).each([
 
 test.skipIf(!hasIpv6)('an API at one address listens there alone', async () => {
   const port = await freePort();
-  await listenAt(app, { host: '127.0.0.1', port }, openEntrance);
+  await listenAt(app, { host: '127.0.0.1', port }, plainListener);
   expect(await statusAt('127.0.0.1', port)).toBe(200);
   expect(await statusAt('::1', port)).toBe('ECONNREFUSED');
 });
@@ -89,7 +89,7 @@ const hasLongQueue = Number(readFileSync('/proc/sys/net/core/somaxconn', 'utf8')
 
 test.skipIf(!hasLongQueue)('a thousand connections may come at once, before one is accepted', async () => {
   const port = await freePort();
-  await listenAt(app, { host: '127.0.0.1', port }, openEntrance);
+  await listenAt(app, { host: '127.0.0.1', port }, plainListener);
   const clients = Array.from({ length: 1_000 }, () => connect({ host: '127.0.0.1', port }));
   await new Promise<void>((resolve) => process.nextTick(resolve)); // opened, and the event loop has not gone on
   expect(unanswered(port)).toBe(0);
@@ -101,7 +101,7 @@ test.skipIf(!hasLongQueue)('a thousand connections may come at once, before one 
 /** A listener, and the server's end of the next connection. */
 async function nextConnection(): Promise<{ port: number; accepted: Promise<Socket> }> {
   const port = await freePort();
-  await listenAt(app, { host: '127.0.0.1', port }, openEntrance);
+  await listenAt(app, { host: '127.0.0.1', port }, plainListener);
   return { port, accepted: once(app.server, 'connection').then(([socket]) => socket as Socket) };
 }
 

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { renderTable } from '../../src/cli/output/table.ts';
-import { ageOf, bytesOf, clipped, printable, widthOf } from '../../src/views/text.ts';
+import { ageOf, formatBytes, clipped, printable, widthOf } from '../../src/views/text.ts';
 
 const anyText = fc.string({ unit: 'binary', maxLength: 12 });
 
@@ -65,7 +65,7 @@ test.each([
   [1536, '1.5Ki'],
   [2 ** 30, '1Gi'],
 ])('%i bytes read %s', (bytes, text) => {
-  expect(bytesOf(bytes)).toBe(text);
+  expect(formatBytes(bytes)).toBe(text);
 });
 
 test('what is cut has ASCII dots at its end, and fits: a locale may say nothing of UTF-8', () => {

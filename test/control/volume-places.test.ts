@@ -6,7 +6,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { Place } from '../../src/model/volumes/place-schema.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { VolumeFault, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { epochOf } from '../../src/server/control/volumes/copies.ts';
+import { volumeEpoch } from '../../src/server/control/volumes/copies.ts';
 import { checksFor } from '../../src/server/control/volumes/faults.ts';
 import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
@@ -40,7 +40,7 @@ function report(world: CopyWorld, node: string, change: Partial<VolumeState>): v
 }
 
 function reportFault(world: CopyWorld, kind: VolumeFault['kind']): void {
-  const volume = epochOf(world.row());
+  const volume = volumeEpoch(world.row());
   report(world, 'n1', {
     missing: [volume],
     faults: [{ ...volume, kind, message: 'a cause', isSettled: true }],
@@ -120,7 +120,7 @@ test('only a volume that is held back, in the epoch that the user has seen, can 
 
 test('a former holder keeps a copy that was never offered to it, and the owner hears of it', async () => {
   const world = await atLevel4();
-  const volume = epochOf(world.row());
+  const volume = volumeEpoch(world.row());
   const former = world.copies()[0] === 'n2' ? 'n3' : 'n2';
   const generation = { epoch: volume.epoch, number: 2, time: new Date(0).toISOString() };
   report(world, former, { copies: [{ name: volume.name, uid: volume.uid, generation }] });
@@ -144,7 +144,7 @@ test('a former holder keeps a copy that was never offered to it, and the owner h
 
 test('a failover prefers the copy that a rollback has left ahead to one with a higher number', async () => {
   const world = await atLevel4();
-  const { name, uid, epoch } = epochOf(world.row());
+  const { name, uid, epoch } = volumeEpoch(world.row());
   const time = new Date(0).toISOString();
   report(world, 'n2', { copies: [{ name, uid, generation: { epoch, number: 12, time } }] });
   report(world, 'n3', { copies: [{ name, uid, generation: { epoch, number: 9, time } }] });

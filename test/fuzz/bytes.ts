@@ -7,7 +7,7 @@ import type { OpenApiDocument } from '../../src/server/api/spec/openapi.ts';
 const upgrades = ['/ws', '/api/watch'];
 
 /** Requests for every path, with one to three places in which bytes are lost, doubled or replaced. */
-export function bytesOf(document: OpenApiDocument): fc.Arbitrary<Uint8Array> {
+export function arbitraryBytes(document: OpenApiDocument): fc.Arbitrary<Uint8Array> {
   const targets = [
     ...Object.keys(document.paths).map((path) => path.replaceAll(/\{\w+\}/g, 'a')),
     ...upgrades,

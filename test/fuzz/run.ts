@@ -9,7 +9,7 @@ import { exchange, statusIn } from '../contract/raw.ts';
 import { send } from '../contract/wire.ts';
 import { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
-import { bytesOf, framesOf } from './bytes.ts';
+import { arbitraryBytes, framesOf } from './bytes.ts';
 import { requestOf } from './requests.ts';
 
 /** Requests that are under way at once; of bytes, which are waited for, there are more in fewer rounds. */
@@ -41,7 +41,7 @@ export async function runFuzz(options: {
     const few = Math.ceil(options.runs / 4);
     for (const [numRuns, property] of [
       [options.runs, fc.asyncProperty(some(requestOf(document), requestsMax), (each) => fuzz.requests(each))],
-      [few, fc.asyncProperty(some(bytesOf(document), bytesMax), (each) => fuzz.bytes(each))],
+      [few, fc.asyncProperty(some(arbitraryBytes(document), bytesMax), (each) => fuzz.bytes(each))],
       [few, fc.asyncProperty(some(framesOf(), bytesMax), (each) => fuzz.bytes(each))],
     ] as const) {
       const settings = { numRuns, seed: options.seed };

@@ -9,7 +9,7 @@ import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
-import { Entrance } from '../../src/platform/pki/entrance.ts';
+import { TlsListener } from '../../src/platform/pki/tls-listener.ts';
 import { verdictOf } from '../../src/platform/pki/tls.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { type TestCluster, testCluster } from './test-cluster.ts';
@@ -20,7 +20,7 @@ const peer = { role: 'peer', name: 'pi-1' } as const;
 interface Port {
   readonly port: number;
   readonly file: CredentialFile;
-  readonly entrance: Entrance;
+  readonly tlsListener: TlsListener;
   isConverting: boolean;
 }
 
@@ -29,26 +29,26 @@ async function openPort(isLocked = true): Promise<Port> {
   const file = new CredentialFile(await tempDirectory());
   if (isLocked) file.replace(await home.credentialsOf(peer));
   const state = { isConverting: false };
-  const entrance = new Entrance({ credentials: file, isConverting: () => state.isConverting });
+  const tlsListener = new TlsListener({ credentials: file, isConverting: () => state.isConverting });
   const server = createServer((request, response) => {
     void text(request).then((body) => {
-      const refusal = entrance.refusalOf(request.socket)?.code;
+      const refusal = tlsListener.refusalOf(request.socket)?.code;
       response.end(JSON.stringify({ refusal, judgement: verdictOf(request.socket), size: body.length }));
     });
   });
   const [listener] = server.listeners('connection');
   server.removeAllListeners('connection');
   server.on('connection', (socket) =>
-    entrance.accept(socket, (open) => void Reflect.apply(listener as () => void, server, [open])),
+    tlsListener.accept(socket, (open) => void Reflect.apply(listener as () => void, server, [open])),
   );
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => {
-    entrance.close();
+    tlsListener.close();
     server.close();
     server.closeAllConnections();
   });
-  return Object.assign(state, { port: (server.address() as AddressInfo).port, file, entrance });
+  return Object.assign(state, { port: (server.address() as AddressInfo).port, file, tlsListener });
 }
 
 async function ask(

@@ -54,14 +54,14 @@ const expectSame = (one: string, other: string) =>
 
 const limits = { bytesMax: 10_000_000, entriesMax: 1_000 };
 
-async function bytesOf(packed: PackedDirectory, offset = 0) {
+async function readArchive(packed: PackedDirectory, offset = 0) {
   const parts = [];
   for await (const part of packed.read(offset)) parts.push(part);
   return Buffer.concat(parts);
 }
 
 const packed = async (directory: string, options: Partial<Parameters<typeof packDirectory>[1]> = {}) =>
-  bytesOf(await packDirectory(directory, { entriesMax: 1_000, ...options }));
+  readArchive(await packDirectory(directory, { entriesMax: 1_000, ...options }));
 
 async function* inParts(bytes: Buffer, length = 700) {
   for (let at = 0; at < bytes.length; at += length) yield bytes.subarray(at, at + length);
@@ -138,10 +138,10 @@ describe('packing', () => {
 
   test('it is read from any offset', async () => {
     const directory = await packDirectory(folderOf(files), { entriesMax: 100 });
-    const bytes = await bytesOf(directory);
+    const bytes = await readArchive(directory);
     expect(bytes.length).toBe(directory.bytes);
     for (const offset of [1, 512, 5_000, 300_000, 700_000, bytes.length - 1, bytes.length]) {
-      expect((await bytesOf(directory, offset)).equals(bytes.subarray(offset))).toBe(true);
+      expect((await readArchive(directory, offset)).equals(bytes.subarray(offset))).toBe(true);
     }
   });
 
@@ -150,9 +150,11 @@ describe('packing', () => {
       const directory = folderOf(files);
       const listed = await packDirectory(directory, { entriesMax: 100 });
       appendFileSync(join(directory, path), 'y');
-      await expect(bytesOf(listed)).rejects.toThrow(`${join(directory, path)} changed while it was packed`);
+      await expect(readArchive(listed)).rejects.toThrow(
+        `${join(directory, path)} changed while it was packed`,
+      );
       rmSync(join(directory, path));
-      await expect(bytesOf(listed)).rejects.toThrow('changed');
+      await expect(readArchive(listed)).rejects.toThrow('changed');
     }
   });
 

@@ -5,7 +5,7 @@ import { connect, createServer, type LookupFunction, type Socket } from 'node:ne
 import { onTestFinished } from 'vitest';
 import { asIndex, asPeerId, asStoreId, asTerm, type Message, type StoreId } from '../../raft/types.ts';
 import { systemClock, type Clock } from '../../src/lib/clock.ts';
-import type { PortSecurity } from '../../src/platform/pki/entrance.ts';
+import type { PortSecurity } from '../../src/platform/pki/tls-listener.ts';
 import type { PeerIdentity, PeerMessage } from '../../src/server/peer/ports.ts';
 import { createTcpTransport, type TcpTransport } from '../../src/server/transport/tcp-transport.ts';
 import { freePort } from './free-port.ts';

@@ -11,7 +11,7 @@ import {
   verdictOf,
 } from '../../src/views/explain/loss.ts';
 import { type Fetched, valueOf } from '../../src/views/model/response.ts';
-import { bytesOf, printable } from '../../src/views/text.ts';
+import { formatBytes, printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { pathOf } from '../paths.ts';
 import { Empty, Panel } from '../ui/parts.tsx';
@@ -95,7 +95,7 @@ function effectsOf(plan: LossResponse): Readonly<Record<string, readonly string[
     ],
     'Data at risk': volumes.map(({ name, text }) => {
       const bytes = store.world.objects.Volume.get(name)?.status.sizeBytes;
-      return `${name}${bytes ? ` (${bytesOf(bytes)})` : ''} ${text}`;
+      return `${name}${bytes ? ` (${formatBytes(bytes)})` : ''} ${text}`;
     }),
     Address: [addressText(plan)],
     Quorum: [quorumText(plan)],

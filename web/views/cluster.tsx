@@ -5,7 +5,7 @@ import { alertNameOf } from '../../src/views/explain/alert-text.ts';
 import { grouped } from '../../src/views/model/wording.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import { quorumSpans } from '../../src/views/pages/pulse.ts';
-import { bytesOf, printable } from '../../src/views/text.ts';
+import { formatBytes, printable } from '../../src/views/text.ts';
 import { timeText } from '../../src/views/time.ts';
 import { store } from '../live/store.ts';
 import { StandbyPeers } from '../session/standby.tsx';
@@ -39,7 +39,7 @@ export function Cluster(): VNode {
         <Tile title="Commit index" value={grouped(commitIndex)}>
           in term {term}
         </Tile>
-        <Tile title="Log on disk" value={bytesOf(log.bytes)}>
+        <Tile title="Log on disk" value={formatBytes(log.bytes)}>
           {grouped(log.lastIndex - log.base)} entries
         </Tile>
         <Tile title="Feature level" value={level.active}>

@@ -7,7 +7,7 @@ import { newestOf, seriesOf } from '../../src/views/model/graph.ts';
 import { type Ref } from '../../src/views/model/refs.ts';
 import { duration } from '../../src/views/model/wording.ts';
 import { latestFirst } from '../../src/views/pages/events.ts';
-import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
+import { formatBytes, coresOf, printable } from '../../src/views/text.ts';
 import { useResponse } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { useParam } from '../router.ts';
@@ -31,7 +31,7 @@ const hasValues = ({ series }: Graph): boolean => newestOf(series) !== undefined
 const gpuGraphs = (gpus: NodeHistory['gpus'] = []): readonly Graph[] =>
   gpus.flatMap(({ load, memory, celsius }, index): Graph[] => [
     { title: `GPU ${index} load`, series: load, format: (share) => `${Math.round(share * 100)}%` },
-    { title: `GPU ${index} memory`, series: memory, format: bytesOf, isBytes: true },
+    { title: `GPU ${index} memory`, series: memory, format: formatBytes, isBytes: true },
     { title: `GPU ${index} temperature`, series: celsius, format: (value) => `${Math.round(value)} °C` },
   ]);
 
@@ -50,8 +50,8 @@ async function ofNode({ name }: Ref, range: UsageRange | undefined): Promise<Usa
       .map(({ spec, status }) => ({ wallMs: Date.parse(status.lastSeen), label: spec.regarding.name })),
     graphs: [
       { title: 'CPU cores', series: cpu, format: coresOf },
-      { title: 'Memory', series: memory, format: bytesOf, isBytes: true },
-      { title: 'Disk', series: disk, format: bytesOf, isBytes: true },
+      { title: 'Memory', series: memory, format: formatBytes, isBytes: true },
+      { title: 'Disk', series: disk, format: formatBytes, isBytes: true },
       ...gpuGraphs(gpus),
     ],
   };
@@ -73,7 +73,7 @@ async function ofReplicas(subject: Ref, range: UsageRange | undefined): Promise<
     marks: revisions.items.map(({ time, revision }) => ({ wallMs: Date.parse(time), label: `r${revision}` })),
     graphs: [
       { title: 'CPU cores', series: cpu, format: coresOf },
-      { title: 'Memory', series: memory, format: bytesOf, isBytes: true },
+      { title: 'Memory', series: memory, format: formatBytes, isBytes: true },
       { title: 'Event loop lag', series: eventLoopLagMs, format: duration },
     ],
   };

@@ -8,7 +8,7 @@ import { pairs } from '../../src/views/model/wording.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import { planView } from '../../src/views/pages/plan.ts';
 import { topView } from '../../src/views/pages/top.ts';
-import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
+import { formatBytes, coresOf, printable } from '../../src/views/text.ts';
 import { useResponse, useCurrentUsage } from '../live/responses.ts';
 import { store } from '../live/store.ts';
 import { client, may } from '../session/session.ts';
@@ -80,7 +80,7 @@ export function Nodes(): VNode {
         <Meter
           part={part}
           whole={status?.capacity[resource] ?? 0}
-          format={resource === 'cpu' ? coresOf : bytesOf}
+          format={resource === 'cpu' ? coresOf : formatBytes}
         />
       );
     };

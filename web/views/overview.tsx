@@ -11,7 +11,7 @@ import { nodeSpan, stateSpan } from '../../src/views/model/states.ts';
 import { grouped } from '../../src/views/model/wording.ts';
 import { replicaName } from '../../src/views/model/world.ts';
 import { latestFirst } from '../../src/views/pages/events.ts';
-import { bytesOf, coresOf, printable } from '../../src/views/text.ts';
+import { formatBytes, coresOf, printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { Apps } from '../overview/apps.tsx';
 import { Checklist } from '../overview/checklist.tsx';
@@ -133,7 +133,7 @@ function InstalledMachine({ node }: { readonly node: Node }): VNode {
         {world.cluster?.leader === name && <Badge text="leader" tone="accent" />}
       </h3>
       <Meter title="CPU" part={used?.cpu} whole={capacity.cpu} format={coresOf} />
-      <Meter title="Memory" part={used?.memory} whole={capacity.memory} format={bytesOf} />
+      <Meter title="Memory" part={used?.memory} whole={capacity.memory} format={formatBytes} />
       <p class="row small dim">
         {replicas.slice(0, chipsMax).map(({ one, state }) => (
           <a key={one.metadata.name} class="chip" href={pathOf(refOf(one))}>

@@ -180,13 +180,13 @@ export class ContainerRuntime implements Runtime {
     return this.#live.get(assignmentId)?.run.warnings ?? [];
   }
 
-  /** C6. */
-  awaitedBy(assigned: Assigned): string | undefined {
+  /** A container waits for those whose namespaces it joins (C6). */
+  startBlocker(assigned: Assigned): string | undefined {
     const missing = joinedServicesOf(assigned.workload).find((one) => !this.#ownerOf(assigned, one));
     return missing && `the container of ${missing}`;
   }
 
-  /** C6. */
+  /** A container restarts after one whose namespaces it has joined (C6). */
   faultOf({ assignmentId }: Assigned): string | undefined {
     const ended = this.#live.get(assignmentId)?.run.owners?.find(({ process }) => !isAlive(process));
     return ended && `it shared a namespace with a container of ${ended.service}, which has ended`;

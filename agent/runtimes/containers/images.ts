@@ -17,7 +17,7 @@ import {
   referencesOf,
 } from '../../../src/platform/engine/image-references.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import { bytesOf } from '../../../src/views/text.ts';
+import { formatBytes } from '../../../src/views/text.ts';
 import type { FetchOptions } from '../../images/fetch-image.ts';
 import { agentLimits } from '../../limits.ts';
 import type { SecretOpening } from '../../secrets/opening.ts';
@@ -296,7 +296,7 @@ export class Images {
   ): Promise<string | undefined> {
     let fetched = 0;
     const timer = setInterval(
-      () => note(`fetches the image ${image}: ${bytesOf(fetched)}`),
+      () => note(`fetches the image ${image}: ${formatBytes(fetched)}`),
       agentLimits.imageNoteMs,
     );
     try {
@@ -313,7 +313,7 @@ export class Images {
       });
       const facts = await this.#findStored(stored, image, undefined);
       if (facts !== undefined) record(facts);
-      note(`has the image ${image} after fetching ${bytesOf(fetched)} from the cluster`);
+      note(`has the image ${image} after fetching ${formatBytes(fetched)} from the cluster`);
       return undefined;
     } catch (error) {
       return `the image ${image} cannot be fetched from the cluster: ${messageOf(error)}`;

@@ -72,7 +72,7 @@ class Applier {
   }
 
   async apply(change: Change): Promise<void> {
-    await this.#work.breathe();
+    await this.#work.yield();
     switch (change.kind) {
       case 'put':
         await this.#moveTo(change.entry.path);
@@ -182,7 +182,7 @@ class Applier {
       for (const name of this.#tree.namesIn(path)) await this.#remove(path + separator + name);
       fs.rmdirSync(this.#tree.at(path));
     } else fs.unlinkSync(this.#tree.at(path));
-    await this.#work.breathe();
+    await this.#work.yield();
   }
 
   /** In this order, since a change of the owner clears setuid bits and capabilities. */

@@ -83,7 +83,7 @@ async function inspect(
     } finally {
       for (const { handle } of files) fs.closeSync(handle);
     }
-    await work.breathe();
+    await work.yield();
   }
 }
 

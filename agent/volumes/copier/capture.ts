@@ -13,20 +13,20 @@ import { present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
 import type { CopyMethod } from '../../../src/model/volumes/status-schema.ts';
 import { clockReading, uptimeWithin } from '../clocks.ts';
+import {
+  chooseCaptureMethod,
+  CloneRefused,
+  type Delivery,
+  type PauseLengths,
+  type CaptureMethod,
+  captureMethods,
+} from './capture-methods.ts';
 import { type Change, spaceOf } from './changes.ts';
 import { pathFrom } from './entry.ts';
 import type { Summary } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { inputOf, type RotPolicy, runPass, type Target } from './pass.ts';
 import { compareStamps, type Index, type Outset, type Scan } from './scan.ts';
-import {
-  chooseStill,
-  CloneRefused,
-  type Delivery,
-  type PauseLengths,
-  type StillMethod,
-  stills,
-} from './stills.ts';
 import { syncFileSystem } from './tools.ts';
 import { Tree } from './tree.ts';
 import type { Work } from './work.ts';
@@ -133,7 +133,7 @@ class Capture {
     fs.mkdirSync(scratch, { recursive: true, mode: 0o700 });
     if (pausing === undefined) return (await this.#draftUntilQuiet(changed)) ?? failAsBusy();
     const scans = this.volumes.map((volume) => ({ data: volume.data, scan: this.#scanOf(volume, outset) }));
-    const { method, isShort } = await chooseStill(scans, scratch, pauseLengths);
+    const { method, isShort } = await chooseCaptureMethod(scans, scratch, pauseLengths);
     const needsDraft = !isShort || this.volumes.some(({ isSent }) => !isSent);
     try {
       const quiet = needsDraft ? await this.#draftUntilQuiet(changed) : undefined;
@@ -196,7 +196,7 @@ class Capture {
     );
   }
 
-  async #pause(method: StillMethod, pausing: NonNullable<CaptureOptions['pausing']>): Promise<Moment> {
+  async #pause(method: CaptureMethod, pausing: NonNullable<CaptureOptions['pausing']>): Promise<Moment> {
     const work = this.#work;
     // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.
     if (method !== 'pause') await syncFileSystem(this.#options.scratch);
@@ -223,7 +223,7 @@ class Capture {
           preserved.push({
             volume,
             file,
-            delivery: await stills[method]({ data, key, scan, file, place, work }),
+            delivery: await captureMethods[method]({ data, key, scan, file, place, work }),
           });
         }
       });

@@ -14,11 +14,11 @@ import { syncDirectory } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
+import { CopyStore } from './copy-store.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
 import { filesOf, type Sealed } from './records.ts';
 import type { Sender } from './sender.ts';
-import { Shelf } from './shelf.ts';
 import type { Predecessor } from './succession.ts';
 import { syncFileSystem } from './tools.ts';
 import { verifyCopy } from './verify.ts';
@@ -38,7 +38,7 @@ export interface CopiesOptions {
 
 export class Copies {
   readonly #options: CopiesOptions;
-  readonly #shelf: Shelf;
+  readonly #store: CopyStore;
   readonly #access = new Access();
   /** The copies that are being taken or removed. */
   readonly #leaving = new Set<string>();
@@ -46,7 +46,7 @@ export class Copies {
 
   private constructor(options: CopiesOptions) {
     this.#options = options;
-    this.#shelf = new Shelf(
+    this.#store = new CopyStore(
       options.directory,
       options.keptDirectory ?? join(dirname(options.directory), '.kept'),
     );
@@ -55,14 +55,14 @@ export class Copies {
   /** Finishes or drops interrupted updates. */
   static async open(options: CopiesOptions): Promise<Copies> {
     const copies = new Copies(options);
-    await copies.#shelf.load();
+    await copies.#store.load();
     return copies;
   }
 
   list(): WholeCopy[] {
-    recheck(this.#shelf);
-    return [...this.#shelf.records.values()].flatMap(({ name, uid, whole }) => {
-      const uptimeMs = this.#shelf.uptimes.get(uid);
+    recheck(this.#store);
+    return [...this.#store.records.values()].flatMap(({ name, uid, whole }) => {
+      const uptimeMs = this.#store.uptimes.get(uid);
       if (whole === undefined) return [];
       const { generation } = whole;
       return uptimeMs === undefined ? { name, uid, generation } : { name, uid, generation, uptimeMs };
@@ -71,7 +71,7 @@ export class Copies {
 
   /** Also those that are not whole. */
   stored(): (StoredCopy & { readonly wasWhole: boolean })[] {
-    return [...this.#shelf.records.values()].map(({ name, uid, epoch, whole, isDamaged = false }) => ({
+    return [...this.#store.records.values()].map(({ name, uid, epoch, whole, isDamaged = false }) => ({
       name,
       uid,
       epoch,
@@ -111,14 +111,14 @@ export class Copies {
       check();
       await this.#access.write(uids, { isUrgent: true, abort }, () => {
         check();
-        const [shelf, access, journal] = [this.#shelf, this.#access, this.#shelf.newJournal()];
+        const [store, access, journal] = [this.#store, this.#access, this.#store.newJournal()];
         return receiveGroup(volumes, {
           ...host,
           directory,
           channel,
           journal,
           work,
-          shelf,
+          store,
           access,
           purpose,
           admit: check,
@@ -134,7 +134,7 @@ export class Copies {
 
   /** H2. Pushes that would change these copies are refused until `release`. Throws NOT_FOUND. */
   async pin(uids: readonly string[]): Promise<{ copies: OpenCopy[]; release: () => void }> {
-    while (!this.#shelf.isSettled(uids)) await this.#shelf.settle(uids);
+    while (!this.#store.isSettled(uids)) await this.#store.settle(uids);
     if (uids.some((uid) => this.#leaving.has(uid)))
       throw new OrionError('NOT_FOUND', 'the copy is being removed');
     return { copies: uids.map((uid) => this.#whole(uid)), release: this.#access.pin(uids) };
@@ -143,11 +143,11 @@ export class Copies {
   /** Waits for the pins, lets `use` move `data` or its parent away, and removes the rest. If `use` throws, the copy stays. Throws NOT_FOUND. */
   take(uid: string, use: (copy: OpenCopy) => Promise<void> | void): Promise<void> {
     return this.#leave(uid, async () => {
-      await this.#shelf.settle([uid]);
+      await this.#store.settle([uid]);
       const copy = this.#whole(uid);
-      await this.#shelf.keeper.forget(uid);
+      await this.#store.keeper.forget(uid);
       await use(copy);
-      await this.#shelf.remove(uid);
+      await this.#store.remove(uid);
     });
   }
 
@@ -167,12 +167,12 @@ export class Copies {
     await syncFileSystem(data);
     let isAdopted = false;
     await this.#leave(uid, async () => {
-      await this.#shelf.settle([uid]);
+      await this.#store.settle([uid]);
       // The new owner may have been quicker.
-      if ((this.#shelf.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
-      await this.#shelf.remove(uid);
+      if ((this.#store.records.get(uid)?.whole?.generation.epoch ?? 0) > generation.epoch) return;
+      await this.#store.remove(uid);
       const files = filesOf(this.#options.directory, uid);
-      this.#shelf.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
+      this.#store.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
         fs.linkSync(file, files.index);
         syncDirectory(files.home);
         fs.renameSync(data, files.data);
@@ -192,11 +192,11 @@ export class Copies {
     let cause: KeptCause | undefined;
     await this.#leave(uid, async () => {
       const stored = this.stored().find((one) => one.uid === uid);
-      const generation = this.#shelf.generationOf(uid);
+      const generation = this.#store.generationOf(uid);
       cause = stored?.wasWhole === true ? causeOf({ epoch: stored.epoch, generation }) : undefined;
       if (stored === undefined || cause === undefined) return this.#remove(uid);
-      await this.#shelf.settle([uid]);
-      return this.#shelf.setAside(keptRecordOf(stored, cause, generation?.time ?? new Date().toISOString()));
+      await this.#store.settle([uid]);
+      return this.#store.setAside(keptRecordOf(stored, cause, generation?.time ?? new Date().toISOString()));
     });
     return cause;
   }
@@ -218,7 +218,7 @@ export class Copies {
     this.#verifications.add(verification);
     try {
       const { bytesPerSecond = Infinity } = options;
-      return await verifyCopy(uid, { shelf: this.#shelf, access: this.#access, signal, bytesPerSecond });
+      return await verifyCopy(uid, { store: this.#store, access: this.#access, signal, bytesPerSecond });
     } catch (error) {
       if (verification.left.signal.aborted) return undefined;
       throw error;
@@ -229,15 +229,15 @@ export class Copies {
 
   async #remove(uid: string): Promise<void> {
     // On a full disk, its journal can be finished only once the copy is gone.
-    await this.#shelf.settle([uid]).catch(() => {});
-    await this.#shelf.remove(uid);
-    await this.#shelf.keeper.forget(uid);
-    await this.#shelf.settle([uid]).catch(() => {});
+    await this.#store.settle([uid]).catch(() => {});
+    await this.#store.remove(uid);
+    await this.#store.keeper.forget(uid);
+    await this.#store.settle([uid]).catch(() => {});
   }
 
   #whole(uid: string): OpenCopy {
-    recheck(this.#shelf);
-    const { name = '', whole } = this.#shelf.records.get(uid) ?? {};
+    recheck(this.#store);
+    const { name = '', whole } = this.#store.records.get(uid) ?? {};
     if (whole === undefined) throw new OrionError('NOT_FOUND', 'this node has no whole copy of the volume');
     const { data, index: file } = filesOf(this.#options.directory, uid);
     const { generation, key, digest } = whole;

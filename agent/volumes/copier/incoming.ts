@@ -181,14 +181,14 @@ class Merger {
     this.#open = undefined;
     for (let entry = this.#base.takeBefore(path); entry !== undefined; entry = this.#base.takeBefore(path)) {
       this.#add(entry);
-      if (this.#work.isDue) await this.#work.breathe();
+      if (this.#work.isDue) await this.#work.yield();
     }
   }
 
   async #dropBelow(path: string): Promise<void> {
     while (isBelow(this.#base.peek()?.path ?? '', path)) {
       this.#base.takeBefore(undefined);
-      if (this.#work.isDue) await this.#work.breathe();
+      if (this.#work.isDue) await this.#work.yield();
     }
   }
 }

@@ -35,7 +35,7 @@ export const summarize = (path: string, work: Work): Promise<Summary> =>
   writeIndex(undefined, work, async (add) => {
     for (const body of readFrames(path)) {
       add(decodeEntry(body));
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
   });
 

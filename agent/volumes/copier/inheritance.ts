@@ -34,7 +34,7 @@ export async function inheritIndex(
       for (let known = received.takeBefore(path); known !== undefined; known = received.takeBefore(path)) {
         add(unstamped(known));
         if (areMissing) note(unstamped(known));
-        if (work.isDue) await work.breathe();
+        if (work.isDue) await work.yield();
       }
     };
     return Tree.with(data, async (tree) => {
@@ -47,7 +47,7 @@ export async function inheritIndex(
           known.kind === entry.kind && known.size === entry.size && known.target === entry.target;
         add(isAlike ? { ...entry, attributes: known.attributes, hashes: known.hashes } : unstamped(known));
         if (!isAlike) note(entry);
-        if (work.isDue) await work.breathe();
+        if (work.isDue) await work.yield();
       }
       return addBefore(undefined, true);
     });

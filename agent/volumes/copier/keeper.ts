@@ -182,7 +182,7 @@ async function measure(index: string, exclude: readonly string[], work: Work): P
   let [bytes, files] = [0, 0];
   for (const body of readFrames(index)) {
     const { path, kind, size } = decodeEntry(body);
-    if (work.isDue) await work.breathe();
+    if (work.isDue) await work.yield();
     if (kind === 'directory' || excluded.some((one) => path === one || isBelow(path, one))) continue;
     bytes += size;
     files += 1;
@@ -199,7 +199,7 @@ async function isWithin(part: Sealed, whole: Sealed, work: Work): Promise<boolea
       const known = index.take(path);
       if (known?.kind !== kind || known.size !== size || known.target !== target) return false;
       if (!known.hashes.equals(hashes)) return false;
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
     return true;
   } finally {

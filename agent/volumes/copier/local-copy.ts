@@ -8,6 +8,7 @@ import { OrionError } from '../../../src/lib/errors.ts';
 import { removeAll, syncDirectory } from '../directories.ts';
 import { applyPass, claiming } from './applier.ts';
 import { newKey } from './blocks.ts';
+import { cloneFile, CloneRefused, hasReflinks } from './capture-methods.ts';
 import { capture, type Captured, type CaptureOptions, outsetOf, type Source } from './capture.ts';
 import type { Change } from './changes.ts';
 import { type Entry, pathFrom } from './entry.ts';
@@ -16,7 +17,6 @@ import type { Summary } from './index-file.ts';
 import { type PassOptions, runPass } from './pass.ts';
 import { type Outset, scanEntries } from './scan.ts';
 import { writeSeal } from './seals.ts';
-import { cloneFile, CloneRefused, hasReflinks } from './stills.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { handlePath, Tree } from './tree.ts';
 import { type CopyOptions, Work } from './work.ts';
@@ -110,7 +110,7 @@ export const measure = (
     for (const { size } of tree.walk(new Set(exclude.map(pathFrom)), work)) {
       entries++;
       sizeBytes += size;
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
     return { entries, sizeBytes, usedBytes: tree.usedBytes };
   });

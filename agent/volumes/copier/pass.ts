@@ -66,7 +66,7 @@ export async function runPass(input: PassInput, options: PassOptions): Promise<S
           if (isUnread(entry) || differs.some((differ) => differ.lacksDataOf(entry)))
             entry.hashes = await readFile(entry, input, hasher, differs, options);
           add(entry);
-          if (work.isDue) await work.breathe();
+          if (work.isDue) await work.yield();
         }
       }
       for (const differ of differs) await differ.removeBefore(undefined, work);
@@ -107,7 +107,7 @@ async function readFile(
         else await differ.sendBlock(entry, block, hash === zeroHash ? noBytes : data);
       }
       work.countRead(data.length);
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
     return hashes;
   } finally {
@@ -156,7 +156,7 @@ class Differ {
       // Otherwise it has gone with its directory.
       if (this.#parents.at(-1)?.entry.path === parentOf(gone.path))
         await this.#send({ kind: 'remove', path: gone.path });
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
   }
 

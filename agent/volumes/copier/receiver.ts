@@ -14,13 +14,13 @@ import { isDirectory, removeAll, syncDirectory } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import type { Access } from './access.ts';
 import type { MessageOf, Offer, Purpose } from './channel.ts';
+import type { CopyStore } from './copy-store.ts';
 import { Incoming, type Transfer } from './incoming.ts';
 import type { Commit } from './journal.ts';
 import { copierLimits } from './limits.ts';
 import { assertDescends } from './lineage.ts';
 import { recheck } from './recheck.ts';
 import { filesOf } from './records.ts';
-import type { Shelf } from './shelf.ts';
 import { createDataDirectory } from './subvolumes.ts';
 import { causeToKeep } from './succession.ts';
 import { findDamage } from './verify.ts';
@@ -37,17 +37,17 @@ export interface Host {
 
 export interface Reception extends Transfer, Host {
   readonly purpose: Purpose | undefined;
-  readonly shelf: Shelf;
+  readonly store: CopyStore;
   readonly access: Access;
   /** Throws if the transfer must be refused. */
   readonly admit: () => void;
 }
 
 export async function receiveGroup(offers: readonly Offer[], reception: Reception): Promise<void> {
-  const { channel, journal, shelf } = reception;
+  const { channel, journal, store } = reception;
   const uids = offers.map(({ uid }) => uid);
-  await shelf.settle(uids);
-  recheck(shelf);
+  await store.settle(uids);
+  recheck(store);
   const volumes: Incoming[] = [];
   const verdicts = new Map<string, MessageOf<'base'>['verified']>();
   for (const offer of offers) {
@@ -59,10 +59,10 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
   try {
     for (current of volumes) {
       const { uid } = current.offer;
-      await current.sendBase({ generation: shelf.generationOf(uid), verified: verdicts.get(uid) });
+      await current.sendBase({ generation: store.generationOf(uid), verified: verdicts.get(uid) });
     }
     // After the base, from which the owner learns that it must hold the volume back.
-    for (const { offer } of volumes) assertDescends(offer, shelf.generationOf(offer.uid));
+    for (const { offer } of volumes) assertDescends(offer, store.generationOf(offer.uid));
     for (;;) {
       const message = await channel.receive('pass', 'commit');
       current = message.kind === 'pass' ? volumes[uids.indexOf(message.uid)] : undefined;
@@ -73,40 +73,40 @@ export async function receiveGroup(offers: readonly Offer[], reception: Receptio
       await current.receivePass();
     }
   } catch (error) {
-    if (error instanceof Damage && current !== undefined) shelf.markDamaged(current.offer.uid);
+    if (error instanceof Damage && current !== undefined) store.markDamaged(current.offer.uid);
     throw error;
   } finally {
-    if (!shelf.owns(journal)) await removeAll(journal.path);
+    if (!store.owns(journal)) await removeAll(journal.path);
   }
 }
 
 /** A damaged copy is marked, so that this transfer or a later one repairs it. */
-async function verify(uid: string, { shelf, work, onVerified }: Reception): Promise<string | undefined> {
-  const { whole, isDamaged = false } = shelf.records.get(uid) ?? {};
-  const { data, index } = filesOf(shelf.directory, uid);
+async function verify(uid: string, { store, work, onVerified }: Reception): Promise<string | undefined> {
+  const { whole, isDamaged = false } = store.records.get(uid) ?? {};
+  const { data, index } = filesOf(store.directory, uid);
   const earlier = isDamaged ? 'it was damaged, and had not been repaired yet' : undefined;
   const damage = whole === undefined ? earlier : await findDamage(data, { ...whole, file: index }, work);
-  if (damage !== undefined) shelf.markDamaged(uid);
+  if (damage !== undefined) store.markDamaged(uid);
   onVerified?.(uid, damage);
   return damage;
 }
 
 async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
-  const { shelf } = reception;
+  const { store } = reception;
   const { name, uid, epoch } = offer;
-  const { home, data, index } = filesOf(shelf.directory, uid);
-  const record = isDirectory(data) ? shelf.records.get(uid) : undefined;
+  const { home, data, index } = filesOf(store.directory, uid);
+  const record = isDirectory(data) ? store.records.get(uid) : undefined;
   if (record?.whole !== undefined && record.epoch > epoch)
     throw new OrionError('CONFLICT', `its copy of ${name} is of the later epoch ${record.epoch}`);
   // With an index, it was whole until its record was lost.
   const hasData = isDirectory(data) && fs.existsSync(index);
-  if (record === undefined) shelf.add({ name, uid, epoch, ...(hasData && { isDamaged: true }) });
-  await shelf.keeper.expire(uid);
+  if (record === undefined) store.add({ name, uid, epoch, ...(hasData && { isDamaged: true }) });
+  await store.keeper.expire(uid);
   if (!isDirectory(data)) {
     await createDataDirectory(data);
     syncDirectory(home);
   }
-  return new Incoming(offer, shelf.records.get(uid) ?? {}, reception);
+  return new Incoming(offer, store.records.get(uid) ?? {}, reception);
 }
 
 function refuseIfPinned({ offer }: Incoming, { access }: Reception): void {
@@ -137,7 +137,7 @@ async function commit(
   reception: Reception,
   uptimeMs?: number,
 ): Promise<void> {
-  const { admit, journal, shelf, work } = reception;
+  const { admit, journal, store, work } = reception;
   const planned = volumes.map((volume, position) => commitOf(volume, message.volumes[position]));
   const uids = volumes.map(({ offer }) => offer.uid);
   const isSame = ({ whole, hasNewIndex }: Incoming, position: number): boolean => {
@@ -149,10 +149,10 @@ async function commit(
       compareGenerations(whole.generation, next.generation) === 0
     );
   };
-  if (volumes.every(isSame) && uids.every((uid) => shelf.savedAgoMs(uid) < copierLimits.saveTimeMs)) {
+  if (volumes.every(isSame) && uids.every((uid) => store.savedAgoMs(uid) < copierLimits.saveTimeMs)) {
     admit();
-    for (const { record } of planned) shelf.records.set(record.uid, record);
-    shelf.date(planned, uptimeMs);
+    for (const { record } of planned) store.records.set(record.uid, record);
+    store.date(planned, uptimeMs);
     return;
   }
   const total = (field: 'spaceBytes' | 'newFiles'): number =>
@@ -167,10 +167,10 @@ async function commit(
   if (total('spaceBytes') > 0) work.requireSpace(total('spaceBytes'), total('newFiles'));
   admit();
   for (const volume of volumes) if (volume.passes > 0) refuseIfPinned(volume, reception);
-  shelf.commit(journal, planned);
-  shelf.date(planned, uptimeMs);
-  await shelf.settle(uids, (warning) => work.warn(warning));
-  if (uids.some((uid) => shelf.records.get(uid)?.whole === undefined))
+  store.commit(journal, planned);
+  store.date(planned, uptimeMs);
+  await store.settle(uids, (warning) => work.warn(warning));
+  if (uids.some((uid) => store.records.get(uid)?.whole === undefined))
     throw new OrionError(
       'CONFLICT',
       `its copy was damaged, and the next copy repairs it: ${work.warnings.join('; ')}`,
@@ -186,29 +186,29 @@ async function keepWhatItReplaces(
     replacedEpoch,
     spaceBytes,
   }: Partial<MessageOf<'commit'>['volumes'][number]> & { spaceBytes: number },
-  { shelf, access, journal, work, termsOf }: Reception,
+  { store, access, journal, work, termsOf }: Reception,
 ): Promise<() => Promise<void>> {
   const { before, after: next, passes, offer } = volume;
   const { name, uid, epoch } = offer;
   const { origin, exclude = [] } = termsOf?.(uid) ?? {};
-  const generation = shelf.generationOf(uid);
-  const copy = { epoch: shelf.records.get(uid)?.epoch ?? epoch, generation };
+  const generation = store.generationOf(uid);
+  const copy = { epoch: store.records.get(uid)?.epoch ?? epoch, generation };
   const cause = causeToKeep(copy, { epoch, origin, doubt, replacedEpoch });
   if (before === undefined || (passes === 0 && cause === undefined)) return () => Promise.resolve();
   const time = generation?.time ?? new Date().toISOString();
   const passFiles = Array.from({ length: passes }, (_, pass) => journal.passFile(uid, pass));
   const step = { name, uid, current: { ...before, time }, next, passFiles, spaceBytes, cause, exclude };
   try {
-    return await shelf.keeper.prepare(step, journal, work);
+    return await store.keeper.prepare(step, journal, work);
   } catch (error) {
     if (error instanceof Damage) {
-      await shelf.keeper.forget(uid);
-      shelf.markDamaged(uid);
+      await store.keeper.forget(uid);
+      store.markDamaged(uid);
     }
     // It is no copy of the present data. As an entry of the history, a user can delete it to free space.
     const isOther = cause === 'superseded' || cause === 'replaced';
     if (isOther && isOrionError(error, 'DISK_FULL') && !access.isPinned(uid))
-      await shelf.setAside(keptRecordOf(offer, cause, time));
+      await store.setAside(keptRecordOf(offer, cause, time));
     throw error;
   }
 }

@@ -2,14 +2,14 @@
 
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import { isDirectory, unlessUnreadable } from '../directories.ts';
+import type { CopyStore } from './copy-store.ts';
 import { filesOf, readRecord } from './records.ts';
-import type { Shelf } from './shelf.ts';
 
 /** Only the time of a generation, and a commit whose journal is still to be applied, may be ahead of the disk. */
-export function recheck(shelf: Shelf): void {
-  const { directory, records } = shelf;
+export function recheck(store: CopyStore): void {
+  const { directory, records } = store;
   for (const [uid, { whole }] of records) {
-    if (whole === undefined || !shelf.isSettled([uid])) continue;
+    if (whole === undefined || !store.isSettled([uid])) continue;
     const stored = unlessUnreadable(() =>
       isDirectory(filesOf(directory, uid).data) ? readRecord(directory, uid) : undefined,
     );

@@ -15,13 +15,13 @@ import { join } from 'node:path';
 import { isErrno } from '../../files.ts';
 import { applyPass, claiming } from './applier.ts';
 import { blockCountOf, hashAt, Hasher, zeroBlock, zeroHash } from './blocks.ts';
+import { hasReflinks } from './capture-methods.ts';
 import { decodeChange } from './changes.ts';
 import { decodeEntry, type Entry, isBelow } from './entry.ts';
 import { readFrames, writeAll } from './frames.ts';
 import { IndexReader } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import type { StoredPeak } from './peaks.ts';
-import { hasReflinks } from './stills.ts';
 import { handlePath, Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -71,7 +71,7 @@ export class Salvage {
     try {
       for (const body of readFrames(passFile)) {
         const change = decodeChange(body);
-        if (work.isDue) await work.breathe();
+        if (work.isDue) await work.yield();
         if (change.kind === 'block') {
           if (change.block < blockCountOf(written?.entry.size ?? 0)) written?.blocks.push(change.block);
           continue;
@@ -134,7 +134,7 @@ export class Salvage {
         const entry = decodeEntry(body);
         const stays = next.take(entry.path)?.kind === 'file';
         await visit(entry, hasData(entry) ? this.#wholeOf(entry, stays) : undefined);
-        if (work.isDue) await work.breathe();
+        if (work.isDue) await work.yield();
       }
     } finally {
       next.close();
@@ -153,7 +153,7 @@ export class Salvage {
 
   async #saveFile(entry: Entry | undefined): Promise<void> {
     const { eras, peak, copy, work } = this.#options;
-    if (work.isDue) await work.breathe();
+    if (work.isDue) await work.yield();
     const file = hasData(entry) ? this.#openInCopy(entry) : undefined;
     if (entry === undefined || file === undefined) return;
     fs.closeSync(file);
@@ -207,7 +207,7 @@ export class Salvage {
       const neededBytes = missingBytes(entry, blocks, path);
       if (neededBytes > copierLimits.reserveStepBytes) work.requireSpace(neededBytes);
       for (const block of blocks) {
-        if (work.isDue) await work.breathe();
+        if (work.isDue) await work.yield();
         const expected = hashAt(entry.hashes, block);
         const present = read(file, block);
         if (present.hash.equals(expected)) continue;

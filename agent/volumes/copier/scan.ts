@@ -53,7 +53,7 @@ export async function* scanEntries(scan: Scan): AsyncGenerator<readonly Entry[],
       const isSame = known !== undefined && isUnchanged(scan, known, entry, settledNs);
       batch.push(isSame ? known : entry);
       if (!isSame) changed.push(entry);
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
       if (batch.length < copierLimits.batchEntries) continue;
       await readAttributes(tree, changed, work);
       yield batch;
@@ -77,7 +77,7 @@ export async function countChangedFiles(scan: Scan): Promise<number> {
       const known = index.take(entry.path);
       if (entry.kind === 'file' && (known === undefined || !isUnchanged(scan, known, entry, settledNs)))
         count++;
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
     return count;
   } finally {
@@ -97,7 +97,7 @@ export async function compareStamps(scan: Scan): Promise<'same' | 'young' | 'map
       if (known?.path !== entry.path || !hasSameStamp(known, entry)) return 'changed';
       if (isMapped(scan, entry)) result = 'mapped';
       else if (result === 'same' && entry.ctimeNs >= settledNs) result = 'young';
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
     return index.takeBefore(undefined) === undefined ? result : 'changed';
   } finally {

@@ -64,7 +64,7 @@ export function scrub(options: ScrubOptions): Promise<Scrubbed> {
       const list = isTrusted ? found.rotten : found.disguised;
       if (outcome === 'differs' && list.length < copierLimits.damagedFilesMax)
         list.push(isTrusted ? known : entry);
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
     skipBefore(undefined);
     return found;
@@ -84,7 +84,7 @@ async function compare(
       if (differs) return isUntouched(file, entry) ? 'differs' : 'unknown';
       work.countRead(data.length);
       await limit?.(data.length);
-      await work.breathe();
+      await work.yield();
     }
     return 'same';
   } finally {

@@ -7,16 +7,16 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Access } from './access.ts';
 import { isRoot } from './applier.ts';
 import { hashAt, Hasher } from './blocks.ts';
+import type { CopyStore } from './copy-store.ts';
 import { type Entry, namesOf, shown } from './entry.ts';
 import { IndexReader, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
 import { filesOf, type Sealed } from './records.ts';
-import type { Shelf } from './shelf.ts';
 import { Tree } from './tree.ts';
 import { isDamage, rateLimit, Work } from './work.ts';
 
 export interface VerifyOptions {
-  readonly shelf: Shelf;
+  readonly store: CopyStore;
   readonly access: Access;
   readonly signal: AbortSignal;
   readonly bytesPerSecond: number;
@@ -53,10 +53,10 @@ async function describeDamage(
 
 /** Marks a damaged copy, and describes the damage. */
 export async function verifyCopy(uid: string, options: VerifyOptions): Promise<string | undefined> {
-  const { shelf, access, signal, bytesPerSecond } = options;
-  const { data, index } = filesOf(shelf.directory, uid);
-  const work = new Work(shelf.directory, { signal });
-  const key = shelf.records.get(uid)?.whole?.key;
+  const { store, access, signal, bytesPerSecond } = options;
+  const { data, index } = filesOf(store.directory, uid);
+  const work = new Work(store.directory, { signal });
+  const key = store.records.get(uid)?.whole?.key;
   if (key === undefined) return undefined;
   const slowly = { data, index, key, only: undefined, limit: rateLimit(bytesPerSecond, signal), work };
   const suspects = await findDifferences(slowly).catch(() => undefined);
@@ -64,11 +64,11 @@ export async function verifyCopy(uid: string, options: VerifyOptions): Promise<s
   const isComplete = suspects !== undefined && suspects.length < copierLimits.suspectsMax;
   const again = { ...slowly, only: isComplete ? new Set(suspects) : undefined, limit: rateLimit(Infinity) };
   return access.write([uid], { isUrgent: false }, async () => {
-    await shelf.settle([uid]);
-    const whole = shelf.records.get(uid)?.whole;
+    await store.settle([uid]);
+    const whole = store.records.get(uid)?.whole;
     if (whole === undefined) return undefined;
     const damage = await describeDamage({ ...again, key: whole.key }, whole.digest, suspects?.length !== 0);
-    if (damage !== undefined) shelf.markDamaged(uid);
+    if (damage !== undefined) store.markDamaged(uid);
     return damage;
   });
 }
@@ -107,7 +107,7 @@ function findDifferences(verification: Verification): Promise<string[]> {
       if (known === undefined || !isAlike(known, entry)) paths.push(entry.path);
       else if (mustRead && !(await hasContent(tree, entry, known, hasher, verification)))
         paths.push(entry.path);
-      if (work.isDue) await work.breathe();
+      if (work.isDue) await work.yield();
     }
     noteMissing(undefined);
     return paths;
@@ -134,7 +134,7 @@ async function hasContent(
       if (!hash.equals(hashAt(known.hashes, block))) return false;
       work.countRead(data.length);
       await limit(data.length);
-      await work.breathe();
+      await work.yield();
     }
     return true;
   } finally {

@@ -1,6 +1,6 @@
 // What the steps of one copy share: cancellation, a turn for the event loop, the disk reserve and warnings.
 //
-// The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool. So each loop calls `breathe`.
+// The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool. So each loop calls `yield`.
 
 import * as fs from 'node:fs';
 import { setImmediate, setTimeout } from 'node:timers/promises';
@@ -60,8 +60,8 @@ export class Work {
     return performance.now() >= this.#sliceEndMs;
   }
 
-  /** Throws if the work must end. */
-  async breathe(): Promise<void> {
+  /** Gives the event loop a turn once the time slice is over. Throws if the work must end. */
+  async yield(): Promise<void> {
     if (!this.isDue) return;
     await setImmediate();
     this.#options.signal?.throwIfAborted();

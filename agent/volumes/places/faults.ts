@@ -115,8 +115,8 @@ export class Faults {
     return stamps.length === volumes.length ? Object.fromEntries(stamps) : undefined;
   }
 
-  /** F1, F3, F4. What the replicas of a group must wait for, if anything. */
-  awaitedBy(group: GroupOrder, { name, uid }: VolumeEpoch): string | undefined {
+  /** Returns what the replicas of a group must wait for, if anything (F1, F3, F4). */
+  startBlocker(group: GroupOrder, { name, uid }: VolumeEpoch): string | undefined {
     const fault = this.faultOf(group);
     if (fault?.kind === 'heldBack') return `the volume ${fault.name}, which is held back: ${fault.message}`;
     if (fault !== undefined)

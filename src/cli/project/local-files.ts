@@ -7,7 +7,7 @@ import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../client/index.ts';
 import { isOrionError, messageOf, OrionError } from '../../lib/errors.ts';
 import type { FileUpload } from '../../protocol/agent/named-files.ts';
-import { bytesOf } from '../../views/text.ts';
+import { formatBytes } from '../../views/text.ts';
 import { LiveLines, progressSteps } from '../output/live-lines.ts';
 import { checkoutRoot } from './checkout.ts';
 import { unreadable } from './input-text.ts';
@@ -40,7 +40,7 @@ export class LocalFiles {
         for await (const chunk of stream as AsyncIterable<Buffer>) {
           const percent = Math.floor(((start + stream.bytesRead) / file.bytes) * steps) * (100 / steps);
           lines.show([
-            { key: path, text: `uploading ${basename(path)}: ${percent} % of ${bytesOf(file.bytes)}` },
+            { key: path, text: `uploading ${basename(path)}: ${percent} % of ${formatBytes(file.bytes)}` },
           ]);
           yield chunk;
         }

@@ -5,10 +5,10 @@ import type { ImageVariant } from '../../model/services/stored-image.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { deleteAction } from '../../views/model/questions.ts';
-import { bytesOf } from '../../views/text.ts';
+import { formatBytes } from '../../views/text.ts';
 
 const sizeOf = (variants: readonly ImageVariant[]): string =>
-  bytesOf(variants.flatMap(({ layers }) => layers).reduce((sum, { bytes }) => sum + bytes, 0));
+  formatBytes(variants.flatMap(({ layers }) => layers).reduce((sum, { bytes }) => sum + bytes, 0));
 
 const referenceOf = ({ spec }: Image): string => spec.reference ?? '(built)';
 

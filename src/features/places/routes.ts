@@ -13,7 +13,7 @@ import { absent } from '../../server/api/resources/reading.ts';
 import { volumeNamed } from '../../server/api/resources/volume-access.ts';
 import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
-import { epochOf, type VolumeFacts } from '../../server/control/volumes/copies.ts';
+import { volumeEpoch, type VolumeFacts } from '../../server/control/volumes/copies.ts';
 import { isHeldBack } from '../../server/control/volumes/faults.ts';
 import { groupIn } from '../../server/control/volumes/groups.ts';
 import { directoryIn } from '../../server/control/volumes/states.ts';
@@ -95,7 +95,7 @@ export function planAcceptance(
   const volumes = groupIn(facts.view, volume).volumes.flatMap((one) => {
     const directoryEpoch = directoryIn(report, one.metadata)?.epoch;
     return directoryEpoch !== undefined && isHeldBack(one, facts)
-      ? Object.assign(epochOf(one), { directoryEpoch })
+      ? Object.assign(volumeEpoch(one), { directoryEpoch })
       : [];
   });
   const isAsSeen = (seenEpoch ?? status.epoch) === status.epoch;

@@ -23,7 +23,7 @@ import { receiptOfRun } from '../../server/state/apply/run-message.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { bytesOf, deliveryOrder, type QueueSize } from '../../server/state/queues.ts';
+import { byteLength, deliveryOrder, type QueueSize } from '../../server/state/queues.ts';
 import { queueLimits } from './limits.ts';
 import type { QueueCommand } from './schema.ts';
 
@@ -59,7 +59,7 @@ function push(overlay: Overlay, { queue, messages }: StepOf<'push'>): StepOutcom
   if (known.includes('other')) return 'mismatch';
   const added = messages.filter((_, at) => known[at] === 'new');
   if (added.length === 0) return 'done'; // M4
-  const bytes = added.reduce((sum, message) => sum + bytesOf(message), 0);
+  const bytes = added.reduce((sum, message) => sum + byteLength(message), 0);
   const exceeds = (size: QueueSize, max: QueueSize): boolean =>
     size.messages + added.length > max.messages || size.bytes + bytes > max.bytes;
   if (exceeds(queues.size(queue), queueLimits.queueMax)) return 'queueFull'; // M1

@@ -4,7 +4,7 @@ import type { Release } from '../../model/objects.ts';
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { deleteAction } from '../../views/model/questions.ts';
-import { bytesOf } from '../../views/text.ts';
+import { formatBytes } from '../../views/text.ts';
 
 export const releaseView: KindView<Release> = {
   page: {
@@ -20,7 +20,7 @@ export const releaseView: KindView<Release> = {
     { title: 'BUILD', cell: ({ spec }) => spec.build },
     { title: 'ARCH', cell: ({ spec }) => spec.arch },
     { title: 'NODE', cell: ({ spec }) => spec.node, leaves: 2 },
-    { title: 'SIZE', cell: ({ spec }) => bytesOf(spec.bytes), leaves: 1 },
+    { title: 'SIZE', cell: ({ spec }) => formatBytes(spec.bytes), leaves: 1 },
     ageColumn(),
   ],
   facts: ({ spec }) => [
@@ -28,7 +28,7 @@ export const releaseView: KindView<Release> = {
     { title: 'Architecture', value: spec.arch },
     { title: 'Feature level', value: String(spec.level) },
     { title: 'Node', value: spec.node },
-    { title: 'Size', value: bytesOf(spec.bytes) },
+    { title: 'Size', value: formatBytes(spec.bytes) },
     { title: 'Digest', value: spec.digest },
   ],
   actions: [{ ...deleteAction('Release', () => 'machines can no longer download it'), role: 'admin' }],

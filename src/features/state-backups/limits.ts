@@ -25,11 +25,11 @@ export const stateBackupLimits = {
 } as const;
 
 /** Those of a voter's backups, newest first, that exceed `stateBackupLimits.voter`. */
-export function overSizeLimit<T>(backups: readonly T[], bytesOf: (backup: T) => number): readonly T[] {
+export function overSizeLimit<T>(backups: readonly T[], byteLength: (backup: T) => number): readonly T[] {
   const { newest, olderBytes } = stateBackupLimits.voter;
   let total = 0;
   return backups.slice(newest).filter((backup) => {
-    total += bytesOf(backup);
+    total += byteLength(backup);
     return total > olderBytes;
   });
 }

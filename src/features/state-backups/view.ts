@@ -11,7 +11,7 @@ import {
 import { ageColumn, nameColumn } from '../../views/kinds/columns.ts';
 import type { KindView } from '../../views/kinds/kind-view.ts';
 import { span } from '../../views/model/cells.ts';
-import { bytesOf } from '../../views/text.ts';
+import { formatBytes } from '../../views/text.ts';
 
 const tones = { running: 'warn', complete: 'good', partial: 'warn', failed: 'bad' } as const;
 const toneOf = ({ status }: Backup): 'good' | 'warn' | 'bad' => tones[status.state];
@@ -23,7 +23,7 @@ const storedAt = (backup: Backup, kind: BackupCopy['kind']): string =>
 
 function sizeOf(backup: Backup): string {
   const bytes = storedCopies(backup)[0]?.bytes;
-  return bytes === undefined ? '' : bytesOf(bytes);
+  return bytes === undefined ? '' : formatBytes(bytes);
 }
 
 export const backupView: KindView<Backup> = {

@@ -12,7 +12,7 @@ import { volumeActions } from '../../views/kinds/volume-actions.ts';
 import { span, type Tone } from '../../views/model/cells.ts';
 import { ageSeconds, duration } from '../../views/model/wording.ts';
 import type { World } from '../../views/model/world.ts';
-import { ageOf, bytesOf } from '../../views/text.ts';
+import { ageOf, formatBytes } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
 
 const methods: Readonly<Record<CopyMethod, string>> = {
@@ -35,7 +35,7 @@ const tones: Readonly<Record<string, Tone>> = { ready: 'good', unavailable: 'bad
 const toneOf = (volume: Volume): Tone | undefined => tones[stateOf(volume)];
 
 const sizeOf = ({ status }: Volume): string =>
-  status.sizeBytes === undefined ? '' : bytesOf(status.sizeBytes);
+  status.sizeBytes === undefined ? '' : formatBytes(status.sizeBytes);
 
 /** `pi-2:12s,pi-3:4m` */
 function copiesOf({ status: { copies, phase } }: Volume, nowMs: number): string {
@@ -75,7 +75,10 @@ function facts(volume: Volume, nowMs: number): readonly Fact[] {
     ...copyFacts(volume, nowMs),
     { title: 'Failover', value: failoverText(volume) },
     { title: 'Backup to', value: spec.backup?.to ?? 'nowhere' },
-    { title: 'Last backup', value: backup ? `${when(backup.time)}, ${bytesOf(backup.sizeBytes)}` : never },
+    {
+      title: 'Last backup',
+      value: backup ? `${when(backup.time)}, ${formatBytes(backup.sizeBytes)}` : never,
+    },
     { title: 'Last test', value: test ? when(test.time) : never },
     { title: 'Directory', value: node ? `volumes/${metadata.name}/data in the agent's directory` : '' },
     { title: 'Epoch', value: String(status.epoch) },
@@ -90,7 +93,7 @@ function copyFacts({ spec, status }: Volume, nowMs: number): readonly Fact[] {
     ...(copies ?? []).map(({ node, time }) => `${node}: ${ageOf(time, nowMs)} old (${timeText(time)})`),
     ...lacking.map((holder) => `${holder}: none yet`),
   ];
-  const rate = bytesPerDay === undefined ? '' : `; writes ${bytesOf(bytesPerDay)} a day to each`;
+  const rate = bytesPerDay === undefined ? '' : `; writes ${formatBytes(bytesPerDay)} a day to each`;
   return [
     {
       title: 'Copying',

@@ -1,7 +1,7 @@
 // Schemas of values that several parts of a manifest have.
 
 import { z } from 'zod';
-import { bytesOf, nearestSize } from '../quantity.ts';
+import { parseBytes, nearestSize } from '../quantity.ts';
 
 /** Characters that neither a process nor the log can represent: NUL and lone surrogates. */
 export const notWritable = /[\0\p{Surrogate}]/u;
@@ -26,7 +26,7 @@ const sizeForm = 'a size is whole bytes, or a number with Ki, Mi, Gi or Ti';
 export const sizeSchema = z
   .union([z.string(), z.number()], { error: sizeForm })
   .transform((quantity, context) => {
-    const bytes = bytesOf(quantity);
+    const bytes = parseBytes(quantity);
     if (bytes !== undefined) return bytes;
     const meant = nearestSize(quantity);
     context.addIssue({

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuleIssue } from '../manifest/service-rules.ts';
-import { bytesOf } from '../quantity.ts';
+import { parseBytes } from '../quantity.ts';
 
 /** The stored form. At least one limit is set. */
 export const resourceLimitsSchema = z.strictObject({
@@ -41,4 +41,4 @@ export function limitIssues({ resources }: Raw): readonly RuleIssue[] {
 }
 
 const sizeOf = (value: unknown): number | undefined =>
-  typeof value === 'string' || typeof value === 'number' ? bytesOf(value) : undefined;
+  typeof value === 'string' || typeof value === 'number' ? parseBytes(value) : undefined;

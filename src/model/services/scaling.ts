@@ -5,7 +5,7 @@ import { limits } from '../../lib/limits.ts';
 import { isRaw, type Raw } from '../documents/raw.ts';
 import type { RuleIssue } from '../manifest/service-rules.ts';
 import { nameSchema } from '../name-schema.ts';
-import { bytesOf } from '../quantity.ts';
+import { parseBytes } from '../quantity.ts';
 
 const replicas = z.int().min(0).max(limits.replicasMax);
 const windowSeconds = z.int().min(0).max(3_600);
@@ -106,5 +106,5 @@ export function scaleIssues({ scale, everyNode, ports, resources, runtime }: Raw
 
 function reservesMemory(resources: unknown): boolean {
   const memory = isRaw(resources) ? resources['memory'] : undefined;
-  return (typeof memory === 'string' || typeof memory === 'number') && bytesOf(memory) !== 0;
+  return (typeof memory === 'string' || typeof memory === 'number') && parseBytes(memory) !== 0;
 }

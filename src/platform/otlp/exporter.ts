@@ -27,7 +27,7 @@ interface Batch {
   readonly deadlineMs: number;
 }
 
-const bytesOf = ({ resource, json }: Item): number => resource.length + Buffer.byteLength(json);
+const byteLength = ({ resource, json }: Item): number => resource.length + Buffer.byteLength(json);
 
 export class Exporter {
   readonly #signal: Signal;
@@ -62,7 +62,7 @@ export class Exporter {
   }
 
   add(item: Item): void {
-    const bytes = bytesOf(item);
+    const bytes = byteLength(item);
     if (bytes > otlpLimits.batchBytesMax || this.#queuedBytes + bytes > otlpLimits.queueBytesMax)
       return this.countDropped(item.count ?? 1);
     this.#queue.push(item);
@@ -95,7 +95,7 @@ export class Exporter {
     const items: Item[] = [];
     let bytes = 0;
     for (const item of this.#queue) {
-      const total = bytes + bytesOf(item);
+      const total = bytes + byteLength(item);
       if (total > otlpLimits.batchBytesMax) break;
       items.push(item);
       bytes = total;

@@ -35,12 +35,12 @@ const nameTree = (name: string): Buffer => tagged(0x30, tagged(0x82, Buffer.from
 /** The address, and its mask. */
 function addressTree(prefix: string): Buffer {
   const [address = '', bits = ''] = prefix.split('/');
-  const bytes = isIPv6(address) ? bytesOfIpv6(address) : Buffer.from(address.split('.').map(Number));
+  const bytes = isIPv6(address) ? encodeIpv6(address) : Buffer.from(address.split('.').map(Number));
   const mask = bytes.map((_, index) => 0xff & (0xff00 >> Math.min(8, Math.max(0, Number(bits) - index * 8))));
   return tagged(0x30, tagged(0x87, Buffer.concat([bytes, mask])));
 }
 
-function bytesOfIpv6(address: string): Buffer {
+function encodeIpv6(address: string): Buffer {
   const [head = [], tail = []] = address
     .split('::')
     .map((part) => part.split(':').filter((one) => one !== ''));

@@ -32,7 +32,7 @@ import { endHalfClosed, requests1, type RequestsOptions } from './requests-1.ts'
 import { serve2 } from './requests-2.ts';
 import { Router } from './router.ts';
 import { routeRequest } from './routing.ts';
-import { SecureEntrance } from './secure-entrance.ts';
+import { TlsTerminator } from './tls-terminator.ts';
 import { traceContextOf } from './trace-context.ts';
 import { TrustedProxies } from './trusted-proxies.ts';
 import { Peers } from './upstreams/peers.ts';
@@ -66,7 +66,7 @@ export class HttpFront {
   readonly #sessions: GrpcSessions;
   readonly #requests1: Server;
   readonly #requests: RequestsOptions;
-  readonly #secure: SecureEntrance;
+  readonly #secure: TlsTerminator;
   readonly #trusted: TrustedProxies;
   readonly #timer: NodeJS.Timeout;
   #isClosed = false;
@@ -92,7 +92,7 @@ export class HttpFront {
     const pass = (exchange: Exchange): void => this.#priority.schedule(() => this.#pass(router, exchange));
     this.#requests = { observer, clientOf, pass };
     this.#requests1 = requests1(this.#requests);
-    this.#secure = new SecureEntrance(certificates, (socket) =>
+    this.#secure = new TlsTerminator(certificates, (socket) =>
       this.#serve(socket, socket.alpnProtocol === 'h2'),
     );
     this.#secure.update();

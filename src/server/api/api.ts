@@ -31,7 +31,7 @@ import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
 import { LargeWrites } from './large-writes.ts';
 import { type ServingLimits, servingLimits } from './limits.ts';
-import { admitLinked, isLinked, linkedEntrance, type ServeLinked } from './linked.ts';
+import { admitLinked, isLinked, createLinkedListener, type ServeLinked } from './linked.ts';
 import { PluginRequests } from './plugin-requests.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
@@ -173,7 +173,7 @@ export function buildApi(options: ApiOptions): Api {
   return {
     app,
     plugins,
-    serveLinked: linkedEntrance(app.server),
+    serveLinked: createLinkedListener(app.server),
     drain: () => {
       const error = new OrionError('NO_LEADER', 'this peer is stopping: ask another one');
       clients.stop(error);

@@ -25,7 +25,7 @@ const callers = new WeakMap<object, LinkedCaller>();
 export const isLinked = (socket: object): boolean => callers.has(socket);
 
 /** Call it before api-listener.ts puts TLS in front of `server`: the link is already encrypted. */
-export function linkedEntrance(server: Server): ServeLinked {
+export function createLinkedListener(server: Server): ServeLinked {
   const listeners = server.listeners('connection');
   return (connection, caller) => {
     callers.set(Object.assign(connection, { remoteAddress: caller.address }), caller);

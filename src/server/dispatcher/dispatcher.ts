@@ -32,7 +32,7 @@ import {
 import type { Event, Node, Resources } from '../../model/objects.ts';
 import { isUnreachable } from '../../model/services/early-failover.ts';
 import type { LookupFunction } from '../../platform/net/sockets.ts';
-import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/entrance.ts';
+import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/tls-listener.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';
 import type { NodeStats } from '../../protocol/api/watch.ts';

@@ -72,7 +72,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
       const genesis = makeGenesis({ name: config.name, founders: [voter] }, hash128);
       await storage.state.load();
       for (const { restore } of Object.values<Feature>(features)) {
-        await restore?.(partial, header, () => readBackup(bytesOf(options.backupFile)));
+        await restore?.(partial, header, () => readBackup(readFileBytes(options.backupFile)));
       }
       const base = await bootstrapFrom(storage, {
         genesis,
@@ -152,7 +152,7 @@ const unusable = (directory: string, error: unknown): OrionError =>
 /** Reads and verifies the whole backup, and returns its header. */
 async function verify(file: string): Promise<BackupHeader> {
   let header: BackupHeader | undefined;
-  for await (const part of readBackup(bytesOf(file))) if (part.kind === 'header') ({ header } = part);
+  for await (const part of readBackup(readFileBytes(file))) if (part.kind === 'header') ({ header } = part);
   assert(header !== undefined, 'a backup begins with its header');
   return header;
 }
@@ -196,13 +196,13 @@ function readKey(file: string | undefined): string {
 }
 
 async function* chunksOf(file: string): AsyncGenerator<BackupChunk, void, undefined> {
-  for await (const part of readBackup(bytesOf(file))) {
+  for await (const part of readBackup(readFileBytes(file))) {
     if (part.kind === 'archive') return; // no chunk follows the archives
     if (part.kind === 'chunk') yield part.chunk;
   }
 }
 
-async function* bytesOf(file: string): AsyncGenerator<Uint8Array, void, undefined> {
+async function* readFileBytes(file: string): AsyncGenerator<Uint8Array, void, undefined> {
   try {
     yield* createReadStream(file) as AsyncIterable<Uint8Array>;
   } catch (error) {

@@ -260,7 +260,7 @@ export class Lifecycle {
     this.#options.logger({ reason: phase.reason }, 'this peer is not a member of a cluster yet');
   }
 
-  #adoptGenesis(genesis: Genesis, epoch = this.links.epochOf(genesis.clusterId)): Promise<void> {
+  #adoptGenesis(genesis: Genesis, epoch = this.links.highestEpoch(genesis.clusterId)): Promise<void> {
     this.#writing = this.#writeGenesis(genesis, epoch).finally(() => {
       if (this.#phase.kind !== 'superseded') this.#writing = undefined;
     });

@@ -52,7 +52,7 @@ export class Links {
   }
 
   /** The highest epoch that a connected peer of that cluster reports. */
-  epochOf(clusterId: ClusterId): number {
+  highestEpoch(clusterId: ClusterId): number {
     const members = this.identities().filter(({ genesis }) => genesis?.clusterId === clusterId);
     return Math.max(0, ...members.map(({ epoch }) => epoch));
   }

@@ -2,7 +2,7 @@
 
 import { systemClock } from '../../lib/clock.ts';
 import { builtPath } from '../../platform/helper-programs.ts';
-import { securityToPeers } from '../../platform/pki/entrance.ts';
+import { securityToPeers } from '../../platform/pki/tls-listener.ts';
 import { type Api, buildApi } from '../api/api.ts';
 import type { ApiContext } from '../api/context.ts';
 import { planDryRun } from '../control/scheduler/dry-run.ts';
@@ -38,7 +38,7 @@ interface ApiParts extends Required<
 }
 
 export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
-  const { config, listed, version, ports, apiEntrance, log } = site;
+  const { config, listed, version, ports, apiTls, log } = site;
   const { peer, dispatcher, bodies } = host;
   const { storage, transport, control, archives } = parts;
   const { access, registrar, locking } = parts.security;
@@ -89,7 +89,7 @@ export function createApi(site: Site, host: FeatureHost, parts: ApiParts): Api {
       '/ws': { access: 'agent', upgrade: dispatcher.upgrade },
       '/ws/tunnel': { access: 'agent', upgrade: dispatcher.upgradeTunnel },
     },
-    refusalOf: (socket) => apiEntrance.refusalOf(socket),
+    refusalOf: (socket) => apiTls.refusalOf(socket),
     securityToPeers: () => securityToPeers(ports),
     log,
   });

@@ -12,7 +12,7 @@ import { version as release } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { type ClusterConfig, loadCluster } from '../../platform/config/cluster.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
-import { Entrance, type PortSecurity } from '../../platform/pki/entrance.ts';
+import { TlsListener, type PortSecurity } from '../../platform/pki/tls-listener.ts';
 import { LookupProcess } from '../../platform/resolver/lookup-process.ts';
 import { ownAddress } from '../../platform/resolver/own-address.ts';
 import { Resolver } from '../../platform/resolver/resolver.ts';
@@ -48,7 +48,7 @@ export interface Site extends PeerProcessOptions {
   /** The addresses to listen on: API, then Raft. */
   readonly ownAddresses: Promise<readonly [Address, Address]>;
   readonly ports: PortSecurity;
-  readonly apiEntrance: Entrance;
+  readonly apiTls: TlsListener;
   readonly close: () => Promise<void>;
 }
 
@@ -88,10 +88,10 @@ export function prepareSite(options: PeerProcessOptions, isConverting: () => boo
   ]);
   ownAddresses.catch(() => undefined); // Awaited after storage is open.
   const ports: PortSecurity = { credentials, isConverting };
-  const apiEntrance = new Entrance(ports);
+  const apiTls = new TlsListener(ports);
   const close = async (): Promise<void> => {
     lookups.close();
-    apiEntrance.close();
+    apiTls.close();
   };
   return {
     ...options,
@@ -105,14 +105,14 @@ export function prepareSite(options: PeerProcessOptions, isConverting: () => boo
     resolver,
     ownAddresses,
     ports,
-    apiEntrance,
+    apiTls,
     close,
   };
 }
 
 /** While the disk is full, a minimal API reports that. */
 export function openSiteStorage(site: Site): Promise<PeerStorage> {
-  const { config, listed, peerId, version, apiEntrance, ownAddresses, log } = site;
+  const { config, listed, peerId, version, apiTls, ownAddresses, log } = site;
   return openStorageWhenSpaceIsFree({
     directory: site.dataDir,
     peerId,
@@ -126,10 +126,10 @@ export function openSiteStorage(site: Site): Promise<PeerStorage> {
         peers: config.peers,
         version,
         reason,
-        refusalOf: (socket) => apiEntrance.refusalOf(socket),
+        refusalOf: (socket) => apiTls.refusalOf(socket),
         sinceMs: Math.floor(systemClock.wallMs()),
       });
-      await listenAt(waiting, (await ownAddresses)[0], apiEntrance);
+      await listenAt(waiting, (await ownAddresses)[0], apiTls);
       return () => waiting.close();
     },
   });

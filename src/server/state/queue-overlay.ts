@@ -4,7 +4,7 @@
 import { queueLimits } from '../../features/queues/limits.ts';
 import { hash128 } from '../../lib/hash.ts';
 import { type MessageKey, type MessageRow, receiptOf } from '../../model/jobs/queue-records.ts';
-import { bytesOf, deliveryOrder, type MessageWrite, type Queues, type QueueSize } from './queues.ts';
+import { byteLength, deliveryOrder, type MessageWrite, type Queues, type QueueSize } from './queues.ts';
 import { messageKey, type RowKey, type RowWrite } from './row.ts';
 
 export class QueueOverlay {
@@ -124,7 +124,7 @@ export class QueueOverlay {
   #count(row: MessageRow, sign: 1 | -1): void {
     const changed = ({ messages, bytes }: QueueSize): QueueSize => ({
       messages: messages + sign,
-      bytes: bytes + sign * bytesOf(row),
+      bytes: bytes + sign * byteLength(row),
     });
     const before = this.size(row.queue);
     const after = changed(before);

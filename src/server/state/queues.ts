@@ -39,7 +39,7 @@ interface Queue {
 export const deliveryOrder = (a: MessageRow, b: MessageRow): number =>
   b.priority - a.priority || a.index - b.index || a.position - b.position;
 
-export const bytesOf = ({ json }: Pick<MessageRow, 'json'>): number => Buffer.byteLength(json);
+export const byteLength = ({ json }: Pick<MessageRow, 'json'>): number => Buffer.byteLength(json);
 
 export class Queues implements QueuesView {
   readonly #queues = new Map<string, Queue>();
@@ -155,7 +155,7 @@ export class Queues implements QueuesView {
   }
 
   #count(queue: Queue, row: MessageRow, sign: 1 | -1): void {
-    const bytes = sign * bytesOf(row);
+    const bytes = sign * byteLength(row);
     queue.bytes += bytes;
     this.#total.bytes += bytes;
     this.#total.messages += sign;

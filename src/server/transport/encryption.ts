@@ -10,18 +10,18 @@ import type { LookupFunction, Socket } from 'node:net';
 import type { PeerId } from '../../../raft/types.ts';
 import type { Address } from '../../lib/address.ts';
 import { openSocket } from '../../platform/net/sockets.ts';
-import { Entrance, type PortSecurity } from '../../platform/pki/entrance.ts';
+import { TlsListener, type PortSecurity } from '../../platform/pki/tls-listener.ts';
 import { verdictOf } from '../../platform/pki/tls.ts';
 
 export class Encryption {
   readonly #security: PortSecurity;
-  readonly #entrance: Entrance;
+  readonly #tlsListener: TlsListener;
   /** Peers that did not support TLS the last time (N2). */
   readonly #plain = new Set<PeerId>();
 
   constructor(security: PortSecurity) {
     this.#security = security;
-    this.#entrance = new Entrance(security);
+    this.#tlsListener = new TlsListener(security);
   }
 
   /** This side can use TLS. */
@@ -30,11 +30,11 @@ export class Encryption {
   }
 
   accept(socket: Socket, take: (socket: Socket) => void): void {
-    this.#entrance.accept(socket, take);
+    this.#tlsListener.accept(socket, take);
   }
 
   close(): void {
-    this.#entrance.close();
+    this.#tlsListener.close();
   }
 
   /** Returns a function that opens each connection of one attempt. */
@@ -49,7 +49,7 @@ export class Encryption {
 
   /** Why an accepted connection is refused before anything is read, or undefined (N1). */
   refusalOf(socket: Socket): string | undefined {
-    if (!isEncrypted(socket)) return this.#entrance.refusalOf(socket)?.message;
+    if (!isEncrypted(socket)) return this.#tlsListener.refusalOf(socket)?.message;
     const verdict = verdictOf(socket);
     if (verdict === undefined) return 'it presented no certificate';
     if (verdict.kind === 'refused') return verdict.reason;

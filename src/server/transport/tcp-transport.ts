@@ -19,7 +19,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { RaftEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import { noSecurity, type PortSecurity } from '../../platform/pki/entrance.ts';
+import { noSecurity, type PortSecurity } from '../../platform/pki/tls-listener.ts';
 import { verdictOf } from '../../platform/pki/tls.ts';
 import type { PeerAddress, PeerIdentity, PeerMessage, Transport } from '../peer/ports.ts';
 import { Connection } from './connection.ts';

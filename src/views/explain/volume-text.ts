@@ -11,7 +11,7 @@ import type {
   VolumeTask,
 } from '../../model/volumes/status-schema.ts';
 import type { PlannedVolume } from '../../protocol/api/dry-run.ts';
-import { bytesOf } from '../text.ts';
+import { formatBytes } from '../text.ts';
 import { timeText } from '../time.ts';
 
 const operationVerbs: Readonly<Record<VolumeOperation['kind'], string>> = {
@@ -36,10 +36,10 @@ const taskVerbs: Readonly<Record<VolumeTask['kind'], string>> = {
 /** `sending to pi-2, 12Mi of 48Mi (25 %)`. The amount is rounded down to `steps` equal parts, so that a log gets few lines. */
 export function progressText({ activity, doneBytes, totalBytes = 0 }: Progress, steps?: number): string {
   if (doneBytes === undefined) return activity;
-  if (totalBytes === 0) return steps === undefined ? `${activity}, ${bytesOf(doneBytes)}` : activity;
+  if (totalBytes === 0) return steps === undefined ? `${activity}, ${formatBytes(doneBytes)}` : activity;
   const exact = Math.min(1, doneBytes / totalBytes);
   const share = steps === undefined ? exact : Math.floor(exact * steps) / steps;
-  return `${activity}, ${bytesOf(share * totalBytes)} of ${bytesOf(totalBytes)} (${Math.floor(share * 100)} %)`;
+  return `${activity}, ${formatBytes(share * totalBytes)} of ${formatBytes(totalBytes)} (${Math.floor(share * 100)} %)`;
 }
 
 /** The operation, task or regular copy in progress. Empty for an idle volume. `steps`: as for `progressText`. */

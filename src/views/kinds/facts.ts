@@ -11,7 +11,7 @@ import type { Statement } from '../explain/job-text.ts';
 import { limitsText } from '../explain/service-text.ts';
 import { span, type Span, type Line } from '../model/cells.ts';
 import { pairs } from '../model/wording.ts';
-import { ageOf, bytesOf } from '../text.ts';
+import { ageOf, formatBytes } from '../text.ts';
 import { timeText } from '../time.ts';
 import type { Fact } from './kind-view.ts';
 
@@ -75,7 +75,7 @@ export function workloadFacts(spec: Workload): readonly Fact[] {
         ),
       ].join('\n'),
     },
-    { title: 'Reserves', value: cpu + memory === 0 ? '' : `cpu ${cpu}, memory ${bytesOf(memory)}` },
+    { title: 'Reserves', value: cpu + memory === 0 ? '' : `cpu ${cpu}, memory ${formatBytes(memory)}` },
     { title: 'Limits', value: limitsText(limits) },
     { title: 'Restart', value: spec.restart },
     {

@@ -15,7 +15,7 @@ import type { ViewContext } from '../model/view.ts';
 import { age, pairs, cores, sizes } from '../model/wording.ts';
 import { replicaName } from '../model/world.ts';
 import { nodeUsageLines } from '../pages/usage-lines.ts';
-import { bytesOf } from '../text.ts';
+import { formatBytes } from '../text.ts';
 import { timeText } from '../time.ts';
 import { nameColumn, ageColumn, labelsColumn } from './columns.ts';
 import { field, heading } from './facts.ts';
@@ -173,7 +173,7 @@ function cpuCell(one: Node, { glyphs }: ViewContext): Line {
 
 function memoryCell(one: Node, { glyphs }: ViewContext): Line {
   const { allocated, capacity } = one.status;
-  const text = `${bytesOf(allocated.memory)}/${bytesOf(capacity.memory)}`;
+  const text = `${formatBytes(allocated.memory)}/${formatBytes(capacity.memory)}`;
   return [
     ...bar(glyphs, allocated.memory, capacity.memory, barWidth, loadTone(memoryShare(one))),
     span(` ${text}`),
@@ -209,7 +209,7 @@ function gpuLines({ metadata, status }: Node, { world }: LiveContext): readonly 
 
 const disksText = (disks: Node['status']['disks'] = []): string =>
   disks
-    .map(({ path, bytes, kind }) => `${path} ${bytesOf(bytes)}${kind === 'other' ? '' : ` (${kind})`}`)
+    .map(({ path, bytes, kind }) => `${path} ${formatBytes(bytes)}${kind === 'other' ? '' : ` (${kind})`}`)
     .join(', ');
 
 function placeFact(node: Node): Fact {
@@ -254,6 +254,9 @@ function nodeFacts(node: Node, { nowMs }: KindContext): readonly Fact[] {
     { title: 'Disks', value: disksText(status.disks) },
     placeFact(node),
     { title: 'CPU', value: `${allocated.cpu} of ${capacity.cpu} reserved` },
-    { title: 'Memory', value: `${bytesOf(allocated.memory)} of ${bytesOf(capacity.memory)} reserved` },
+    {
+      title: 'Memory',
+      value: `${formatBytes(allocated.memory)} of ${formatBytes(capacity.memory)} reserved`,
+    },
   ];
 }

@@ -4,7 +4,7 @@ import type { PeerView, ClusterView } from '../../protocol/api/api.ts';
 import { alertNameOf } from '../explain/alert-text.ts';
 import { span, type Span } from '../model/cells.ts';
 import { duration, grouped } from '../model/wording.ts';
-import { bytesOf } from '../text.ts';
+import { formatBytes } from '../text.ts';
 import { field, heading } from './facts.ts';
 import type { KindView, Fact, KindContext } from './kind-view.ts';
 import { peerActions } from './peer-actions.ts';
@@ -109,7 +109,7 @@ export function absenceOf({ role, voter, lastContactMs }: PeerView): string | un
 const statText = (value: number | null): string => (value === null ? '-' : grouped(value));
 
 const sizeText = (bytes: number | null | undefined): string =>
-  bytes === null || bytes === undefined ? '-' : bytesOf(bytes);
+  bytes === null || bytes === undefined ? '-' : formatBytes(bytes);
 
 function roleSpan({ role, voter }: PeerView): Span {
   if (role === 'leader') return span(role, 'good');

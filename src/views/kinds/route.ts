@@ -5,7 +5,7 @@ import { linkColumn, urlColumn, urlFact } from '../apps/url-columns.ts';
 import { readyBehind, routeProblem, targetOfRoute } from '../explain/route-state.ts';
 import { span } from '../model/cells.ts';
 import { deleteAction } from '../model/questions.ts';
-import { bytesOf } from '../text.ts';
+import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, ownerColumn } from './columns.ts';
 import type { KindView, Fact, KindContext } from './kind-view.ts';
 
@@ -83,7 +83,7 @@ function routeFacts({ spec }: Route, { serviceOf = () => undefined }: KindContex
     { title: 'Passwords', value: spec.auth === undefined ? '' : `secret ${spec.auth}` },
     { title: 'Login', value: forwardAuthLines(spec) },
     { title: 'Allowed', value: allow?.join(', ') ?? '' },
-    { title: 'Body', value: bodyMax === undefined ? '' : `at most ${bytesOf(bodyMax)}` },
+    { title: 'Body', value: bodyMax === undefined ? '' : `at most ${formatBytes(bodyMax)}` },
     { title: 'Timeout', value: timeoutSeconds === undefined ? '' : `${timeoutSeconds} s` },
     { title: 'Error page', value: errorPage === undefined ? '' : `${errorPage.length} characters` },
   ];

@@ -3,7 +3,7 @@
 import type { Secret } from '../../model/objects.ts';
 import { secretsOf } from '../../model/security/secret-references.ts';
 import { deleteAction } from '../model/questions.ts';
-import { bytesOf } from '../text.ts';
+import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
 import type { KindView } from './kind-view.ts';
 
@@ -34,7 +34,7 @@ export const secretView: KindView<Secret> = {
   ],
   role: 'developer',
   facts: ({ spec }) => [
-    { title: 'Size', value: bytesOf(spec.bytes) },
+    { title: 'Size', value: formatBytes(spec.bytes) },
     { title: 'Data version', value: spec.version },
   ],
   actions: [deleteAction('Secret', () => 'its value is lost permanently')],

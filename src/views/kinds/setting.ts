@@ -6,7 +6,7 @@ import { settingsOf } from '../../model/services/references.ts';
 import { span } from '../model/cells.ts';
 import { deleteAction } from '../model/questions.ts';
 import type { World } from '../model/world.ts';
-import { bytesOf } from '../text.ts';
+import { formatBytes } from '../text.ts';
 import { nameColumn, ageColumn, countColumn, changedColumn } from './columns.ts';
 import { field, heading } from './facts.ts';
 import type { KindView } from './kind-view.ts';
@@ -32,7 +32,7 @@ export const settingView: KindView<Setting> = {
       ui: { cell: (one, { world }) => usersOf(world, one.metadata.name).join(', ') || '-' },
     },
   ],
-  facts: ({ spec }) => [{ title: 'Size', value: bytesOf(utf8Bytes(spec.data)) }],
+  facts: ({ spec }) => [{ title: 'Size', value: formatBytes(utf8Bytes(spec.data)) }],
   liveFacts: (one, { world }) => [
     field('Used by', usersOf(world, one.metadata.name).join(', ') || 'no service'),
   ],

@@ -2,7 +2,7 @@
 
 import type { Assignment } from '../../model/objects.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import { ageOf, bytesOf, coresOf } from '../text.ts';
+import { ageOf, formatBytes, coresOf } from '../text.ts';
 import type { Span } from './cells.ts';
 
 /** `18,233` */
@@ -35,7 +35,7 @@ export const ageSeconds = (timestamp: string | undefined, nowMs: number): number
 /** `0.5/4` */
 export const cores = (part: number, whole: number): string => `${coresOf(part)}/${coresOf(whole)}`;
 
-export const sizes = (part: number, whole: number): string => `${bytesOf(part)}/${bytesOf(whole)}`;
+export const sizes = (part: number, whole: number): string => `${formatBytes(part)}/${formatBytes(whole)}`;
 
 export const pairs = (values: Readonly<Record<string, string | number>>): string =>
   Object.entries(values)

@@ -8,7 +8,7 @@ import { emptyText, valueOf } from '../model/response.ts';
 import { type Column, rowsOf } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import { duration } from '../model/wording.ts';
-import { bytesOf, coresOf } from '../text.ts';
+import { formatBytes, coresOf } from '../text.ts';
 
 /** From this event-loop lag on, clients notice the delay. */
 const lateMs = 100;
@@ -54,7 +54,7 @@ function columnsFor(context: ViewContext): readonly Column<ReplicaUsage>[] {
     {
       title: 'MEMORY',
       rigid: true,
-      cell: ({ memory, limits }) => valueText(memory, limits?.memory, bytesOf),
+      cell: ({ memory, limits }) => valueText(memory, limits?.memory, formatBytes),
       sort: ({ memory = -1 }) => memory,
       align: 'right',
     },

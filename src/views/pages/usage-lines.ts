@@ -5,7 +5,7 @@ import { type Line, span } from '../model/cells.ts';
 import { graphOf, newestOf, peakOf, type Series, seriesOf } from '../model/graph.ts';
 import type { ViewContext } from '../model/view.ts';
 import { duration } from '../model/wording.ts';
-import { bytesOf, coresOf } from '../text.ts';
+import { formatBytes, coresOf } from '../text.ts';
 
 type Context = Pick<ViewContext, 'world' | 'glyphs' | 'width'>;
 
@@ -23,7 +23,7 @@ export function serviceUsageLines(name: string, context: Context, assignment?: s
   const { cpu, memory, eventLoopLagMs } = seriesOf(usage, assignment);
   return [
     ...graphLine('CPU', cpu, { text: coresOf }, context),
-    ...graphLine('Mem', memory, { text: bytesOf }, context),
+    ...graphLine('Mem', memory, { text: formatBytes }, context),
     ...graphLine('Lag', eventLoopLagMs, { text: duration }, context),
   ];
 }
@@ -34,8 +34,8 @@ export function nodeUsageLines({ metadata, status }: Node, context: Context): re
   const { cpu, memory } = status.capacity;
   return [
     ...graphLine('CPU', history.cpu, { text: coresOf, top: cpu }, context),
-    ...graphLine('Mem', history.memory, { text: bytesOf, top: memory }, context),
-    ...graphLine('Disk', history.disk, { text: bytesOf }, context),
+    ...graphLine('Mem', history.memory, { text: formatBytes, top: memory }, context),
+    ...graphLine('Disk', history.disk, { text: formatBytes }, context),
   ];
 }
 

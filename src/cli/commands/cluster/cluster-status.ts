@@ -6,7 +6,7 @@ import { isOrionError } from '../../../lib/errors.ts';
 import type { ClusterView } from '../../../protocol/api/api.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { absenceOf } from '../../../views/kinds/peer.ts';
-import { bytesOf, printable } from '../../../views/text.ts';
+import { formatBytes, printable } from '../../../views/text.ts';
 import { clusterStatus } from '../../connection/leader-view.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
@@ -87,7 +87,7 @@ function renderAddress({ address: shared }: ClusterView, style: TableStyle): rea
 
 /** `log of pi-1: entries 5001 to 17250, 4.2Mi` */
 function renderLog({ self, log: { base, lastIndex, bytes } }: ClusterView): string {
-  return `log of ${self}: entries ${base + 1} to ${lastIndex}, ${bytesOf(bytes)}`;
+  return `log of ${self}: entries ${base + 1} to ${lastIndex}, ${formatBytes(bytes)}`;
 }
 
 /** `3/3 voters, can lose 1`; only the leader knows which voters are connected. */

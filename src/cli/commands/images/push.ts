@@ -8,7 +8,7 @@ import type { Image } from '../../../model/objects.ts';
 import { namesPushed } from '../../../model/services/image-name.ts';
 import type { StoredImage } from '../../../model/services/stored-image.ts';
 import type { BlobUpload } from '../../../platform/engine/store-image.ts';
-import { bytesOf } from '../../../views/text.ts';
+import { formatBytes } from '../../../views/text.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { storeLocalImage } from './local-image.ts';
@@ -33,7 +33,7 @@ export class ImagePushCommand extends OutputCommand {
     let sent = 0;
     const upload: BlobUpload = async (blob) => {
       const missing = blob.bytes - (await client.archiveStatus(blob.digest)).received;
-      if (missing > 0) this.say(`sending ${blob.digest.slice(0, 19)} (${bytesOf(missing)})`);
+      if (missing > 0) this.say(`sending ${blob.digest.slice(0, 19)} (${formatBytes(missing)})`);
       await client.uploadArchive(blob);
       sent += missing;
     };
@@ -41,7 +41,7 @@ export class ImagePushCommand extends OutputCommand {
     const image = await client.pushImage(this.image, stored);
     const name = objectName('image', image.metadata.name);
     await this.show(format, image, {
-      table: () => `${name} pushed for ${stored.arch}: sent ${bytesOf(sent)}\n`,
+      table: () => `${name} pushed for ${stored.arch}: sent ${formatBytes(sent)}\n`,
       names: () => [name],
     });
     for (const note of await notesOn(client, image, stored)) this.say(`note: ${note}`);

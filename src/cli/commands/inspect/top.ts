@@ -7,7 +7,7 @@ import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import type { NodeUsage, ReplicaUsage, Usage } from '../../../protocol/agent/usage.ts';
 import { gpuLoads } from '../../../views/gpu-text.ts';
 import { didYouMean } from '../../../views/nearest.ts';
-import { bytesOf, coresOf } from '../../../views/text.ts';
+import { formatBytes, coresOf } from '../../../views/text.ts';
 import { interruptible } from '../../interruptible.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
@@ -161,7 +161,7 @@ function replicaRanking(order: Order, service: string | undefined): Ranking<Repl
       { title: 'CPU', cell: ({ cpu, limits }) => ofMost(cpu, limits?.cpu, coresOf) },
       {
         title: 'MEMORY',
-        cell: ({ memory, limits }) => ofMost(memory, limits?.memory, bytesOf),
+        cell: ({ memory, limits }) => ofMost(memory, limits?.memory, formatBytes),
       },
       { title: 'RESTARTS', cell: ({ restarts }) => String(restarts) },
       { title: 'LAG', cell: ({ eventLoopLagMs: lag }) => (lag === undefined ? '' : `${Math.round(lag)}ms`) },
@@ -189,8 +189,8 @@ function nodeRanking(order: Order): Ranking<NodeUsage> {
     columnsFor: (rows) => [
       { title: 'NODE', cell: ({ node }) => node },
       { title: 'CPU', cell: ({ cpu, capacity }) => ofMost(cpu, capacity.cpu, coresOf) },
-      { title: 'MEMORY', cell: ({ memory, capacity }) => ofMost(memory, capacity.memory, bytesOf) },
-      { title: 'DISK', cell: ({ disk, capacity }) => ofMost(disk, capacity.disk, bytesOf) },
+      { title: 'MEMORY', cell: ({ memory, capacity }) => ofMost(memory, capacity.memory, formatBytes) },
+      { title: 'DISK', cell: ({ disk, capacity }) => ofMost(disk, capacity.disk, formatBytes) },
       ...(rows.some(({ capacity }) => capacity.gpus !== undefined) ? [gpuColumn] : []),
     ],
     rowsOf: ({ nodes }) => nodes.toSorted(by((row) => row[order])),

@@ -2,7 +2,7 @@
 
 import { Option } from 'clipanion';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
-import { bytesOf } from '../../../views/text.ts';
+import { formatBytes } from '../../../views/text.ts';
 import { timeText } from '../../../views/time.ts';
 import { VolumeCommand } from './volume-command.ts';
 
@@ -68,7 +68,7 @@ export class VolumeBackupCommand extends VolumeCommand {
       ({ status: { backup } }) =>
         backup === undefined
           ? 'backed up'
-          : `backed up: ${bytesOf(backup.sizeBytes)} as of ${timeText(backup.time)}`,
+          : `backed up: ${formatBytes(backup.sizeBytes)} as of ${timeText(backup.time)}`,
     );
   }
 }

@@ -7,7 +7,7 @@ import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { commitMounts } from './commit-mounts.ts';
 import { type File, filesOf } from './files.ts';
 import { hostMount, isCommitPath, type Mount, type Place } from './host-paths.ts';
-import { bytesOf } from './units.ts';
+import { parseBytes } from './units.ts';
 
 export function setMounts(member: Member, app: App): void {
   const { service, draft, container } = member;
@@ -80,7 +80,7 @@ function tmpfsOf(item: Field, target: string, readOnly: boolean): string {
   const [size, mode] = ['size', 'mode'].map((key) => item.get('tmpfs')?.get(key));
   const options = [
     ...(readOnly ? ['ro'] : []),
-    ...(size === undefined ? [] : [`size=${bytesOf(size)}`]),
+    ...(size === undefined ? [] : [`size=${parseBytes(size)}`]),
     ...(mode === undefined ? [] : [`mode=${mode.number().toString(8)}`]),
   ];
   return options.length === 0 ? target : `${target}:${options.join(',')}`;

@@ -14,7 +14,7 @@ const unitSeconds: Readonly<Record<string, number>> = {
   w: 604_800,
 };
 
-/** Of `1m30s` or `500ms`. */
+/** Parses a duration such as `1m30s` or `500ms`. */
 export function secondsOf(field: Field): number {
   const text = field.text();
   const parts = [...text.matchAll(/(\d+\.?\d*|\.\d+)([nuµm]?s|[mhdw])/gy)];
@@ -24,8 +24,8 @@ export function secondsOf(field: Field): number {
   return parts.reduce((sum, [, count, unit = '']) => sum + Number(count) * (unitSeconds[unit] ?? 0), 0);
 }
 
-/** Of `512m` or `1.5GB`. All units are binary. */
-export function bytesOf(field: Field): number {
+/** Parses a size such as `512m` or `1.5GB`. All units are binary. */
+export function parseBytes(field: Field): number {
   const [, count, unit] = /^(-1|\d+\.?\d*) ?(?:([kmgt])i?)?b?$/i.exec(field.text()) ?? [];
   if (count === undefined) throw field.error(`"${field.text()}" is not a size: write 512m or 2g`);
   return Math.floor(
@@ -35,7 +35,7 @@ export function bytesOf(field: Field): number {
 
 /** As a manifest has it; undefined for a size that stands for no limit. */
 export function sizeOf(field: Field | undefined): string | number | undefined {
-  const bytes = field === undefined ? 0 : bytesOf(field);
+  const bytes = field === undefined ? 0 : parseBytes(field);
   if (bytes <= 0) return undefined;
   const power = [3, 2, 1].find((one) => bytes % 1024 ** one === 0);
   return power === undefined ? bytes : `${bytes / 1024 ** power}${'KMG'.charAt(power - 1)}i`;

@@ -26,8 +26,8 @@ export class ListItems {
     this.#bounds = bounds;
   }
 
-  /** As {@link itemBytes}. */
-  bytesOf(object: object): Buffer {
+  /** Returns the result of {@link itemBytes}, from the cache if it is there. */
+  encode(object: object): Buffer {
     return this.#kept.get(object) ?? this.#keep(object, itemBytes(object));
   }
 

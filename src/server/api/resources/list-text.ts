@@ -27,7 +27,7 @@ export async function sendList(
   const rest = `"resourceVersion":"${index}"${page.end}}`;
   return sendPieces(
     reply,
-    listPieces(page.objects, (object) => listed.bytesOf(object), rest),
+    listPieces(page.objects, (object) => listed.encode(object), rest),
     turns,
   );
 }
@@ -111,16 +111,16 @@ function* selectPage(
 
 const listStart = Buffer.from('{"items":[');
 
-/** `bytesOf`: an item with a comma before it. `rest`: the other fields of the list, and its closing brace. */
+/** `encode` returns an item with a comma before it. `rest` has the other fields of the list, and its closing brace. */
 function* listPieces<T>(
   items: readonly T[],
-  bytesOf: (item: T) => Buffer,
+  encode: (item: T) => Buffer,
   rest: string,
 ): Generator<Buffer, void, undefined> {
   let parts: Buffer[] = [listStart];
   let size = 0;
   for (let at = 0; at < items.length; at += 1) {
-    const bytes = bytesOf(items[at] as T);
+    const bytes = encode(items[at] as T);
     parts.push(at === 0 ? bytes.subarray(1) : bytes);
     size += bytes.length;
     if (size < servingLimits.listPieceBytes) continue;

@@ -4,7 +4,7 @@ import type { Volume } from '../../../model/objects.ts';
 import type { Failover } from '../../../model/volumes/copy-commands.ts';
 import { compareGenerations } from '../../../model/volumes/generations.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
-import { canRun, epochOf, isMissing, type VolumeFacts } from './copies.ts';
+import { canRun, volumeEpoch, isMissing, type VolumeFacts } from './copies.ts';
 import { copyIn } from './states.ts';
 import { laterData, survivorsOf } from './survivors.ts';
 
@@ -22,7 +22,7 @@ export function candidatesOf(group: VolumeGroup, facts: VolumeFacts): readonly C
     const volumes = group.volumes.flatMap((volume, at) => {
       const uid = uids[at] ?? '';
       const generation = copyIn(state, { uid });
-      return generation === undefined ? [] : { ...epochOf(volume), copy: { ...generation, uid } };
+      return generation === undefined ? [] : { ...volumeEpoch(volume), copy: { ...generation, uid } };
     });
     const [time] = volumes.map(({ copy }) => copy.time).toSorted();
     const isWhole = time !== undefined && volumes.length === group.volumes.length;

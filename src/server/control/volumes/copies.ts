@@ -21,7 +21,7 @@ type Unfenced<Command> = Command extends Fenced ? Omit<Command, 'fence'> : never
 /** A command of the controller. */
 export type VolumeStep = Unfenced<CopyCommand>;
 
-export const epochOf = ({ metadata: { name, uid }, status: { epoch } }: Volume): VolumeEpoch => ({
+export const volumeEpoch = ({ metadata: { name, uid }, status: { epoch } }: Volume): VolumeEpoch => ({
   name,
   uid,
   epoch,

@@ -9,7 +9,7 @@ import { placeProblem } from '../../../model/volumes/places.ts';
 import { isCache } from '../../../model/volumes/policy.ts';
 import type { FailoverPlan, FailoverTarget } from '../../../model/volumes/status-schema.ts';
 import { type Candidate, candidatesOf, isOwnerOutdated, newerFirst } from './candidates.ts';
-import { epochOf, isCopied, isDown, type VolumeFacts } from './copies.ts';
+import { volumeEpoch, isCopied, isDown, type VolumeFacts } from './copies.ts';
 import { hasUndoneWrites } from './faults.ts';
 import { groupIn } from './groups.ts';
 import { copyIn } from './states.ts';
@@ -195,7 +195,7 @@ export function commandOf(
     to,
     volumes: candidate?.volumes ?? [],
     isOwnerOutdated,
-    ...(scope.emptied.length > 0 && { emptied: scope.emptied.map(epochOf) }),
+    ...(scope.emptied.length > 0 && { emptied: scope.emptied.map(volumeEpoch) }),
     ...(newerOn !== undefined && { newerOn }),
   };
 }

@@ -12,7 +12,7 @@ import {
   canCopy,
   canRun,
   copiesWanted,
-  epochOf,
+  volumeEpoch,
   hasCurrentCopy,
   type VolumeFacts,
   type VolumeStep,
@@ -45,7 +45,7 @@ export class HolderPass {
       return [];
     const holders = this.#choose(group, owner).toSorted();
     if (volumes.every(({ status }) => same(status.holders?.toSorted() ?? [], holders))) return [];
-    return [{ kind: 'volume.holders', volumes: volumes.map(epochOf), holders }];
+    return [{ kind: 'volume.holders', volumes: volumes.map(volumeEpoch), holders }];
   }
 
   #choose(group: VolumeGroup, owner: Node): readonly string[] {

@@ -3,7 +3,7 @@
 import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import type { VolumeNotice } from '../../../protocol/agent/volume-orders.ts';
-import { epochOf, type VolumeFacts, type VolumeStep } from './copies.ts';
+import { volumeEpoch, type VolumeFacts, type VolumeStep } from './copies.ts';
 import { copyLimits } from './limits.ts';
 import type { VolumeStates } from './states.ts';
 
@@ -24,7 +24,7 @@ export function noticeSteps({ volumes }: VolumeGroup, { view, states }: VolumeFa
       .filter(({ id }) => volume.status.announced?.includes(id) !== true)
       .map(({ id, kind, message }): VolumeStep => {
         const reason = kind === 'collapse' ? 'VolumeCollapsed' : 'VolumeDamaged';
-        return { kind: 'volume.announce', volume: epochOf(volume), id, reason, message };
+        return { kind: 'volume.announce', volume: volumeEpoch(volume), id, reason, message };
       }),
   );
 }

@@ -14,7 +14,7 @@ import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { policyOf } from '../../../model/volumes/policy.ts';
 import type { GroupOrder, VolumeOrders } from '../../../protocol/agent/volume-orders.ts';
 import {
-  epochOf,
+  volumeEpoch,
   hasCurrentCopy,
   isCopied,
   isDown,
@@ -54,7 +54,7 @@ export function ordersByNode(facts: VolumeFacts): ReadonlyMap<string, CopyOrders
       for (const volume of group.volumes.filter(
         (one) => !concerned.has(node) && isStranded(one, node, facts),
       ))
-        of(node).discard.push(epochOf(volume));
+        of(node).discard.push(volumeEpoch(volume));
     }
   }
   for (const volume of facts.view.table('volume').values()) {

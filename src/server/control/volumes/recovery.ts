@@ -7,7 +7,7 @@ import type { Volume } from '../../../model/objects.ts';
 import type { VolumeGroup } from '../../../model/volumes/groups.ts';
 import { isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import { candidatesOf, needsConsent } from './candidates.ts';
-import { epochOf, isDown, isMissing, type VolumeFacts, type VolumeStep } from './copies.ts';
+import { volumeEpoch, isDown, isMissing, type VolumeFacts, type VolumeStep } from './copies.ts';
 import type { Survivor } from './states.ts';
 import { laterData, survivorsOf, unreportedNodes } from './survivors.ts';
 
@@ -25,7 +25,7 @@ export function recoverySteps(group: VolumeGroup, facts: VolumeFacts): readonly 
     return [
       {
         kind: 'volume.adopt',
-        volume: epochOf(volume),
+        volume: volumeEpoch(volume),
         node: found.node,
         directory: { uid: found.uid, epoch: found.epoch },
       },
@@ -42,7 +42,7 @@ export function recoverySteps(group: VolumeGroup, facts: VolumeFacts): readonly 
       (volume) =>
         volume.status.phase === 'ready' && isCurrentDirectory(survivorsOf(volume, facts)[0], volume),
     )
-    .map((volume) => ({ kind: 'volume.confirm', volume: epochOf(volume) }));
+    .map((volume) => ({ kind: 'volume.confirm', volume: volumeEpoch(volume) }));
 }
 
 const isCurrentDirectory = (survivor: Survivor | undefined, { status }: Volume): boolean =>

@@ -48,7 +48,7 @@ const retryMs = 1_000;
 /** Orders follow their assignments at once. A replica whose directory is not there waits this long for them. */
 const ordersMs = 5_000;
 
-export interface FollowerOptions extends Omit<CopierClientOptions, 'onChange' | 'place'> {
+export interface ReconcilerOptions extends Omit<CopierClientOptions, 'onChange' | 'place'> {
   readonly credentials: CredentialFile;
   readonly members: () => Members | undefined;
   readonly insecure: boolean;
@@ -65,11 +65,11 @@ export interface FollowerOptions extends Omit<CopierClientOptions, 'onChange' | 
   readonly log: Log;
 }
 
-export class OrderFollower implements VolumeHost {
+export class VolumeReconciler implements VolumeHost {
   readonly place: Place;
   readonly layout: VolumeLayout;
   readonly directories: VolumeDirectories;
-  readonly #options: FollowerOptions;
+  readonly #options: ReconcilerOptions;
   readonly #faults: Faults;
   readonly #orders: SavedOrders;
   readonly #copier: CopierClient;
@@ -89,7 +89,7 @@ export class OrderFollower implements VolumeHost {
   #retry: NodeJS.Timeout | undefined;
 
   /** Throws CONFIG_INVALID if the saved orders are damaged. */
-  constructor(options: FollowerOptions) {
+  constructor(options: ReconcilerOptions) {
     const { directory, nodeId, isUsed, log } = options;
     const onChange = (): void => this.onChange();
     this.#options = options;
@@ -269,11 +269,11 @@ export class OrderFollower implements VolumeHost {
   }
 
   /** C3, C4, C6. What a replica with this claim must wait for, if anything. */
-  awaitedBy(claim: VolumeEpoch): string | undefined {
+  startBlocker(claim: VolumeEpoch): string | undefined {
     const { name, uid, epoch } = claim;
-    if (this.refusalOf(claim) !== undefined) return undefined;
+    if (this.startError(claim) !== undefined) return undefined;
     const group = this.#groupOf(uid);
-    const awaited = group && this.#faults.awaitedBy(group, claim);
+    const awaited = group && this.#faults.startBlocker(group, claim);
     if (awaited !== undefined) return awaited;
     const volume = group?.volumes.find((one) => one.uid === uid && one.epoch === epoch);
     if (volume !== undefined && this.#ownership.isComing(volume)) return `the data of its volume ${name}`;
@@ -289,7 +289,7 @@ export class OrderFollower implements VolumeHost {
   }
 
   /** C3. Why a replica with this claim must not start, if so. */
-  refusalOf({ name, uid, epoch }: VolumeEpoch): string | undefined {
+  startError({ name, uid, epoch }: VolumeEpoch): string | undefined {
     const isOutdated = (this.#ownership.ordered(uid)?.epoch ?? epoch) > epoch;
     return isOutdated ? `the volume ${name} has newer data than this replica was assigned` : undefined;
   }

@@ -18,7 +18,7 @@ interface Unapplied {
   applying?: Promise<void> | undefined;
 }
 
-export class Shelf {
+export class CopyStore {
   readonly directory: string;
   /** By uid. A committed record is here before its journal is applied. */
   readonly records = new Map<string, CopyRecord>();

@@ -6,7 +6,7 @@ import type { Certificates } from './certificates.ts';
 import { asksForChallenge, inspectFirstPiece } from './first-piece.ts';
 import { httpLimits } from './limits.ts';
 
-export class SecureEntrance {
+export class TlsTerminator {
   readonly #certificates: Certificates;
   readonly #server: Server;
   readonly #challenges: Server;

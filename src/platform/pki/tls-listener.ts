@@ -25,7 +25,7 @@ export interface PortSecurity {
   readonly isConverting: () => boolean;
 }
 
-/** Of a peer that never gets credentials. */
+/** The security of a peer that never gets credentials. */
 export const noSecurity: PortSecurity = {
   credentials: { current: undefined, onChange: () => () => undefined },
   isConverting: () => false,
@@ -41,7 +41,7 @@ const tlsByte = 0x16;
 const lockedMessage =
   'This cluster is locked and accepts only TLS. Log in with `orion login URL`, or rejoin a machine with `orion cluster join`.';
 
-export class Entrance {
+export class TlsListener {
   readonly #options: PortSecurity;
   readonly #forgetCredentials: () => void;
   /** Takes handshakes; undefined without credentials. */
@@ -51,7 +51,7 @@ export class Entrance {
   #waits = 0;
   /** Callbacks for handshakes in flight, by the addresses of both ends. */
   readonly #shaking = new Map<string, (secure: TLSSocket) => void>();
-  /** Those that speak plain text. */
+  /** The connections that use plain text. */
   readonly #plain = new Set<Socket>();
 
   constructor(options: PortSecurity) {
@@ -116,7 +116,7 @@ export class Entrance {
     this.#server?.emit('connection', socket);
   }
 
-  /** P2. Returns a function that ends the wait, or undefined at the limit. */
+  /** Returns a function that ends the wait, or undefined at the limit (P2). */
   #wait(socket: Socket): (() => void) | undefined {
     const { remoteAddress = '' } = socket;
     const ofClient = this.#waiting.get(remoteAddress) ?? 0;

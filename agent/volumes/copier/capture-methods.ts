@@ -17,9 +17,9 @@ import { countChangedFiles, type Scan, scanEntries } from './scan.ts';
 import { createSnapshot, dropSnapshot, isSubvolume } from './subvolumes.ts';
 import { handlePath, Tree } from './tree.ts';
 
-export type StillMethod = Exclude<CopyMethod, 'quiet'>;
+export type CaptureMethod = Exclude<CopyMethod, 'quiet'>;
 
-export interface StillOptions extends Omit<PassOptions, 'targets'> {
+export interface MethodOptions extends Omit<PassOptions, 'targets'> {
   readonly data: string;
   readonly scan: Omit<Scan, 'tree'>;
   /** A path in the scratch directory that does not exist yet. */
@@ -32,21 +32,21 @@ export type Delivery = (targets: PassOptions['targets']) => Promise<Summary>;
 /** The file system has refused a snapshot or a reflink, as btrfs does for files without copy-on-write. */
 export class CloneRefused extends Error {}
 
-export const stills: Record<StillMethod, (options: StillOptions) => Promise<Delivery>> = {
+export const captureMethods: Record<CaptureMethod, (options: MethodOptions) => Promise<Delivery>> = {
   snapshot: takeSnapshot,
   reflink: cloneChangedFiles,
   pause: spoolChangedBlocks,
 };
 
 /** How long the last pause of a group took with each method. */
-export type PauseLengths = Partial<Record<StillMethod, number>>;
+export type PauseLengths = Partial<Record<CaptureMethod, number>>;
 
 /** The cheapest method that the file system of `volumes` and `scratch` has, and whether its pause is short without a draft. */
-export async function chooseStill(
-  volumes: readonly Pick<StillOptions, 'data' | 'scan'>[],
+export async function chooseCaptureMethod(
+  volumes: readonly Pick<MethodOptions, 'data' | 'scan'>[],
   scratch: string,
   lastMs: PauseLengths,
-): Promise<{ readonly method: StillMethod; readonly isShort: boolean }> {
+): Promise<{ readonly method: CaptureMethod; readonly isShort: boolean }> {
   if (!hasReflinks(scratch)) return { method: 'pause', isShort: false };
   let canSnapshot = true;
   let changedFiles = 0;
@@ -76,7 +76,7 @@ export function hasReflinks(scratch: string): boolean {
 }
 
 /** A snapshot keeps inode numbers and times, so the previous index applies to it. */
-async function takeSnapshot(options: StillOptions): Promise<Delivery> {
+async function takeSnapshot(options: MethodOptions): Promise<Delivery> {
   const { data, place, scan } = options;
   await createSnapshot(data, place).catch((error: unknown) => {
     throw new CloneRefused(messageOf(error));
@@ -90,7 +90,7 @@ async function takeSnapshot(options: StillOptions): Promise<Delivery> {
   };
 }
 
-async function cloneChangedFiles(options: StillOptions): Promise<Delivery> {
+async function cloneChangedFiles(options: MethodOptions): Promise<Delivery> {
   const { data, place, scan, work } = options;
   const listing = join(place, 'entries');
   let [cloned, opened] = [0, 0];
@@ -101,7 +101,7 @@ async function cloneChangedFiles(options: StillOptions): Promise<Delivery> {
         for (const entry of batch) {
           if (isUnread(entry)) cloneFile(openPaused(tree, entry), join(place, String(cloned++)));
           add(encodeEntry(entry));
-          if (work.isDue) await work.breathe();
+          if (work.isDue) await work.yield();
         }
       }
     }),
@@ -125,7 +125,7 @@ export function cloneFile(file: number, to: string): void {
   }
 }
 
-async function spoolChangedBlocks(options: StillOptions): Promise<Delivery> {
+async function spoolChangedBlocks(options: MethodOptions): Promise<Delivery> {
   const { data, place, scan, work } = options;
   const summary = await Tree.with(data, (tree) =>
     writeFrames(place, work, (add) =>
@@ -141,7 +141,7 @@ async function spoolChangedBlocks(options: StillOptions): Promise<Delivery> {
   return async (targets) => {
     for (const body of readFrames(place)) {
       for (const target of targets) await target.send(decodeChange(body));
-      await work.breathe();
+      await work.yield();
     }
     return summary;
   };
