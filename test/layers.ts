@@ -11,6 +11,7 @@ const layers = [
   ['src/client/'],
   ['src/views/'],
   ['src/importing/'],
+  ['src/project/'],
   ['src/server/', 'src/proxy/', 'src/cli/', 'src/tooling/', 'agent/', 'tui/', 'vscode/', 'web/'],
   ['src/features/'],
   ['src/programs.ts'],

@@ -49,6 +49,7 @@ test.each([
   ['raft/raft.ts', '../src/lib/clock.ts', /deterministic/],
   ['src/lib/clock.ts', './assert', /ends in \.ts/],
   ['src/model/objects.ts', '../protocol/backup.ts', /layers/],
+  ['src/project/plan.ts', '../cli/context.ts', /layers/],
   ['src/cli/run.ts', '../server/main.ts', /layers/],
   ['src/server/state/state.ts', '../storage/codec.ts', /deterministic/],
   ['src/server/state/state.ts', '../../platform/build.ts', /deterministic/],

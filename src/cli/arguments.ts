@@ -1,7 +1,7 @@
 // Parsers for command-line arguments. Each throws `USAGE` with the expected format.
 
 import { OrionError } from '../lib/errors.ts';
-import type { PublishedPort } from './project/detect/service.ts';
+import type { PublishedPort } from '../project/detect/service.ts';
 
 /** A whole number in `[min, 2^53)`, in decimal digits; `what` names it in the error. */
 export function parseCount(text: string, what: string, min = 0): number {

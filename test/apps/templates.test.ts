@@ -4,7 +4,7 @@ import { execFileSync } from 'node:child_process';
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
-import { parseEnvFile } from '../../src/cli/project/env-file.ts';
+import { parseEnvFile } from '../../src/project/env-file.ts';
 import { withAuthorities } from '../authorities.ts';
 import { journey } from '../journey.ts';
 import { postgresPrograms } from '../machines/supplies.ts';

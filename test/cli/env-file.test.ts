@@ -1,7 +1,7 @@
 // .env files as people write them.
 
 import { expect, test } from 'vitest';
-import { parseEnvFile } from '../../src/cli/project/env-file.ts';
+import { parseEnvFile } from '../../src/project/env-file.ts';
 import { like } from '../wording.ts';
 
 const parsed = (...lines: readonly string[]) => parseEnvFile(lines.join('\n'), '.env');

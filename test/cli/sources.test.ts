@@ -8,11 +8,11 @@ import { join } from 'node:path';
 import { beforeEach, expect, onTestFinished, test, vi } from 'vitest';
 import { applyFiles } from '../../src/cli/commands/services/apply.ts';
 import { redeploy } from '../../src/cli/dev/redeploying.ts';
-import { ManifestFiles } from '../../src/cli/project/manifest-file.ts';
 import type { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
+import { ManifestFiles } from '../../src/project/manifest-file.ts';
 import { like } from '../wording.ts';
 
 let directory = '';
@@ -79,9 +79,9 @@ test('an apply uploads the folder without its manifest, a dry run uploads nothin
   mkdirSync(join(directory, '.git'));
   write('orion.yaml', manifestOf('source: .', 'source: ./'));
   const files = await readFiles();
-  await applyFiles(cluster.client, files, { dryRun: true, prune: false });
+  await applyFiles(cluster.client, files, { dryRun: true, prune: false, stderr: process.stderr });
   expect(cluster.archives.size).toBe(0);
-  await applyFiles(cluster.client, files, { dryRun: false, prune: false });
+  await applyFiles(cluster.client, files, { dryRun: false, prune: false, stderr: process.stderr });
   const [digest] = cluster.archives.keys();
   expect(cluster.archives.size).toBe(1);
   expect(await cluster.filesIn(digest)).toEqual(['server.js']);
@@ -105,7 +105,7 @@ test('packages that are neither sent nor installed are a warning, and files with
     like('service "web-0", source: node_modules … build: npm ci --omit=dev'),
   ]);
   const cluster = new FakeCluster();
-  await applyFiles(cluster.client, files, { dryRun: false, prune: false });
+  await applyFiles(cluster.client, files, { dryRun: false, prune: false, stderr: process.stderr });
   expect(await cluster.filesIn([...cluster.archives.keys()][0])).toEqual(['package.json', 'server.js']);
   mkdirSync(join(directory, 'node_modules'));
   write('node_modules/a.js', '');
@@ -117,7 +117,7 @@ test('a file that changes before it is uploaded ends the apply, and is named', a
   const files = await readFiles();
   write('server.js', 'three');
   const cluster = new FakeCluster();
-  const applying = applyFiles(cluster.client, files, { dryRun: false, prune: false });
+  const applying = applyFiles(cluster.client, files, { dryRun: false, prune: false, stderr: process.stderr });
   await expect(applying).rejects.toThrow(`${join(directory, 'server.js')} changed while it was packed`);
   expect(cluster.applied).toEqual([]);
 });
@@ -162,7 +162,7 @@ test('a revision of a git repository is packed as it was committed, whatever its
   vi.stubEnv('TMPDIR', directory);
   onTestFinished(() => void vi.unstubAllEnvs());
   const files = await readFiles();
-  await applyFiles(cluster.client, files, { dryRun: false, prune: false });
+  await applyFiles(cluster.client, files, { dryRun: false, prune: false, stderr: process.stderr });
   expect(await cluster.filesIn(tag?.source?.digest)).toEqual(['.gitignore', 'built.js']);
   expect(readdirSync(directory).filter((name) => name.startsWith('orion-git-'))).toEqual([]);
   await expect(specsOf('source: "repository#v2"')).rejects.toThrow('has no branch, tag or commit "v2"');
@@ -240,6 +240,10 @@ test('peers of the first release are told apart from a cluster that lacks the ar
     archiveStatus: () => Promise.reject(new OrionError('NOT_FOUND', 'no such route')),
     cluster: () => Promise.resolve({ peers: [] }),
   } as unknown as OrionClient;
-  const applying = applyFiles(client, await readFiles(), { dryRun: false, prune: false });
+  const applying = applyFiles(client, await readFiles(), {
+    dryRun: false,
+    prune: false,
+    stderr: process.stderr,
+  });
   await expect(applying).rejects.toThrow('write path instead of source');
 });

@@ -3,11 +3,11 @@
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, expect, test } from 'vitest';
-import { hasSameOrigin } from '../../src/cli/project/detect/origin.ts';
-import { programAt } from '../../src/cli/project/detect/paths.ts';
-import { startedService } from '../../src/cli/project/detect/service.ts';
 import { present } from '../../src/lib/assert.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { hasSameOrigin } from '../../src/project/detect/origin.ts';
+import { programAt } from '../../src/project/detect/paths.ts';
+import { startedService } from '../../src/project/detect/service.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeApi } from './fake-api.ts';
 import { node, service } from './objects.ts';

@@ -8,12 +8,12 @@
 import { readdirSync } from 'node:fs';
 import { basename, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { importCompose } from '../../src/cli/project/import/compose/compose.ts';
 import { textOfDraft } from '../../src/importing/draft.ts';
 import { isOrionError } from '../../src/lib/errors.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import { supportedLevel } from '../../src/model/level.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { importCompose } from '../../src/project/import/compose/compose.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { lockedLab } from '../state/locked-lab.ts';
 import { differencesOf } from './compare.ts';

@@ -4,10 +4,10 @@ import { symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { expect, test } from 'vitest';
-import { planCommit, type PlannedCommit, type PlanRequest } from '../../src/cli/deploy/plan.ts';
 import { parseRemoteUrl } from '../../src/cli/deploy/push-arguments.ts';
 import { commitPlanSchema } from '../../src/model/commit-plan.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { planCommit, type PlannedCommit, type PlanRequest } from '../../src/project/plan.ts';
 import { folderWith } from '../importing/folder.ts';
 
 type Files = Readonly<Record<string, string>>;

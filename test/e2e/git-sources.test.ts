@@ -3,10 +3,10 @@
 import * as fs from 'node:fs';
 import { join, relative } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { ignoreFiles, isSent } from '../../src/cli/project/sent-files.ts';
 import { checkOutInto } from '../../src/platform/git/checkout.ts';
 import { gitIn } from '../../src/platform/git/git.ts';
 import { listSource, packSource } from '../../src/platform/tar/packed-source.ts';
+import { ignoreFiles, isSent } from '../../src/project/sent-files.ts';
 import { findProgram } from '../agent/containers/engine.ts';
 import { hasLfs, Repository, temporaryDirectory } from '../agent/git/repository.ts';
 

@@ -1,7 +1,6 @@
 // The result of importing a Compose project, as a cluster would store it.
 
 import { join } from 'node:path';
-import { importCompose } from '../../src/cli/project/import/compose/compose.ts';
 import type { LoadOptions } from '../../src/importing/compose/load/project.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import { summaryOf, textOfDraft } from '../../src/importing/draft.ts';
@@ -9,6 +8,7 @@ import { present } from '../../src/lib/assert.ts';
 import type { Manifest } from '../../src/model/command.ts';
 import type { StoredValue } from '../../src/model/commit-plan.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { importCompose } from '../../src/project/import/compose/compose.ts';
 import { projectRoot } from '../e2e/program.ts';
 import { folderWith, manifestIn } from './folder.ts';
 

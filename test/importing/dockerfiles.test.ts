@@ -1,12 +1,12 @@
 // Directories with a Dockerfile, and `build` in Compose files.
 
 import { expect, test } from 'vitest';
-import { chooseProgram } from '../../src/cli/project/detect/dockerfile.ts';
-import { detectedIn, programAt } from '../../src/cli/project/detect/paths.ts';
-import { startedService } from '../../src/cli/project/detect/service.ts';
 import { manifestFor } from '../../src/cli/project/starters/project-manifest.ts';
 import type { Cluster } from '../../src/importing/compose/translate/app.ts';
 import type { Service } from '../../src/model/objects.ts';
+import { chooseProgram } from '../../src/project/detect/dockerfile.ts';
+import { detectedIn, programAt } from '../../src/project/detect/paths.ts';
+import { startedService } from '../../src/project/detect/service.ts';
 import { ComposeApp } from './compose-app.ts';
 import { folderWith, manifestIn, programsIn } from './folder.ts';
 

@@ -4,10 +4,10 @@ import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { parseEnvFile } from '../../src/cli/project/env-file.ts';
-import { textOf } from '../../src/cli/project/project.ts';
 import type { Manifest, ManifestJob, ManifestService } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
+import { parseEnvFile } from '../../src/project/env-file.ts';
+import { textOf } from '../../src/project/project.ts';
 import { projectRoot } from '../e2e/program.ts';
 
 /** Absolute; it goes with the test. */

@@ -4,10 +4,10 @@ import { execFileSync } from 'node:child_process';
 import { chmodSync, existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { argumentsOf } from '../../src/cli/project/import/command-line.ts';
-import { draftOfFile } from '../../src/cli/project/import/importing.ts';
-import { ManifestFiles } from '../../src/cli/project/manifest-file.ts';
 import { findingsOf, summaryOf, textOfDraft } from '../../src/importing/draft.ts';
+import { argumentsOf } from '../../src/project/import/command-line.ts';
+import { draftOfFile } from '../../src/project/import/importing.ts';
+import { ManifestFiles } from '../../src/project/manifest-file.ts';
 import { copyOfCase, folderWith, programsIn } from './folder.ts';
 
 type Files = Readonly<Record<string, string>>;

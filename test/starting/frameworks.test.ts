@@ -1,7 +1,7 @@
 // What `orion start` and `orion init` run of a project with a web framework.
 
 import { expect, test } from 'vitest';
-import { programAt } from '../../src/cli/project/detect/paths.ts';
+import { programAt } from '../../src/project/detect/paths.ts';
 import { copyOfCase, folderWith } from '../importing/folder.ts';
 
 type Files = Readonly<Record<string, string>>;

@@ -2,9 +2,9 @@
 
 import { relative } from 'node:path';
 import { expect, test } from 'vitest';
-import { imageProgram } from '../../src/cli/project/detect/images.ts';
-import { programAt } from '../../src/cli/project/detect/paths.ts';
-import { startedService, type Wishes } from '../../src/cli/project/detect/service.ts';
+import { imageProgram } from '../../src/project/detect/images.ts';
+import { programAt } from '../../src/project/detect/paths.ts';
+import { startedService, type Wishes } from '../../src/project/detect/service.ts';
 import { folderWith } from '../importing/folder.ts';
 
 const express = '{"name":"@me/shop","scripts":{"start":"node server.js"},"dependencies":{"express":"5"}}';

@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
 import { replaceFile } from '../../platform/fs/durable-file.ts';
-import { textOfFile } from '../project/input-text.ts';
+import { textOfFile } from '../../project/input-text.ts';
 import { contextFileOf, type Environment } from './context-file.ts';
 
 export interface UserCredentials {

@@ -1,9 +1,9 @@
 // The addresses that a push prints.
 
+import { isStarted } from '../../project/detect/origin.ts';
 import type { Endpoints } from '../../views/apps/endpoints.ts';
 import type { Objects } from '../commands/inspect/observe.ts';
-import { isStarted } from '../project/detect/origin.ts';
-import { replicaUrl } from '../project/detect/url.ts';
+import { replicaUrl } from '../project/replica-url.ts';
 
 /** One line for each route and published port of `app`. If it has none, the addresses of its replicas. */
 export function addressLines(app: string, objects: Objects, endpoints: Endpoints): readonly string[] {

@@ -1,17 +1,18 @@
 // Applies the plan of a commit with the user's rights.
 
+import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../client/index.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { type ClusterFacts, clusterFactsOf } from '../../model/commit-plan.ts';
 import type { Service } from '../../model/objects.ts';
 import { rolloutOf } from '../../model/services/rollout.ts';
+import type { PlannedCommit } from '../../project/plan.ts';
 import type { ApplyResponse } from '../../protocol/api/api.ts';
 import { findObject } from '../commands/inspect/observe.ts';
 import { applyFiles } from '../commands/services/apply.ts';
 import { itemsOf, ownerOf, programsIn } from '../commands/services/start-owner.ts';
 import { type Reporting, storeValues } from '../commands/services/stored-values.ts';
 import { objectName } from '../kinds.ts';
-import type { PlannedCommit } from './plan.ts';
 
 export async function readClusterFacts(client: OrionClient, app: string): Promise<ClusterFacts> {
   const [{ mode }, services, settings, volumes, nodes] = await Promise.all([
@@ -36,18 +37,19 @@ export async function assertNotFollowed(client: OrionClient, app: string): Promi
 interface ApplyOptions extends Reporting {
   readonly app: string;
   readonly prune: boolean;
+  readonly stderr: Writable;
 }
 
 /** `changed`: the services with a new revision. */
 export async function applyCommit(
   client: OrionClient,
   { plan, files }: PlannedCommit,
-  { app, prune, ...reporting }: ApplyOptions,
+  { app, prune, stderr, ...reporting }: ApplyOptions,
 ): Promise<{ readonly response: ApplyResponse; readonly changed: readonly Service[] }> {
   const before = (await programsIn(client)).filter((one) => ownerOf(one) === app);
-  const dryRun = (): Promise<unknown> => applyFiles(client, files, { dryRun: true, prune });
+  const dryRun = (): Promise<unknown> => applyFiles(client, files, { dryRun: true, prune, stderr });
   await storeValues(client, { name: app, stored: plan.values }, { ...reporting, dryRun });
-  const response = await applyFiles(client, files, { dryRun: false, prune });
+  const response = await applyFiles(client, files, { dryRun: false, prune, stderr });
   const listed = new Set(response.changes.map(({ kind, name }) => objectName(kind, name)));
   for (const name of before.map(({ kind, metadata }) => objectName(kind, metadata.name)))
     if (!listed.has(name))
@@ -69,12 +71,12 @@ export async function applyCommit(
 export async function dryRunCommit(
   client: OrionClient,
   { plan, files }: PlannedCommit,
-  { prune, say }: ApplyOptions,
+  { prune, say, stderr }: ApplyOptions,
 ): Promise<ApplyResponse | undefined> {
   const missing: string[] = [];
   for (const { kind, name } of plan.values)
     if ((await findObject(client, `${kind}s`, name)) === undefined) missing.push(objectName(kind, name));
-  if (missing.length === 0) return applyFiles(client, files, { dryRun: true, prune });
+  if (missing.length === 0) return applyFiles(client, files, { dryRun: true, prune, stderr });
   say(`would set ${missing.join(', ')}, and then deploy ${files.serviceNames.join(', ')} (dry run)`);
   return undefined;
 }

@@ -3,7 +3,7 @@
 import { join, resolve } from 'node:path';
 import { type Checkout, checkOut } from '../../platform/git/checkout.ts';
 import { type Git, gitIn } from '../../platform/git/git.ts';
-import { textOf } from '../project/project.ts';
+import { textOf } from '../../project/project.ts';
 import type { RefUpdate } from './helper-protocol.ts';
 
 export class LocalRepository {

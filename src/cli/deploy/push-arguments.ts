@@ -3,8 +3,8 @@
 import { parseDuration } from '../../lib/duration.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
+import type { PublishedPort } from '../../project/detect/service.ts';
 import { parsePublishedPort } from '../arguments.ts';
-import type { PublishedPort } from '../project/detect/service.ts';
 import type { RefUpdate } from './helper-protocol.ts';
 
 /** Two names for the same deployed commit. Other branches are refused, so that `git push --all` deploys no draft. */

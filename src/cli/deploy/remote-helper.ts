@@ -4,6 +4,7 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../lib/errors.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
+import { planCommit, type PlannedCommit } from '../../project/plan.ts';
 import { commitText, shortCommit } from '../../views/commit-text.ts';
 import { printable } from '../../views/text.ts';
 import { objectsNow } from '../commands/inspect/observe.ts';
@@ -14,11 +15,11 @@ import { readEndpoints } from '../connection/endpoints.ts';
 import { exitOk } from '../exit.ts';
 import { interruptible } from '../interruptible.ts';
 import { renderDryRun } from '../output/dry-run.ts';
+import { uploadFiles } from '../project/upload.ts';
 import { addressLines } from './addresses.ts';
 import { applyCommit, assertNotFollowed, dryRunCommit, readClusterFacts } from './apply-commit.ts';
 import { type GitOptions, type RefUpdate, serveGit } from './helper-protocol.ts';
 import { LocalRepository } from './local-repository.ts';
-import { planCommit, type PlannedCommit } from './plan.ts';
 import {
   deployedRefs,
   parsePushOptions,
@@ -148,14 +149,15 @@ export class RemoteHelperCommand extends FollowCommand {
   ): Promise<Rejection> {
     const { files } = planned;
     const client = this.client();
-    const options = { app: this.#app, prune, env: this.context.env, say: (text: string) => this.say(text) };
+    const { env, stderr } = this.context;
+    const options = { app: this.#app, prune, env, stderr, say: (text: string) => this.say(text) };
     if (lock === undefined) {
       const response = await dryRunCommit(client, planned, options);
       if (response !== undefined) this.say(renderDryRun(response, this.tableStyle('table')).trimEnd());
       return undefined;
     }
     // The upload may take long, so Ctrl-C and a lost lock are checked after it.
-    await files.upload(client);
+    await uploadFiles(client, files, stderr);
     signal.throwIfAborted();
     await lock.record(lock.deployed && { ...lock.deployed, isOverwritten: true });
     const { response, changed } = await applyCommit(client, planned, options);

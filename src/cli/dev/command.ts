@@ -5,13 +5,13 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { OrionError } from '../../lib/errors.ts';
 import { manifestNames } from '../../model/manifest/file-names.ts';
+import { ManifestFiles } from '../../project/manifest-file.ts';
 import { parseCount } from '../arguments.ts';
 import { applyFiles, renderChanges, warningsOf } from '../commands/services/apply.ts';
 import { checkRollouts } from '../commands/services/rollout-follow.ts';
 import { defaultDevDirectory } from '../connection/find-peers.ts';
 import { OrionCommand } from '../orion-command.ts';
 import { describeError } from '../output/report.ts';
-import { ManifestFiles } from '../project/manifest-file.ts';
 import type { Child } from './child.ts';
 import { DevCluster } from './dev-cluster.ts';
 import { openDevDirectory } from './directory.ts';
@@ -106,7 +106,11 @@ export class DevCommand extends OrionCommand {
   }
 
   async #apply(cluster: DevCluster, files: ManifestFiles): Promise<void> {
-    const response = await applyFiles(cluster.client, files, { dryRun: false, prune: false });
+    const response = await applyFiles(cluster.client, files, {
+      dryRun: false,
+      prune: false,
+      stderr: this.context.stderr,
+    });
     this.print(`${renderChanges(response)}\n`);
     for (const warning of warningsOf(response, files)) this.say(`warning: ${warning}`);
   }

@@ -6,10 +6,10 @@ import { parseCredentials } from '../../../agent/volume-backups/credentials.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { saveBackupFile } from '../../platform/fs/backup-file.ts';
 import { parseRecoveryKey } from '../../platform/pki/recovery-key.ts';
+import { textOfFile } from '../../project/input-text.ts';
 import { printable } from '../../views/text.ts';
 import { timeText } from '../../views/time.ts';
 import { OrionCommand } from '../orion-command.ts';
-import { textOfFile } from '../project/input-text.ts';
 import { downloadBackup, listBackups, type StoredBackup } from './state-repository.ts';
 
 export class FetchBackupCommand extends OrionCommand {

@@ -10,10 +10,10 @@ import { partsOf } from '../../model/documents/value-path.ts';
 import { readManifests } from '../../model/manifest/manifest.ts';
 import { singleManifest } from '../../model/manifest/single.ts';
 import type { Job, Service } from '../../model/objects.ts';
+import { unreadable } from '../../project/input-text.ts';
 import { describeIssue } from '../../views/issue-text.ts';
 import { objectName } from '../kinds.ts';
 import { messageFor } from '../output/hints.ts';
-import { unreadable } from './input-text.ts';
 
 const mark = '#:';
 

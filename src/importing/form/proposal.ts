@@ -149,7 +149,7 @@ function ofCompose({ name, form, env, facts }: Input): Part {
 
 /**
  * The form adds only what later commits keep: the route, the variables of a Compose file, and everything of a service that no file
- * describes (A1 of src/cli/project/detect/service.ts).
+ * describes (A1 of src/project/detect/service.ts).
  */
 async function ofRepository(input: Input): Promise<Part> {
   const { name, form, env, facts } = input;

@@ -3,11 +3,11 @@
 import { Option } from 'clipanion';
 import { readFileSync } from 'node:fs';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
+import { unreadable } from '../../../project/input-text.ts';
 import type { SecurityResponse } from '../../../protocol/api/machines.ts';
 import { confirm } from '../../confirm.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { unreadable } from '../../project/input-text.ts';
 
 const category = 'Settings';
 

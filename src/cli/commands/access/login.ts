@@ -7,6 +7,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import { randomHex } from '../../../lib/hash.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { tokenOfMachine } from '../../../platform/pki/machine-token.ts';
+import { textOfInput } from '../../../project/input-text.ts';
 import { parseUrls } from '../../arguments.ts';
 import { caIn, credentialsFor } from '../../connection/credentials.ts';
 import { keepAccess } from '../../connection/keep-access.ts';
@@ -16,7 +17,6 @@ import { MachineCommand } from '../../install/machine-command.ts';
 import { peerDirectory } from '../../install/machine.ts';
 import { addContext, callerOf } from '../../install/user.ts';
 import { isTerminal } from '../../is-terminal.ts';
-import { textOfInput } from '../../project/input-text.ts';
 
 export class LoginCommand extends MachineCommand {
   static override paths = [['login']];

@@ -6,9 +6,9 @@ import { buffer } from 'node:stream/consumers';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { randomLengths, randomSecret } from '../../../lib/random-secret.ts';
+import { unreadable } from '../../../project/input-text.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { unreadable } from '../../project/input-text.ts';
 import { KindCommand } from '../inspect/kind-command.ts';
 
 const category = 'Settings';

@@ -3,11 +3,11 @@
 import { Option } from 'clipanion';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
+import { type InputText, textOfFile, textOfInput } from '../../../project/input-text.ts';
 import { escaped } from '../../../views/text.ts';
 import { isTerminal } from '../../is-terminal.ts';
 import { objectName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { type InputText, textOfFile, textOfInput } from '../../project/input-text.ts';
 import { KindCommand, oneViews } from '../inspect/kind-command.ts';
 
 const category = 'Settings';

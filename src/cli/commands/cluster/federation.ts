@@ -3,10 +3,10 @@
 import { Option } from 'clipanion';
 import type { Hub } from '../../../features/federation/schema.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { textOfInput } from '../../../project/input-text.ts';
 import { timeText } from '../../../views/time.ts';
 import { objectName, parseName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
-import { textOfInput } from '../../project/input-text.ts';
 
 const category = 'Federation';
 /** How long `join` waits for the link. */

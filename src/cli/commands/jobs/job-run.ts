@@ -10,6 +10,7 @@ import { jobLimits, KiB, limits } from '../../../lib/limits.ts';
 import { isActive } from '../../../model/jobs/jobs.ts';
 import { payloadOf } from '../../../model/jobs/payload.ts';
 import type { Run } from '../../../model/objects.ts';
+import { unreadable } from '../../../project/input-text.ts';
 import { runReason, secondsText } from '../../../views/explain/job-text.ts';
 import { printable } from '../../../views/text.ts';
 import { parseVariables } from '../../arguments.ts';
@@ -18,7 +19,6 @@ import { interruptible } from '../../interruptible.ts';
 import { objectName, parseName } from '../../kinds.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { Outages } from '../../output/outages.ts';
-import { unreadable } from '../../project/input-text.ts';
 
 export class RunCommand extends OutputCommand {
   static override paths = [['run']];

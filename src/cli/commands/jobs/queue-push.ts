@@ -4,8 +4,8 @@ import { Option } from 'clipanion';
 import { queueLimits } from '../../../features/queues/limits.ts';
 import type { PushBody } from '../../../features/queues/schema.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { textOfFile, textOfInput } from '../../../project/input-text.ts';
 import { parseCount } from '../../arguments.ts';
-import { textOfFile, textOfInput } from '../../project/input-text.ts';
 import { category, inRange, QueueCommand, secondsOf } from './queue.ts';
 
 export class QueuePushCommand extends QueueCommand {

@@ -1,20 +1,27 @@
 // `orion apply -f FILE|DIR|-`: applies manifests and follows the rollouts.
 
 import { Option } from 'clipanion';
+import type { Writable } from 'node:stream';
 import type { OrionClient } from '../../../client/index.ts';
-import { messageOf } from '../../../lib/errors.ts';
+import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { requestFor } from '../../../model/manifest/manifest.ts';
+import { ManifestFiles } from '../../../project/manifest-file.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { printable } from '../../../views/text.ts';
 import { listIfKnown, readEndpoints } from '../../connection/endpoints.ts';
 import { exitOk } from '../../exit.ts';
 import { objectName } from '../../kinds.ts';
 import { renderDryRun } from '../../output/dry-run.ts';
+import { messageFor } from '../../output/hints.ts';
 import type { Views } from '../../output/output.ts';
-import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
+import { uploadFiles } from '../../project/upload.ts';
 import { FollowCommand } from './follow-command.ts';
 import { onceLevelRises } from './rising-level.ts';
 import { changedServices } from './trace-ids.ts';
+
+/** The description of `-f`. */
+export const manifestOption =
+  'A manifest (YAML, JSON or TOML), a directory of them, or - for standard input; may be repeated';
 
 export class ApplyCommand extends FollowCommand {
   static override paths = [['apply']];
@@ -87,7 +94,10 @@ export class ApplyCommand extends FollowCommand {
   ): Promise<void> {
     const { dryRun, prune } = this;
     const format = this.outputFormat();
-    const response = { ...(await send(client, files, { dryRun, prune })), ...label };
+    const response = {
+      ...(await send(client, files, { dryRun, prune, stderr: this.context.stderr })),
+      ...label,
+    };
     const warnings = warningsOf(response, files);
     const renderTrial: typeof renderDryRun = (value, style) => renderDryRun({ ...value, warnings }, style);
     await this.show(format, response, { ...applyViews, table: dryRun ? renderTrial : renderChanges });
@@ -123,14 +133,16 @@ export class ApplyCommand extends FollowCommand {
 async function send(
   client: OrionClient,
   files: ManifestFiles,
-  options: { readonly dryRun: boolean; readonly prune: boolean },
+  { stderr, ...options }: { readonly dryRun: boolean; readonly prune: boolean; readonly stderr: Writable },
 ): Promise<ApplyResponse> {
   try {
     const { text, format } = requestFor(files.manifests);
-    if (!options.dryRun) await onceLevelRises(client, () => files.upload(client));
+    if (!options.dryRun) await onceLevelRises(client, () => uploadFiles(client, files, stderr));
     return await onceLevelRises(client, () => client.apply(text, { format, ...options }));
   } catch (error) {
-    throw files.located(error);
+    if (!isOrionError(error) || error.issues.length === 0) throw error;
+    const lines = [messageFor(error), ...error.issues.map((issue) => files.describeIssue(issue))];
+    throw new OrionError(error.code, lines.join('\n'), { issues: error.issues, cause: error });
   }
 }
 

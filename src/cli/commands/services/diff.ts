@@ -1,11 +1,11 @@
 // `orion diff -f FILE|DIR|-`: shows what applying manifests would change.
 
 import { Option } from 'clipanion';
+import { ManifestFiles } from '../../../project/manifest-file.ts';
 import { exitFailed, exitOk, exitUsage } from '../../exit.ts';
 import { OutputCommand } from '../../orion-command.ts';
 import { renderDiff } from '../../output/dry-run.ts';
-import { ManifestFiles, manifestOption } from '../../project/manifest-file.ts';
-import { applyFiles, applyViews } from './apply.ts';
+import { applyFiles, applyViews, manifestOption } from './apply.ts';
 
 /** As in diff(1). */
 const exitDiffers = 1;
@@ -37,7 +37,11 @@ export class DiffCommand extends OutputCommand {
     const format = this.outputFormat();
     const client = this.client();
     const files = await ManifestFiles.read(this.files, this.context);
-    const response = await applyFiles(client, files, { dryRun: true, prune: this.prune });
+    const response = await applyFiles(client, files, {
+      dryRun: true,
+      prune: this.prune,
+      stderr: this.context.stderr,
+    });
     this.#differs = response.changes.some(({ action }) => action !== 'unchanged');
     await this.show(format, response, { ...applyViews, table: renderDiff });
   }

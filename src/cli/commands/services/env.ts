@@ -7,10 +7,10 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { renderManifests } from '../../../model/manifest/manifest.ts';
 import type { Service } from '../../../model/objects.ts';
 import { storedFields, writtenFields } from '../../../model/security/secret-references.ts';
+import { isStarted } from '../../../project/detect/origin.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import { parseVariables } from '../../arguments.ts';
 import { parseName } from '../../kinds.ts';
-import { isStarted } from '../../project/detect/origin.ts';
 import { applyViews } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
 

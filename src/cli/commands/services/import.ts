@@ -3,10 +3,10 @@
 import { Option } from 'clipanion';
 import { summaryOf, textOfDraft } from '../../../importing/draft.ts';
 import { OrionError } from '../../../lib/errors.ts';
+import { importCompose } from '../../../project/import/compose/compose.ts';
+import { draftOfFile } from '../../../project/import/importing.ts';
 import { printable } from '../../../views/text.ts';
 import { OrionCommand } from '../../orion-command.ts';
-import { importCompose } from '../../project/import/compose/compose.ts';
-import { draftOfFile } from '../../project/import/importing.ts';
 
 export class ImportCommand extends OrionCommand {
   static override paths = [['import']];

@@ -7,7 +7,7 @@ import type { ComposeDraft } from '../../../importing/compose/compose.ts';
 import type { LoadOptions } from '../../../importing/compose/load/project.ts';
 import type { Cluster } from '../../../importing/compose/translate/app.ts';
 import type { Node } from '../../../model/objects.ts';
-import { importCompose } from '../../project/import/compose/compose.ts';
+import { importCompose } from '../../../project/import/compose/compose.ts';
 import { itemsOf } from './start-owner.ts';
 import { type StoreOptions, storeValues } from './stored-values.ts';
 

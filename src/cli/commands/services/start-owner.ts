@@ -5,8 +5,8 @@ import type { OrionClient } from '../../../client/index.ts';
 import type { ManifestDraft } from '../../../importing/draft.ts';
 import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import type { Job, Service } from '../../../model/objects.ts';
+import { isImportedFrom, isStartedFrom } from '../../../project/detect/origin.ts';
 import { objectName } from '../../kinds.ts';
-import { isImportedFrom, isStartedFrom } from '../../project/detect/origin.ts';
 
 /** The items of `list`. An older cluster, which lacks their kind, has none. */
 export async function itemsOf<Item>(

@@ -16,23 +16,23 @@ import { isOrionError, OrionError } from '../../../lib/errors.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import type { Job, Service } from '../../../model/objects.ts';
+import { imageProgram } from '../../../project/detect/images.ts';
+import { startedJob } from '../../../project/detect/job.ts';
+import { hasSameOrigin, importLabels } from '../../../project/detect/origin.ts';
+import { detectedIn, programAt } from '../../../project/detect/paths.ts';
+import { processFileAt } from '../../../project/detect/process-files.ts';
+import type { Program } from '../../../project/detect/program.ts';
+import { startedService } from '../../../project/detect/service.ts';
+import { isCompose } from '../../../project/import/compose/file-names.ts';
+import { draftOfFile } from '../../../project/import/importing.ts';
+import { ManifestFiles } from '../../../project/manifest-file.ts';
 import { printable } from '../../../views/text.ts';
 import { parseCount, parsePublishedPort, parseVariables } from '../../arguments.ts';
 import { confirm } from '../../confirm.ts';
 import { readEndpoints } from '../../connection/endpoints.ts';
 import { nameOfKind, objectName } from '../../kinds.ts';
-import { adaptProgram, hasEngine } from '../../project/detect/cluster.ts';
-import { imageProgram } from '../../project/detect/images.ts';
-import { startedJob } from '../../project/detect/job.ts';
-import { hasSameOrigin, importLabels } from '../../project/detect/origin.ts';
-import { detectedIn, programAt } from '../../project/detect/paths.ts';
-import { processFileAt } from '../../project/detect/process-files.ts';
-import type { Program } from '../../project/detect/program.ts';
-import { startedService } from '../../project/detect/service.ts';
-import { replicaUrl } from '../../project/detect/url.ts';
-import { isCompose } from '../../project/import/compose/file-names.ts';
-import { draftOfFile } from '../../project/import/importing.ts';
-import { ManifestFiles } from '../../project/manifest-file.ts';
+import { adaptProgram, hasEngine } from '../../project/adapt-program.ts';
+import { replicaUrl } from '../../project/replica-url.ts';
 import { findObject, objectsNow } from '../inspect/observe.ts';
 import { applyFiles, applyViews, warningsOf } from './apply.ts';
 import { FollowCommand } from './follow-command.ts';
@@ -216,8 +216,10 @@ export class StartCommand extends FollowCommand {
     }
     const response = await ManifestFiles.of(documentOfDraft(draft), this.context)
       .then(async (files) => {
-        await prepare?.(() => applyFiles(client, files, { dryRun: true, prune }));
-        return applyFiles(client, files, { dryRun: false, prune });
+        await prepare?.(() =>
+          applyFiles(client, files, { dryRun: true, prune, stderr: this.context.stderr }),
+        );
+        return applyFiles(client, files, { dryRun: false, prune, stderr: this.context.stderr });
       })
       .catch((error: unknown) => {
         if (!isOrionError(error) || error.issues.length === 0) throw error;
@@ -280,7 +282,11 @@ export class StartCommand extends FollowCommand {
     this.say(`${objectName('service', name)} runs ${program.description}`);
     for (const note of notes) this.say(`note: ${note}`);
     const files = await ManifestFiles.of(manifest, this.context);
-    const response = await applyFiles(client, files, { dryRun: false, prune: false });
+    const response = await applyFiles(client, files, {
+      dryRun: false,
+      prune: false,
+      stderr: this.context.stderr,
+    });
     if (existing?.spec.stopped === true) await client.start(name);
     const format = this.outputFormat();
     await this.show(format, response, applyViews);
@@ -310,7 +316,11 @@ export class StartCommand extends FollowCommand {
     );
     for (const note of program.notes) this.say(`note: ${note}`);
     const files = await ManifestFiles.of(manifest, this.context);
-    const response = await applyFiles(client, files, { dryRun: false, prune: false });
+    const response = await applyFiles(client, files, {
+      dryRun: false,
+      prune: false,
+      stderr: this.context.stderr,
+    });
     await this.show(this.outputFormat(), response, applyViews);
     this.warn(warningsOf(response, files));
     this.say(`to try it now: orion run ${name} -f`);

@@ -1,7 +1,7 @@
 // The program that `orion init --template node` writes into an empty directory.
 
 import { passwordFile } from '../../../model/templates/passwords.ts';
-import type { Program } from '../detect/program.ts';
+import type { Program } from '../../../project/detect/program.ts';
 import { sampleFile, sampleProgram } from './project-manifest.ts';
 
 const server = `// A small web service that counts its visits in PostgreSQL.

@@ -7,7 +7,7 @@ import {
   type TemplateOptions,
   type WrittenTemplate,
 } from '../../../model/templates/parts.ts';
-import type { Program } from '../detect/program.ts';
+import type { Program } from '../../../project/detect/program.ts';
 import { inline, programLines, variableLines } from './program-lines.ts';
 
 /** Not 5432, which the template `postgres` has. */

@@ -1,7 +1,7 @@
 // A detected program as commented lines of a service in a manifest.
 
 import { stringify } from 'yaml';
-import type { Program } from '../detect/program.ts';
+import type { Program } from '../../../project/detect/program.ts';
 
 /** A value in one line of YAML. */
 export function inline(value: unknown): string {

@@ -1,6 +1,6 @@
 // The manifest that `orion init` writes for a program, and the sample program for an empty directory.
 
-import { isContainer, type Program } from '../detect/program.ts';
+import { isContainer, type Program } from '../../../project/detect/program.ts';
 import { inline, programLines, variableLines } from './program-lines.ts';
 
 /** Its extension makes it a module, whatever a package.json says. */

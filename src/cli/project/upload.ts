@@ -1,0 +1,91 @@
+// Uploads the archives and named files of manifests that the cluster lacks, and shows the progress.
+
+import { createReadStream } from 'node:fs';
+import { basename } from 'node:path';
+import type { Writable } from 'node:stream';
+import type { OrionClient } from '../../client/index.ts';
+import { isOrionError, OrionError } from '../../lib/errors.ts';
+import { MiB } from '../../lib/limits.ts';
+import type { PackedSource } from '../../platform/tar/packed-source.ts';
+import type { ManifestFiles } from '../../project/manifest-file.ts';
+import type { FileUpload } from '../../protocol/agent/named-files.ts';
+import { formatBytes } from '../../views/text.ts';
+import { isTerminal } from '../is-terminal.ts';
+import { LiveLines, progressSteps } from '../output/live-lines.ts';
+
+/** Resolves once the cluster has them all. */
+export async function uploadFiles(
+  client: OrionClient,
+  files: ManifestFiles,
+  stderr: Writable,
+): Promise<void> {
+  for (const archive of files.archives) await uploadArchive(client, archive, stderr);
+  for (const [path, file] of files.namedFiles) await uploadNamedFile(client, { path, file }, stderr);
+}
+
+async function uploadArchive(
+  client: OrionClient,
+  { source, read }: PackedSource,
+  stderr: Writable,
+): Promise<void> {
+  const { digest, bytes } = source;
+  await assertKeepsArchives(client, digest);
+  const lines = isTerminal(stderr) ? new LiveLines(stderr) : undefined;
+  const onProgress = (received: number): void => {
+    const percent = Math.floor((received / bytes) * 100);
+    const text = `uploading files: ${percent} % of ${(bytes / 1_000_000).toFixed(1)} MB`;
+    if (received < bytes) lines?.show([{ key: digest, text }]);
+  };
+  // A file that changed ends the upload at once: another peer would not get it either.
+  const changed = new AbortController();
+  const reading = async function* (offset: number): AsyncGenerator<Uint8Array, void, undefined> {
+    try {
+      yield* read(offset);
+    } catch (error) {
+      changed.abort(error);
+      throw error;
+    }
+  };
+  await client.uploadArchive({ digest, bytes, read: reading, onProgress, signal: changed.signal });
+  lines?.show([]);
+}
+
+/** Throws `LEVEL_TOO_LOW` if the peers run a release that keeps no archives. */
+async function assertKeepsArchives(client: OrionClient, digest: string): Promise<void> {
+  try {
+    await client.archiveStatus(digest);
+  } catch (error) {
+    if (!isOrionError(error, 'NOT_FOUND')) throw error;
+    const message =
+      'The peers of this cluster cannot keep the files of a service yet: upgrade them, or write path instead of source.';
+    throw new OrionError('LEVEL_TOO_LOW', message, { cause: error });
+  }
+}
+
+async function uploadNamedFile(
+  client: OrionClient,
+  { path, file }: { readonly path: string; readonly file: FileUpload },
+  stderr: Writable,
+): Promise<void> {
+  const lines = new LiveLines(stderr);
+  const steps = progressSteps(stderr) ?? 100;
+  const read = async function* (start: number): AsyncGenerator<Buffer, void, undefined> {
+    const stream = createReadStream(path, { start, highWaterMark: MiB });
+    for await (const chunk of stream as AsyncIterable<Buffer>) {
+      const percent = Math.floor(((start + stream.bytesRead) / file.bytes) * steps) * (100 / steps);
+      lines.show([
+        { key: path, text: `uploading ${basename(path)}: ${percent} % of ${formatBytes(file.bytes)}` },
+      ]);
+      yield chunk;
+    }
+  };
+  try {
+    await client.uploadFile({ ...file, read });
+  } catch (error) {
+    if (!isOrionError(error)) throw error;
+    const reason = error.code === 'NOT_FOUND' ? 'the peers are too old; upgrade them' : error.message;
+    throw new OrionError(error.code, `cannot upload ${path}: ${reason}`, { cause: error });
+  } finally {
+    lines.show([]);
+  }
+}

@@ -1,0 +1,107 @@
+// Selects the manifests in a directory, ignoring files of other tools and editor backups.
+//
+// F1. A file that is meant for orion is either read or reported: with --prune, silently skipping a manifest
+//     would delete its services.
+
+import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { isOrionError, OrionError } from '../lib/errors.ts';
+import { parseDocuments } from '../model/documents/document.ts';
+import { manifestFile } from '../model/manifest/file-names.ts';
+import { foreignKind } from '../model/manifest/foreign-files.ts';
+import { textOfFile } from './input-text.ts';
+
+export const jsonFile = /\.json$/i;
+export const tomlFile = /\.toml$/i;
+/** Locks, swap files and copies of editors, of macOS, and of programs that merge or synchronise. */
+const leftover = /^(?:\._|\.#|#.*#$|~\$|\.~)|(?:~|\.(?:sw[a-p]|bak|old|orig|rej|tmp|save|part))$/i;
+/** How much to read of a file with another extension, to detect a misnamed manifest. */
+const glanceBytes = 4_096;
+
+export interface DirectoryFiles {
+  /** By name. */
+  readonly manifests: readonly string[];
+  /** Messages about skipped files that the user may have meant to include (F1). */
+  readonly notes: readonly string[];
+}
+
+/**
+ * Throws `USAGE` for a directory without manifests: applying it would do nothing, or delete services with
+ * `--prune`.
+ */
+export function manifestsIn(directory: string): DirectoryFiles {
+  const manifests: string[] = [];
+  const notes: string[] = [];
+  for (const name of readdirSync(directory).toSorted()) {
+    const file = join(directory, name);
+    if (leftover.test(name) || !isFile(file)) continue;
+    if (!manifestFile.test(name)) {
+      if (beginsAsManifest(file)) {
+        const ending = tomlFile.test(name) ? '.orion.toml' : '.yaml, .yml or .json';
+        notes.push(`${file} is skipped: rename it to end in ${ending} if it is to be applied`);
+      }
+      continue;
+    }
+    const other = tomlFile.test(name) ? undefined : otherKind(file);
+    if (other === undefined) manifests.push(file);
+    else if (other !== '') notes.push(`${file} is skipped: it is ${other}`);
+  }
+  if (manifests.length > 0) return { manifests, notes };
+  const message = `${directory} holds no *.yaml or *.yml, no orion.toml or *.orion.toml, and no *.json with an apiVersion`;
+  throw new OrionError('USAGE', [message, ...notes].join('\n'));
+}
+
+/**
+ * Describes a file of another tool; empty if it needs no mention. Undefined if it must be read as a manifest,
+ * even an invalid one.
+ */
+function otherKind(file: string): string | undefined {
+  const { text } = textOfFile(file);
+  const isJson = jsonFile.test(file);
+  try {
+    const documents = parseDocuments(isJson ? withoutComments(text) : text, isJson ? 'json' : 'yaml');
+    const [kind] = documents.map(({ value }) => foreignKind(value));
+    if (documents.every(({ value }) => foreignKind(value) !== undefined)) return kind;
+    const keys = documents.flatMap(({ value }) => (isMap(value) ? Object.keys(value) : ['apiVersion']));
+    const isNearly = keys.some((key) => ['kind', 'metadata', 'spec', 'services'].includes(key));
+    if (keys.includes('apiVersion') || (isNearly && !isJson)) return undefined;
+    return isJson && !isNearly ? '' : 'not a manifest, as it has no apiVersion';
+  } catch (error) {
+    if (isOrionError(error)) return undefined;
+    throw error;
+  }
+}
+
+const isMap = (value: unknown): value is object =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);
+
+/** Accepts comments and trailing commas, as in tsconfig.json. */
+function withoutComments(text: string): string {
+  const string = /"(?:\\.|[^"\\\n])*"/.source;
+  const plain = text.replaceAll(new RegExp(`${string}|//[^\\n]*|/\\*[^]*?\\*/`, 'g'), (found) =>
+    found.startsWith('"') ? found : ' ',
+  );
+  return plain.replaceAll(new RegExp(`${string}|,(?=\\s*[}\\]])`, 'g'), (found) =>
+    found === ',' ? '' : found,
+  );
+}
+
+function isFile(path: string): boolean {
+  return statSync(path, { throwIfNoEntry: false })?.isFile() === true;
+}
+
+/** F1. Reads only the start of the file. */
+function beginsAsManifest(file: string): boolean {
+  const bytes = Buffer.alloc(glanceBytes);
+  try {
+    const descriptor = openSync(file, 'r');
+    try {
+      const text = bytes.toString('utf8', 0, readSync(descriptor, bytes)).replaceAll('\0', ''); // so that UTF-16 is seen, too
+      return /^\s*[{\ufeff\ufffd]*["']?apiVersion["']?\s*[:=]\s*["']?orion\//m.test(text);
+    } finally {
+      closeSync(descriptor);
+    }
+  } catch {
+    return false; // what cannot be read is not ours
+  }
+}

@@ -1,0 +1,179 @@
+// Plans the deployment of a commit: by its orion.yaml, else by its Compose file, else as `orion start` would.
+//
+// D1. It reads nothing outside the checkout (checkout.ts), and no environment.
+// D2. The plan does not depend on the path of the checkout, which is temporary and on no node.
+// D3. A commit with nothing to deploy is an error, because an empty plan would prune the app.
+// D4. The app owns everything, whatever `metadata.name` says, so a commit cannot change another app.
+
+import { readdirSync, realpathSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { Readable } from 'node:stream';
+import { remoteCluster } from '../importing/compose/translate/app.ts';
+import { defaultPortOf } from '../importing/default-port.ts';
+import {
+  documentOfDraft,
+  findingsOf,
+  type ManifestDraft,
+  programsOf,
+  summaryOf,
+} from '../importing/draft.ts';
+import { isOrionError, OrionError } from '../lib/errors.ts';
+import type { Manifest } from '../model/command.ts';
+import { type ClusterFacts, type CommitPlan, planLimits, type StoredValue } from '../model/commit-plan.ts';
+import type { Commit } from '../model/commit.ts';
+import { manifestNames } from '../model/manifest/file-names.ts';
+import { renderManifests } from '../model/manifest/manifest.ts';
+import { ownedManifest } from '../model/manifest/owned.ts';
+import { isHttpPort } from '../model/network/port-schemes.ts';
+import { assertInCheckout, inCheckout } from './checkout.ts';
+import { chooseProgram } from './detect/dockerfile.ts';
+import { importLabels } from './detect/origin.ts';
+import { detectedIn } from './detect/paths.ts';
+import { processFileAt } from './detect/process-files.ts';
+import { isContainer, type Program } from './detect/program.ts';
+import { type PublishedPort, startedService } from './detect/service.ts';
+import { composeFileIn } from './import/compose/file-names.ts';
+import { ManifestFiles } from './manifest-file.ts';
+
+export interface PlanRequest {
+  /** The checkout. */
+  readonly root: string;
+  /** The directory of the app, relative to `root`. */
+  readonly path: string;
+  readonly app: string;
+  readonly commit: Commit;
+  readonly cluster: ClusterFacts;
+  /** For a Compose file. */
+  readonly variables?: Readonly<Record<string, string>> | undefined;
+  /** As `orion start --port`. */
+  readonly publish?: PublishedPort | undefined;
+  /** As `orion start --yes`. */
+  readonly ignoresEdits?: boolean;
+}
+
+export interface PlannedCommit {
+  readonly plan: CommitPlan;
+  /** The plan's manifests and archives. They read from the checkout, and the caller releases them. */
+  readonly files: ManifestFiles;
+}
+
+interface Project {
+  readonly files: ManifestFiles;
+  readonly notes: readonly string[];
+  readonly values?: readonly StoredValue[];
+  readonly basis?: CommitPlan['basis'];
+}
+
+const context = { stdin: Readable.from([]), stderr: process.stderr, env: {} };
+
+/** Throws an OrionError for the author of the commit. Its paths are relative to the repository. */
+export async function planCommit(request: PlanRequest): Promise<PlannedCommit> {
+  const root = realpathSync.native(request.root);
+  const relative = (text: string): string => text.replaceAll(`${root}/`, '').replaceAll(root, '.');
+  let project: Project | undefined;
+  try {
+    project = await inCheckout(root, () => projectIn(join(root, request.path, '.'), request));
+    const { notes, values = [], basis } = project;
+    const files = project.files.map(({ manifest, file }) => ({
+      manifest: ownedManifest(manifest, request.app, request.commit), // D4
+      file: relative(file),
+    }));
+    if (files.manifests.every(isEmpty))
+      throw new OrionError('INVALID', 'the manifest lists nothing to deploy');
+    const manifests = renderManifests(files.manifests);
+    assertPortable(manifests, root);
+    const plan = {
+      manifests,
+      archives: files.archives.map(({ source: { digest, bytes } }) => ({ digest, bytes })),
+      values: [...values],
+      ...(basis && { basis }),
+      notes: notes
+        .slice(0, planLimits.notesMax)
+        .map((note) => relative(note).slice(0, planLimits.noteCharsMax)),
+    };
+    return { plan, files };
+  } catch (error) {
+    project?.files.release();
+    throw isOrionError(error) ? new OrionError(error.code, relative(error.message), { cause: error }) : error;
+  }
+}
+
+async function projectIn(directory: string, request: PlanRequest): Promise<Project> {
+  assertInCheckout(directory);
+  if (statSync(directory, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw new OrionError('USAGE', `the commit has no directory ${directory}`);
+  const names = readdirSync(directory).filter((name) => name !== '.git');
+  if (names.length === 0) throw new OrionError('USAGE', 'the commit has no files');
+  const manifest = manifestNames.find((name) => names.includes(name));
+  const file = manifest ?? composeFileIn(directory) ?? processFileAt(directory);
+  if (file === undefined) return detected(directory, request);
+  if (request.publish !== undefined)
+    throw new OrionError('USAGE', `${file} decides the ports: publish the port there`);
+  if (manifest !== undefined)
+    return { files: await ManifestFiles.read([join(directory, manifest)], context), notes: [] };
+  const { app, cluster, variables } = request;
+  const options = { name: app, profiles: [], env: {}, variables, environment: undefined };
+  if (file !== composeFileIn(directory)) {
+    const { draftOfFile } = await import('./import/importing.ts');
+    return imported(await draftOfFile(file, options), file, request);
+  }
+  const { importCompose } = await import('./import/compose/compose.ts');
+  const draft = importCompose([directory], options, remoteCluster(cluster));
+  return { ...(await imported(draft, file, request)), values: draft.stored, basis: 'compose' };
+}
+
+async function imported(draft: ManifestDraft, file: string, request: PlanRequest): Promise<Project> {
+  const notes = summaryOf(draft);
+  const refusal = (reason: string): OrionError => new OrionError('USAGE', [reason, ...notes].join('\n  '));
+  if (programsOf(draft).length === 0) throw refusal(`nothing in ${file} can be started`);
+  if (request.ignoresEdits !== true && findingsOf(draft).some(({ urgency }) => urgency === 'todo'))
+    throw refusal(`${file} needs an edit: change it, or commit the result of orion import as orion.yaml`);
+  for (const program of programsOf(draft)) program.set('labels', importLabels(draft.directory));
+  return { files: await ManifestFiles.of(documentOfDraft(draft), context), notes };
+}
+
+async function detected(directory: string, { app, cluster, publish }: PlanRequest): Promise<Project> {
+  const found = detectedIn(directory);
+  const program = found && chooseProgram(found, cluster.service, cluster.lacksEngine !== true);
+  if (program === undefined) {
+    throw new OrionError(
+      'USAGE',
+      'orion does not know how to run this commit: add an orion.yaml (orion init writes one), a Compose file, a Dockerfile or a Procfile',
+    );
+  }
+  // The first commits of a server may not listen yet.
+  const detectsPort = (cluster.service?.spec.ports.length ?? 0) === 0;
+  const port = publish ?? (detectsPort ? defaultPort(program, app, cluster) : undefined);
+  const wishes = { name: app, publish: port, replicas: undefined, env: {}, detectsPort };
+  const { manifest, notes } = startedService(program, wishes, cluster.service);
+  return {
+    files: await ManifestFiles.of(manifest, context),
+    notes: [`${app} runs ${program.description}`, ...notes],
+    basis: 'detected',
+  };
+}
+
+/** Unlike a process, a container is reachable from other machines only at a published port. So a web server gets one. */
+function defaultPort(
+  program: Program,
+  app: string,
+  { takenPorts = [] }: ClusterFacts,
+): PublishedPort | undefined {
+  const { port } = program;
+  if (!isContainer(program) || port === undefined || (port !== 'PORT' && !isHttpPort(port))) return undefined;
+  return { outer: defaultPortOf(app, takenPorts), inner: undefined };
+}
+
+/** An empty manifest would prune the app (D3). */
+const isEmpty = ({ services, jobs = [], routes = [], sections = {} }: Manifest): boolean =>
+  [services, jobs, routes, ...Object.values(sections)].flat().length === 0;
+
+/** Refuses a path into the checkout that a file has computed, such as from `__dirname` in an ecosystem file (D2). */
+function assertPortable(manifests: string, root: string): void {
+  const value = manifests.split('"').find((text) => text.includes(root));
+  if (value === undefined) return;
+  throw new OrionError(
+    'INVALID',
+    `"${value}" is written as an absolute path into the checkout, which no node has`,
+  );
+}
