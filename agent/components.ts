@@ -154,7 +154,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     lacks,
     lookMs: timing.lookMs,
     onChange: () => session.reopen('the runtimes or hardware of this node have changed'),
-    onDevices: (devices) => session.capabilities.has('apps') && session.send({ type: 'devices', devices }),
+    onDevices: (devices) => session.capabilities.has('level3') && session.send({ type: 'devices', devices }),
   });
   await inventory.start();
   const nextSequence = createSequence(start);
@@ -173,7 +173,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     if (assigned?.volumes !== undefined && status.state === 'failed') volumeHost.place.suspect();
     masking.status(status, assigned, (masked) => {
       if (assigned !== undefined) maskedLogs.onReport(assigned, masked.message);
-      session.send(session.capabilities.has('health') ? masked : forFirstRelease(masked));
+      session.send(session.capabilities.has('level2') ? masked : forFirstRelease(masked));
     });
   };
   const lookups = new LookupProcess();
@@ -192,7 +192,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     logs,
     lookup: resolver.lookup,
     placeOf: (assignmentId) => supervisor.placeOf(assignmentId),
-    send: (message) => session.capabilities.has('hooks') && session.send(message),
+    send: (message) => session.capabilities.has('level2') && session.send(message),
     fraction: () => prng.fraction(),
     secrets,
     masking,
@@ -224,7 +224,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     recordsPlaces: () => session.capabilities.has('level4'),
     onPlace: () => volumes.onPlace(),
     send: (state) =>
-      session.capabilities.has('copies') &&
+      session.capabilities.has('level3') &&
       session.send({ type: 'volumes.state', ...state, clock: clockReading() }),
     log,
   });
@@ -234,7 +234,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     assigned: () => supervisor.assigned,
     running: () => supervisor.running.map(({ assigned }) => assigned),
     orders: volumeHost,
-    send: (message) => void (session.capabilities.has('volumes') && session.send(message)),
+    send: (message) => void (session.capabilities.has('level3') && session.send(message)),
     log,
   });
   volumeHost.extend(
@@ -256,7 +256,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     insecure,
     lookup: resolver.lookup,
     assigned: () => supervisor.assigned,
-    send: (report) => session.capabilities.has('files') && session.send(report),
+    send: (report) => session.capabilities.has('level3') && session.send(report),
     timing: timing.files,
     log,
   });
@@ -296,7 +296,8 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     lookup: resolver.lookup,
     logs,
     assigned: () => supervisor.assigned,
-    report: (stats) => void (session.capabilities.has('otel') && session.send({ type: 'otel.stats', stats })),
+    report: (stats) =>
+      void (session.capabilities.has('level3') && session.send({ type: 'otel.stats', stats })),
     onChange: () => network.onOtelChange(),
     log,
   });
@@ -314,7 +315,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     otel,
     onAccessLog: (service, lines) => accessLogs.append(service, lines),
     replicas: () => supervisor.serving,
-    send: (message) => void (session.capabilities.has('network') && session.send(message)),
+    send: (message) => void (session.capabilities.has('level2') && session.send(message)),
     onMembers: () => {
       volumeHost.onChange();
       files.onMembers();
@@ -345,7 +346,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     send: (chunk) => session.send(chunk),
     runsOf: (service, replica) => supervisor.runsOf(service, replica),
     canSend: () => session.canSend,
-    isTolerant: () => session.capabilities.has('tolerant'),
+    isTolerant: () => session.capabilities.has('level2'),
   });
   const tunnels = new Tunnels({
     agentId,
@@ -359,7 +360,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
   const imageCleanup = new ImageCleanup({
     images: runtimes.container.pulledImages,
     timing: timing.imageCleanup,
-    send: (message) => void (session.capabilities.has('apps') && session.send(message)),
+    send: (message) => void (session.capabilities.has('level3') && session.send(message)),
     log,
   });
   const measure = createLoadMeter();
@@ -368,11 +369,11 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     onMemory: (replica, memory) => supervisor.checkMemory(replica, memory),
     isAssigned,
     directory: directory.path,
-    gpus: async () => (session.capabilities.has('hardware') ? machine.measureGpus() : undefined),
-    spareBytes: async () => (session.capabilities.has('copies') ? spareBytesIn(volumeHost.place) : undefined),
+    gpus: async () => (session.capabilities.has('level2') ? machine.measureGpus() : undefined),
+    spareBytes: async () => (session.capabilities.has('level3') ? spareBytesIn(volumeHost.place) : undefined),
     volumeDisks: async () => usageOf(session.capabilities.has('level4') ? volumeHost.disks() : []),
     sampleMs: timing.usageSampleMs,
-    send: (message) => session.capabilities.has('usage') && session.send(message),
+    send: (message) => session.capabilities.has('level2') && session.send(message),
     log,
   });
   let upgrader: Promise<Upgrader> | undefined;
@@ -407,7 +408,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     security: () => credentials.current,
     hello: (localAddress) => {
       if (localAddress !== undefined) hasLocalPeers = isLoopback(localAddress);
-      const digest = session.capabilities.has('network') ? network.digest : undefined;
+      const digest = session.capabilities.has('level2') ? network.digest : undefined;
       return {
         ...helloOf({ options, agentId, supervisor, desired, localAddress }),
         ...inventory.helloFor(session.capabilities),
@@ -430,7 +431,7 @@ export async function createComponents(options: AgentOptions, directory: AgentDi
     handlers: {
       assignments: (message) => {
         imageCleanup.onAssignments();
-        if (session.capabilities.has('copies')) volumeHost.onAssignments();
+        if (session.capabilities.has('level3')) volumeHost.onAssignments();
         return acceptance.onSet(message);
       },
       'images.unused': ({ ids }) => imageCleanup.onUnused(ids),

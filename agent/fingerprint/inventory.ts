@@ -50,10 +50,10 @@ export class Inventory {
   /** `known`: capabilities of the peer. */
   helloFor(known: ReadonlySet<Capability>): Pick<Extract<AgentUp, { type: 'hello' }>, 'runtimes' | 'facts'> {
     this.#reported = this.#current;
-    const runtimes = this.#installed.filter((name) => known.has('runtimes') || isFirstRuntime(name));
     const { devices = [], git: _git, ...older } = this.#facts;
     this.#reportedDevices = devices;
-    return { runtimes, ...(known.has('hardware') && { facts: known.has('apps') ? this.#facts : older }) };
+    if (!known.has('level2')) return { runtimes: this.#installed.filter(isFirstRuntime) };
+    return { runtimes: [...this.#installed], facts: known.has('level3') ? this.#facts : older };
   }
 
   get #facts(): MachineFacts {

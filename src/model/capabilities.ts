@@ -2,8 +2,10 @@
 //
 // C1. Each side lists its capabilities in the `capabilitiesHeader` of the request and the response that open `/ws`. The first
 //     release lists none, and closes the session on an unknown field or message.
-// C2. A new field or message is sent only to a side that listed its capability. A field that may be ignored needs only
-//     `tolerant`.
+// C2. Each release has one capability. A new field or message is sent only to a side that listed it. From `level2` on, a side
+//     ignores unknown fields and messages, so a field that may be ignored needs only `level2`.
+// C3. The releases of levels 2 and 3 have a name for each feature, and look for these names in the header and in the rows of nodes.
+//     So both keep all of them, in their order.
 
 import type { z } from 'zod';
 
@@ -19,89 +21,89 @@ export const tunnelHeader = 'orion-tunnel';
 /** Sent by an agent, for display: its build, and the highest feature level that it supports (level.ts). */
 export const buildHeaders = { version: 'orion-version', level: 'orion-level' } as const;
 
-/**
- * Of this build, agents and peers alike. `tolerant`: ignores unknown fields and messages. `previousLogs`: the agent keeps logs of
- * replicas that were replaced, and takes `logs.previous`. `health`: the agent checks replicas, and peers take `ready` in its reports.
- * `shutdown`: the agent tells that its machine shuts down, and the leader answers it. `isolation`: the agent stops replicas with
- * `onIsolation: stop` when it is cut off, and sets ORION_FENCE. `usage`: the agent tells what replicas use, takes `usage.read`,
- * and keeps replicas within `resources.limits`. `hooks`: the agent runs hooks, and peers take their ends.
- * `credentials`: the agent takes credentials over its session, while an open cluster is being locked.
- * `secrets`: the agent opens secrets for replicas; others are not told of services that use them. `network`: the agent runs a proxy for its
- * machine, and takes what that needs to know. `sources`: the agent fetches, unpacks and builds files of services. `runtimes`: it knows
- * containers, static sites, WebAssembly and versions of runtimes. `hardware`: it tells of its machine, and assigns graphics processors.
- * `tunnels`: it opens connections to its replicas. `logQueries`: it selects lines of logs by time and text.
- * `jobs`: it runs attempts of jobs, and keeps their logs.
- * `data`: it reports the data that replicas keep on its node, and takes `workload.level`, `mounts[].shared` and `knownData`.
- * `images`: it reports the images of replicas, runs pinned ones, and uses their stop signals and health checks.
- * `storedImages`: it fetches images from the peers.
- * `holding`: it prepares a `held` replica without starting it, and reports `preparation`.
- * `finalFailures`: it never starts an attempt that it has reported as failed.
- * `mountRules`: it verifies where the mounts of containers resolve.
- * `apps`: it gives the containers of an app a private network, takes `devices` and the container options of level 3, and asks which
- * images are unused.
- * `volumes`: it creates, mounts and deletes volumes. `copies`: it copies, moves and backs them up.
- * `builds`: it builds images from Dockerfiles, and its replicas wait for them.
- * `trends`: it keeps 24 hours of usage, and totals of services.
- * `address`: it probes and holds the shared address.
- * `components`: it serves `wasi:http` components, and takes `wasm`.
- * `outsideChecks`: it checks HTTP and TCP targets for alert rules.
- * `git`: it polls and fetches followed repositories.
- * `assistant`: it masks secrets in logs on request, and opens tunnels to the model gateway.
- * `otel`: it exports logs and requests by OTLP.
- * `files`: it fetches, serves and reports named files.
- * `upgrades`: it switches its machine to another release.
- * `flows`: its proxy sends the PROXY protocol, and gives clients of other machines their own source address.
- * `outputs`: it gives attempts $ORION_OUTPUT, and reports what they wrote to it.
- * `models`: it runs services with `model` or `resources.gpuMemory`.
- * `probes`: it probes the machines of other nodes.
- * `level4`: all that 0.4.0 has added. From that release on, each release has one capability.
- */
-const capabilities = [
-  'tolerant',
-  'previousLogs',
-  'health',
-  'shutdown',
-  'isolation',
-  'usage',
-  'hooks',
-  'credentials',
-  'secrets',
-  'network',
-  'sources',
-  'runtimes',
-  'hardware',
-  'tunnels',
-  'logQueries',
-  'jobs',
-  'data',
-  'images',
-  'storedImages',
-  'holding',
-  'finalFailures',
-  'mountRules',
-  'apps',
-  'volumes',
-  'copies',
-  'builds',
-  'trends',
-  'flows',
-  'git',
-  'outsideChecks',
-  'assistant',
-  'otel',
-  'upgrades',
-  'address',
-  'components',
-  'files',
-  'outputs',
-  'models',
-  'probes',
-  'level4',
-] as const;
+const ownCapabilities = ['level2', 'level3', 'level4'] as const;
 
-export type Capability = (typeof capabilities)[number];
+/** What a release has added to the protocol, named after its feature level (level.ts). */
+export type Capability = (typeof ownCapabilities)[number];
 
-export const announcedCapabilities = capabilities.join(',');
+interface ReleasedNames {
+  readonly all: readonly string[];
+  /** A build lists all or none, so this one stands for them. It is one that the release's own apply looks for. */
+  readonly marker: string;
+}
+
+/** These capabilities are announced and stored under other names than their own (C3). */
+const releasedNames: Readonly<Partial<Record<Capability, ReleasedNames>>> = {
+  level2: {
+    marker: 'network',
+    all: [
+      'tolerant',
+      'previousLogs',
+      'health',
+      'shutdown',
+      'isolation',
+      'usage',
+      'hooks',
+      'credentials',
+      'secrets',
+      'network',
+      'sources',
+      'runtimes',
+      'hardware',
+      'tunnels',
+      'logQueries',
+      'jobs',
+    ],
+  },
+  level3: {
+    marker: 'copies',
+    all: [
+      'data',
+      'images',
+      'storedImages',
+      'holding',
+      'finalFailures',
+      'mountRules',
+      'apps',
+      'volumes',
+      'copies',
+      'builds',
+      'trends',
+      'flows',
+      'git',
+      'outsideChecks',
+      'assistant',
+      'otel',
+      'upgrades',
+      'address',
+      'components',
+      'files',
+      'outputs',
+      'models',
+      'probes',
+    ],
+  },
+};
+
+export const listNames = (capabilities: Iterable<Capability>): string[] =>
+  [...capabilities].flatMap((capability) => releasedNames[capability]?.all ?? capability);
+
+export const announcedCapabilities = listNames(ownCapabilities).join(',');
+
+export const listsCapability = (names: readonly string[] | undefined, capability: Capability): boolean =>
+  names?.includes(releasedNames[capability]?.marker ?? capability) === true;
+
+/** Whether the agent of `node` had the capability when it last registered. False for an unknown node. */
+export const agentSupports = (
+  node: { readonly status: { readonly capabilities?: readonly string[] | undefined } } | undefined,
+  capability: Capability,
+): boolean => listsCapability(node?.status.capabilities, capability);
+
+/** Parses the value of the header, and ignores the capabilities of later releases. */
+export function parseCapabilities(header: string | readonly string[] | undefined): ReadonlySet<Capability> {
+  const names = String(header ?? '').split(',');
+  return new Set(ownCapabilities.filter((capability) => listsCapability(names, capability)));
+}
 
 /** Parses the headers of an agent's request; omits missing and invalid values. */
 export function parseBuild(headers: Readonly<Record<string, string | readonly string[] | undefined>>): {
@@ -113,15 +115,9 @@ export function parseBuild(headers: Readonly<Record<string, string | readonly st
   return { ...(version !== '' && { version }), ...(Number.isSafeInteger(level) && level > 0 && { level }) };
 }
 
-/** From the value of the header; those that this build does not know are left out. */
-export function parseCapabilities(header: string | readonly string[] | undefined): ReadonlySet<Capability> {
-  const named = String(header ?? '').split(',');
-  return new Set(capabilities.filter((one) => named.includes(one)));
-}
-
 /**
- * `value` by `schema`, a union by `type`, without the fields that the schema does not know; `unknown` for a message of a type that a
- * later version may have; undefined when it is not of that shape.
+ * Parses `value` with `schema`, a union by `type`, and drops unknown fields. Returns `unknown` for a type that a later release may
+ * have, and undefined for an invalid message.
  */
 export function parseTolerant<T extends z.ZodType>(
   schema: T,

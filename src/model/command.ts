@@ -8,7 +8,6 @@
 
 import type { ErrorCode, Issue } from '../lib/errors.ts';
 import { mergeParts } from '../lib/merge-parts.ts';
-import type { Capability } from './capabilities.ts';
 import type { Commit } from './commit.ts';
 import type { CommandsOf } from './feature.ts';
 import * as features from './features.ts';
@@ -434,8 +433,8 @@ export type CommandBody =
       readonly capacity: Resources;
       readonly runtimes: readonly Runtime[];
       /** From level 2 on. */
-      readonly capabilities?: readonly Capability[];
-      /** Of agents with `hardware`, from level 2 on. */
+      readonly capabilities?: readonly string[];
+      /** Agents with `level2` report them, and they are stored from level 2 on. */
       readonly facts?: MachineFacts;
       readonly running: readonly string[];
     })

@@ -10,7 +10,7 @@ const shutdowns = (messages: readonly { readonly type: string }[]): number =>
 
 test('the leader hears of a shutdown before the replicas have stopped, and the agent ends once all is done', async () => {
   const leader = await gateway();
-  leader.capabilities = 'shutdown';
+  leader.release = 2;
   const agent = await agentFor(leader);
   leader.desire(assigned('a', script(forever)));
   const { pid = 0 } = await leader.status('a', { state: 'running' });
@@ -29,7 +29,7 @@ test('the leader hears of a shutdown before the replicas have stopped, and the a
 
 test('a leader that goes before it has answered is followed by another that is told again', async () => {
   const leader = await gateway();
-  leader.capabilities = 'shutdown';
+  leader.release = 2;
   const agent = await agentFor(leader);
   await until('there is a session', () => leader.hellos.length === 1);
   const ended = agent.shutDown();

@@ -11,7 +11,7 @@ import { agentFor, assigned, forever, gateway, quick, script, temporaryDirectory
 
 async function checkingLeader(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.capabilities = 'tolerant,health';
+  leader.release = 2;
   return leader;
 }
 

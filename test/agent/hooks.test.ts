@@ -24,7 +24,7 @@ import {
 
 async function leaderWithHooks(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.capabilities = 'tolerant,health,hooks';
+  leader.release = 2;
   return leader;
 }
 

@@ -38,7 +38,7 @@ async function cluster(
 ): Promise<{ leader: FakeGateway; port: number }> {
   const leader = await gateway();
   leader.clusterId = `cluster-${randomHex(4)}`;
-  leader.capabilities = 'tolerant,health,network';
+  leader.release = 2;
   const port = await freePort();
   const greet = leader.greet;
   leader.greet = (socket) => {

@@ -99,7 +99,7 @@ test('a leader hears of versions that are installed later, and one of the first 
   await until('a hello', () => leader.hellos.length > 0);
   expect(leader.hellos[0]).not.toHaveProperty('facts');
   expect(leader.hellos[0]?.runtimes).not.toContain('wasm');
-  leader.capabilities = 'tolerant,runtimes,hardware';
+  leader.release = 2;
   writeFileSync(join(folder, 'node7'), '#!/bin/sh\necho v7.8.9\n', { mode: 0o755 });
   const hello = await until('another one', () => leader.hellos.find(({ facts }) => facts !== undefined));
   expect(hello.runtimes).toContain('wasm');

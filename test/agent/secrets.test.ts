@@ -25,7 +25,7 @@ const box = newBoxKeys();
 
 async function agentWithKey(): Promise<{ leader: FakeGateway; dataDir: string }> {
   const leader = await gateway();
-  leader.capabilities = 'tolerant,health,hooks';
+  leader.release = 2;
   const { dataDir } = await agentFor(leader);
   writeFileSync(join(dataDir, 'credentials.json'), JSON.stringify({ box }));
   return { leader, dataDir };
@@ -180,7 +180,7 @@ const printing = (exitCode: number): [string, ...string[]] => [
 
 test('secrets are masked in the results of hooks, in health checks, and in the end that the next agent finds', async () => {
   const leader = await gateway();
-  leader.capabilities = 'tolerant,health,hooks';
+  leader.release = 2;
   const path = temporaryDirectory();
   const first = await agentFor(leader);
   const credentials = join(first.dataDir, 'credentials.json');

@@ -31,7 +31,7 @@ function site(name: string, workload: Partial<Workload> = {}): Assigned {
 
 async function leaderOf(...sites: readonly Assigned[]): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.capabilities = 'health';
+  leader.release = 2;
   leader.desire(...sites);
   return leader;
 }
@@ -96,7 +96,7 @@ test('a site outlives the agent, and the next one measures and stops it', async 
   await agent.kill();
   expect(await serving(leader, 'a')).toEqual(a);
 
-  leader.capabilities = 'health,usage';
+  leader.release = 2;
   leader.desire(first, second);
   await agentFor(leader, { dataDir, timing: { ...quick, usageSampleMs: 100 } });
   await serving(leader, 'b');

@@ -17,7 +17,7 @@ type Told<T extends AgentUp['type']> = Extract<AgentUp, { type: T }>;
 
 async function curiousLeader(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.capabilities = 'tolerant,health,usage';
+  leader.release = 2;
   return leader;
 }
 

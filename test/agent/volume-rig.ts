@@ -29,10 +29,10 @@ export class VolumeRig {
     this.data = join(this.path, 'data');
   }
 
-  static async start(options: Options = {}, capabilities = 'tolerant,health,volumes'): Promise<VolumeRig> {
+  static async start(options: Options = {}): Promise<VolumeRig> {
     const dataDir = temporaryDirectory();
     const rig = new VolumeRig(await gateway(), dataDir, options);
-    rig.leader.capabilities = capabilities;
+    rig.leader.release = 3;
     await rig.restart();
     return rig;
   }

@@ -4,6 +4,7 @@ import type { CommandBody } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { namesAt } from '../releases.ts';
 
 const parse = (fields: string, list = 'services'): ReturnType<typeof parseManifests> =>
   parseManifests(
@@ -55,7 +56,5 @@ test.each([
 ])('%s needs level %i, and older agents lack %j', (fields, level, lacking) => {
   const manifests = parse(fields);
   expect(levelOf({ kind: 'manifest.apply', manifests } as CommandBody)).toBe(level);
-  expect(manifests[0]?.services.flatMap(({ spec }) => unsupportedFields(spec, ['runtimes']))).toEqual(
-    lacking,
-  );
+  expect(manifests[0]?.services.flatMap(({ spec }) => unsupportedFields(spec, namesAt(2)))).toEqual(lacking);
 });

@@ -4,6 +4,7 @@ import { type CheckRule, OutsideChecks } from '../../src/features/alerts/checks.
 import { outsideCheckLimits } from '../../src/model/outside-check.ts';
 import type { View } from '../../src/server/state/view.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
+import { namesAt } from '../releases.ts';
 
 type Behaviour = 'passes' | 'fails' | 'silent' | 'down' | 'old';
 
@@ -18,7 +19,7 @@ function rig(behaviours: Behaviour[]) {
       metadata: { name: `n${i}` },
       status: {
         state: behaviour === 'down' ? 'down' : 'ready',
-        capabilities: behaviour === 'old' ? [] : ['outsideChecks'],
+        capabilities: namesAt(behaviour === 'old' ? 2 : 3),
       },
     }));
   const checks = new OutsideChecks({

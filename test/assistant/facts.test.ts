@@ -43,7 +43,7 @@ async function promptText(sources: Sources, question: string, contextTokens = 4_
 test('no text has the output that an older agent reported, or variables and commands', async () => {
   const ask = vi.fn<AgentCalls['ask']>();
   const sources = await failedCluster(
-    maskedLogCall(() => ({ capabilities: new Set(['tolerant']), calls: { ask } as unknown as AgentCalls })),
+    maskedLogCall(() => ({ capabilities: new Set(['level2']), calls: { ask } as unknown as AgentCalls })),
   );
   const { view } = sources;
   expect(view.assignmentsOfService('web')[0]?.status.message).toContain('password');

@@ -5,6 +5,7 @@ import { RepositoryChecks } from '../../src/features/volume-backups/checks.ts';
 import { BackupController } from '../../src/features/volume-backups/controller.ts';
 import { backupOrdersFor } from '../../src/features/volume-backups/orders.ts';
 import { TargetReview } from '../../src/features/volume-backups/target-review.ts';
+import { announcedCapabilities, parseCapabilities } from '../../src/model/capabilities.ts';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import {
@@ -17,7 +18,6 @@ import type { VolumeState } from '../../src/protocol/agent/volume-orders.ts';
 import type { Controller } from '../../src/server/control/leader-loop.ts';
 import { BackupLists } from '../../src/server/dispatcher/backup-lists.ts';
 import type { BackupTargets } from '../../src/server/dispatcher/backup-targets.ts';
-import { ownCapabilities } from '../state/lab.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { TargetModel } from './target-model.ts';
 import { drained } from './world.ts';
@@ -68,7 +68,7 @@ export class BackupWorld {
       deliver,
       sessionOf: (node) =>
         world.control.liveNodes.has(node)
-          ? { capabilities: new Set(ownCapabilities), calls: this.model.callsOf(node) }
+          ? { capabilities: parseCapabilities(announcedCapabilities), calls: this.model.callsOf(node) }
           : undefined,
       propose: async (body) => world.run(body),
     });

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import { DiskController } from '../../src/features/disk-space/controller.ts';
 import type { Disk } from '../../src/protocol/agent/usage.ts';
+import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { JobWorld } from './job-world.ts';
 
@@ -78,7 +79,7 @@ test('attempts that do not count back off, and are bounded', async () => {
 
 test('an attempt that may run after all is not repeated', async () => {
   const older = await started(['n1', 'n2']);
-  await older.connect('n1', { capabilities: ['jobs'] });
+  await older.connect('n1', { capabilities: namesAt(2) });
   await failStart(older, 'SET_NOT_SAVED');
   expect(older.status('a-1').state).toBe('failed');
 

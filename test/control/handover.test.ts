@@ -3,7 +3,7 @@
 import { describe, expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import { isHeld } from '../../src/model/services/replica.ts';
-import { ownCapabilities } from '../state/lab.ts';
+import { namesAt } from '../releases.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 
 const stopFirst: Readonly<Record<string, Partial<ServiceSpec>>> = {
@@ -123,8 +123,7 @@ test('a held replica gets its GPU when it is released', async () => {
 
 test('an agent that cannot hold a replica gets it after the old one has stopped', async () => {
   const world = new DataWorld();
-  for (const node of nodes)
-    world.connect(node, { capabilities: ownCapabilities.filter((one) => one !== 'holding') });
+  for (const node of nodes) world.connect(node, { capabilities: namesAt(2) });
   await world.deploy(recreate);
   world.isPrepared = () => false;
   await world.deploy({ ...recreate, image: 'db:2' });

@@ -3,6 +3,7 @@
 import { expect, test } from 'vitest';
 import type { ServiceSpec } from '../../src/model/objects.ts';
 import type { HookEnd, HookRun } from '../../src/model/services/hooks.ts';
+import { namesAt, type Release } from '../releases.ts';
 import { applying } from '../state/lab.ts';
 import { World } from './world.ts';
 
@@ -11,11 +12,11 @@ const hooks = {
   onFailure: [{ command: ['tell'] }],
 } satisfies ServiceSpec['hooks'];
 
-async function worldWith(service: Partial<ServiceSpec>, capabilities?: readonly 'health'[]): Promise<World> {
+async function worldWith(service: Partial<ServiceSpec>, release: Release = 4): Promise<World> {
   const world = new World();
   world.lab.raiseLevel(2);
   world.control.start(1);
-  for (const node of ['node1', 'node2']) world.connect(node, { ...(capabilities && { capabilities }) });
+  for (const node of ['node1', 'node2']) world.connect(node, { capabilities: namesAt(release) });
   await apply(world, service);
   return world;
 }
@@ -117,7 +118,7 @@ test('a run that its agent never started goes to another replica', async () => {
 });
 
 test('a hook waits for an agent that supports it, and the service says which one to upgrade', async () => {
-  const world = await worldWith({}, ['health']);
+  const world = await worldWith({}, 1);
   world.readiness = ({ spec }) => spec.revision === 1;
   await apply(world, { args: ['new'] });
   await apply(world, { args: ['new'], hooks });

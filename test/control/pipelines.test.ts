@@ -7,7 +7,7 @@ import { payloadBytes } from '../../src/model/jobs/payload.ts';
 import type { Run } from '../../src/model/objects.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import type { Jobs } from '../protocol/job-manifests.ts';
-import { ownCapabilities } from '../state/lab.ts';
+import { namesAt } from '../releases.ts';
 import { JobWorld } from './job-world.ts';
 
 const full = 'x'.repeat(jobLimits.outputBytesMax);
@@ -123,7 +123,7 @@ test('outputs that are too large together give a failed run', async () => {
 
 test('a job with followers runs on an older agent only as a last resort', async () => {
   const world = await JobWorld.with({ a: {}, b: { after: 'a' } }, [], 3);
-  await world.connect('old', { capabilities: ownCapabilities.filter((one) => one !== 'outputs') });
+  await world.connect('old', { capabilities: namesAt(2) });
   await world.start('a');
   await world.connect('new');
   for (let runs = 0; runs < 3; runs += 1) await world.start('a');

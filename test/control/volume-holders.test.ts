@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import { diffOf } from '../../src/server/api/resources/diff.ts';
 import { groupsIn } from '../../src/server/control/volumes/groups.ts';
 import { ordersByNode } from '../../src/server/control/volumes/orders.ts';
-import { ownCapabilities } from '../state/lab.ts';
+import { namesAt } from '../releases.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 
 test('a later apply updates the spec, and only --prune resets one that is no longer listed', async () => {
@@ -87,10 +87,7 @@ test.each<[string, (world: CopyWorld) => unknown]>([
   ['has another architecture', (world) => world.connect('n2', facts('arm64'))],
   ['cannot run the service', (world) => world.connect('n2', { runtimes: ['node'] })],
   ['lacks space', (world) => world.spareBytes.set('n2', 1e9 - 1)],
-  [
-    'has an old agent',
-    (world) => world.connect('n2', { capabilities: ownCapabilities.filter((one) => one !== 'copies') }),
-  ],
+  ['has an old agent', (world) => world.connect('n2', { capabilities: namesAt(2) })],
 ])('a node that %s is not the first choice', async (_why, change) => {
   const world = await CopyWorld.with({ volumes: [{ name: 'data', copies: 0 }] });
   change(world);

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from 'vitest';
 import type { CommandBody } from '../../src/model/command.ts';
-import { ownCapabilities } from '../state/lab.ts';
+import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { CopyWorld, mounting } from './copy-world.ts';
 import { mount } from './data-world.ts';
@@ -165,7 +165,7 @@ test('no automatic failover passes over a newer copy that an agent of 0.3.0 woul
   world.kill('n1');
   world.connect('n2', {
     runtimes: ['node'],
-    capabilities: ownCapabilities.filter((one) => one !== 'level4'),
+    capabilities: namesAt(3),
   });
   await it.pass(16);
   expect(world.status()).toMatchObject({ node: 'n1', warnings: [like('… n2, which has the newest copy …')] });

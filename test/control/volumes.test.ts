@@ -7,7 +7,8 @@ import { isReserving } from '../../src/model/services/replica.ts';
 import { planDryRun } from '../../src/server/control/scheduler/dry-run.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { planRebalance } from '../../src/server/control/scheduler/rebalance.ts';
-import { applying, ownCapabilities } from '../state/lab.ts';
+import { namesAt } from '../releases.ts';
+import { applying } from '../state/lab.ts';
 import { DataWorld, mount, nodes } from './data-world.ts';
 import { finish } from './finish.ts';
 import { JobWorld } from './job-world.ts';
@@ -138,7 +139,7 @@ test('a new volume does not keep its service on a node that cannot run the image
 
 test('an agent that does not know volumes gets no replica with one', async () => {
   const world = new VolumeWorld();
-  const capabilities = ownCapabilities.filter((one) => one !== 'volumes');
+  const capabilities = namesAt(2);
   for (const node of ['n1', 'n2']) world.connect(node, { capabilities });
   await world.deploy(mounting('data'));
   expect(world.processList()).toEqual(['0@n3:1']);

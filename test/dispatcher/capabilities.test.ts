@@ -1,8 +1,14 @@
 import { expect, test } from 'vitest';
 import { limits } from '../../src/lib/limits.ts';
-import { parseCapabilities, parseTolerant } from '../../src/model/capabilities.ts';
+import {
+  type Capability,
+  listNames,
+  parseCapabilities,
+  parseTolerant,
+} from '../../src/model/capabilities.ts';
 import { agentUpSchema } from '../../src/protocol/agent/agent.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
+import { announced, headersAt, namesAt, type Release } from '../releases.ts';
 import { clock, FakeAgent, hello, joined, liveness, peer, useGateway } from './harness.ts';
 
 useGateway();
@@ -23,7 +29,7 @@ test('an agent of the first release, which names no capabilities, is served', as
 });
 
 test('a new address of a peer is told once, to agents that ignore what they do not know', async () => {
-  const tolerant = await joined('n1', {}, { 'orion-capabilities': 'tolerant' });
+  const tolerant = await joined('n1', {}, headersAt(2));
   const first = await joined('n2');
   clock.advance(limits.agentHeartbeatMs);
   const peers = [...peer.peerApis(), 'http://127.0.0.1:6062'];
@@ -49,20 +55,31 @@ test('unknown fields are left out wherever they stand, and a wrong one is no mes
 });
 
 test('capabilities of a later version mean nothing here', () => {
-  expect([...parseCapabilities('fromTheFuture,tolerant')]).toEqual(['tolerant']);
+  expect([...parseCapabilities(`fromTheFuture,${announced[2]}`)]).toEqual(['level2']);
   expect([...parseCapabilities(undefined)]).toEqual([]);
 });
 
+test.each<[Release, Capability[]]>([
+  [1, []],
+  [2, ['level2']],
+  [3, ['level2', 'level3']],
+  [4, ['level2', 'level3', 'level4']],
+])('the header of release %i means %j, and is stored as it came', (release, capabilities) => {
+  expect([...parseCapabilities(announced[release])]).toEqual(capabilities);
+  expect(listNames(capabilities)).toEqual(namesAt(release));
+});
+
+test('this build announces every name that a released one looks for', () => {
+  expect(announced[4]).toBe(`${announced[3]},level4`);
+});
+
 test('from level 2 on, a node is registered with what its agent supports', async () => {
-  await joined('n1', {}, { 'orion-capabilities': 'tolerant,health' });
+  await joined('n1', {}, headersAt(2));
   expect(peer.proposed.at(-1)).not.toHaveProperty('capabilities');
   peer.view.level = 2;
-  await joined('n2', {}, { 'orion-capabilities': 'tolerant,health' });
+  await joined('n2', {}, headersAt(2));
   await joined('n3');
-  expect(peer.proposed.slice(-2)).toMatchObject([
-    { capabilities: ['tolerant', 'health'] },
-    { capabilities: [] },
-  ]);
+  expect(peer.proposed.slice(-2)).toMatchObject([{ capabilities: namesAt(2) }, { capabilities: [] }]);
 });
 
 test('from level 2 on, a node is registered with all its runtimes and what its machine has', async () => {
@@ -94,15 +111,15 @@ test('when level 2 begins, the agents register again, each once', async () => {
 
 test('an agent that cannot open secrets is not told of replicas that need them', async () => {
   const usedSecrets = { env: {}, files: [], versions: { db: 'v' }, bytes: 0 };
-  const toldTo = async (node: string, capabilities: string): Promise<number | undefined> => {
-    const agent = await joined(node, {}, { 'orion-capabilities': capabilities });
+  const toldTo = async (node: string, release: Release): Promise<number | undefined> => {
+    const agent = await joined(node, {}, headersAt(release));
     const row = assignmentRow(`on-${node}`, { node });
     const workload = { ...row.spec.workload, usedSecrets };
     peer.write({ after: { ...row, spec: { ...row.spec, workload } } });
     return (await agent.next('assignments')).changes?.length;
   };
-  expect(await toldTo('n1', 'tolerant')).toBe(0);
-  expect(await toldTo('n2', 'tolerant,secrets')).toBe(1);
+  expect(await toldTo('n1', 1)).toBe(0);
+  expect(await toldTo('n2', 2)).toBe(1);
 });
 
 test('an agent registers again only for a device that a service names', async () => {

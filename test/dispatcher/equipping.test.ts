@@ -13,7 +13,7 @@ interface FakeSession {
   close(): void;
 }
 
-function sessionOf(node: string, capabilities = ['credentials'], certified?: string): FakeSession {
+function sessionOf(node: string, capabilities = ['level2'], certified?: string): FakeSession {
   const received: AgentDown[] = [];
   const session = {
     isLive: true,

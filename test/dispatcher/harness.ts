@@ -6,6 +6,7 @@ import type { AddressInfo, Socket } from 'node:net';
 import { afterEach, beforeEach } from 'vitest';
 import { WebSocket } from 'ws';
 import { OrionError } from '../../src/lib/errors.ts';
+import { capabilitiesHeader, parseCapabilities } from '../../src/model/capabilities.ts';
 import type { Event } from '../../src/model/objects.ts';
 import {
   agentDownSchema,
@@ -124,6 +125,7 @@ export async function joined(
   agent.say(hello(nodeId, fields));
   await agent.next('welcome');
   await agent.next('assignments');
+  if (parseCapabilities(headers[capabilitiesHeader]).has('level2')) await agent.next('logs.keep');
   return agent;
 }
 export const reports = () => peer.proposed.filter((body) => body.kind === 'assignment.report');

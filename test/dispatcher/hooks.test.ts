@@ -3,11 +3,12 @@ import type { Service } from '../../src/model/objects.ts';
 import type { HookRun } from '../../src/model/services/hooks.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
+import { headersAt } from '../releases.ts';
 import { clock, events, joined, peer, until, useGateway } from './harness.ts';
 
 useGateway();
 
-const capable = { 'orion-capabilities': 'tolerant,hooks' };
+const capable = headersAt(2);
 
 /** A service with a run of a hook that `node` has. */
 function serviceWith(node?: string): Service {

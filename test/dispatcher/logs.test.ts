@@ -3,6 +3,7 @@ import { limits } from '../../src/lib/limits.ts';
 import { type LogLine } from '../../src/protocol/agent/logs.ts';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
+import { headersAt } from '../releases.ts';
 import { like } from '../wording.ts';
 import { clock, gateway, joined, liveness, peer, until, useGateway } from './harness.ts';
 
@@ -79,7 +80,7 @@ describe('logs', () => {
   });
 
   test('the first lines of a followed log are in the order of time, and wait for a silent node only for a while', async () => {
-    const capabilities = { 'orion-capabilities': 'tolerant,logQueries' };
+    const capabilities = headersAt(2);
     const [first, second] = [await joined('n1', {}, capabilities), await joined('n2', {}, capabilities)];
     const reader = new Reader();
     gateway.open({ ...request, follow: true, select: { grep: 'x' } }, reader);
@@ -235,7 +236,7 @@ describe('logs', () => {
   });
 
   test('previous logs are asked of every node whose agent keeps them', async () => {
-    const agent = await joined('n1', {}, { 'orion-capabilities': 'tolerant,previousLogs' });
+    const agent = await joined('n1', {}, headersAt(2));
     const old = await joined('n2');
     peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') });
     const reader = new Reader();

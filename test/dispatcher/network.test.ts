@@ -9,6 +9,7 @@ import { networkRow } from '../../src/server/dispatcher/network.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
+import { headersAt, namesAt } from '../releases.ts';
 import { clock as gatewayClock, joined, peer as gatewayPeer, useGateway } from './harness.ts';
 
 useGateway();
@@ -129,8 +130,8 @@ test('an agent that has the rows from the leader before gets their version alone
 test('what an agent tells of its proxy is written once, and the newest after a pause', async () => {
   gatewayPeer.view.level = 2;
   const row = nodeRow('n1');
-  gatewayPeer.write({ after: { ...row, status: { ...row.status, capabilities: ['network'] } } });
-  const agent = await joined('n1', {}, { 'orion-capabilities': 'tolerant,network' });
+  gatewayPeer.write({ after: { ...row, status: { ...row.status, capabilities: namesAt(2) } } });
+  const agent = await joined('n1', {}, headersAt(2));
   gatewayClock.advance(collected);
   await expect(agent.next('network')).resolves.toMatchObject({ complete: true, rows: {} });
   const proposed = (): unknown[] =>
@@ -152,7 +153,7 @@ test('a replica is told where the services are on which it depends', async () =>
     { after: serviceRow('without-ports') },
     { after: assignmentRow('web-0', { node: 'n1', service: 'web' }) },
   );
-  const agent = await joined('n1', {}, { 'orion-capabilities': 'tolerant,network' });
+  const agent = await joined('n1', {}, headersAt(2));
   const set = agent.received.find((message) => message.type === 'assignments');
   expect(set?.set?.[0]?.urls).toEqual({ hello: expect.stringMatching(/^http:\/\/127\.[\d.]+:3000$/) });
 });

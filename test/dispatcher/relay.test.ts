@@ -11,6 +11,7 @@ import { createDispatcher, type Dispatcher } from '../../src/server/dispatcher/d
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
+import { announced, headersAt } from '../releases.ts';
 import { gateway, hello, liveness, peer, server as leader, until, useGateway } from './harness.ts';
 
 useGateway();
@@ -53,8 +54,8 @@ interface Relayed {
   readonly isClosed: () => boolean;
 }
 
-async function relayed(named = 'tolerant'): Promise<Relayed> {
-  const headers = { 'orion-relay': '1', 'orion-capabilities': named };
+async function relayed(): Promise<Relayed> {
+  const headers = { 'orion-relay': '1', ...headersAt(2) };
   const socket = new WebSocket(`${urlOf(follower).replace('http', 'ws')}/ws`, { headers });
   const messages: { readonly type: string }[] = [];
   let capabilities: unknown;
@@ -72,9 +73,9 @@ async function relayed(named = 'tolerant'): Promise<Relayed> {
 test('its session is one with the leader: messages, pings, capabilities, and its end', async () => {
   const agent = await relayed();
   agent.socket.send(JSON.stringify(hello('n1')));
-  await until(() => agent.messages.length >= 2);
-  expect(agent.messages.map(({ type }) => type)).toEqual(['welcome', 'assignments']);
-  expect(String(agent.capabilities())).toContain('tolerant');
+  await until(() => agent.messages.length >= 3);
+  expect(agent.messages.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
+  expect(agent.capabilities()).toBe(announced[4]);
   agent.socket.send(JSON.stringify({ type: 'heartbeat', timestamp: 1, metrics: { cpu: 0, memory: 0 } }));
   await until(() => liveness.includes('heartbeat n1'));
   const pong = new Promise((resolve) => agent.socket.once('pong', (data) => resolve(String(data))));
@@ -94,7 +95,7 @@ test('the last word of the leader arrives before the end', async () => {
 test('it ends when the leader ends it', async () => {
   const agent = await relayed();
   agent.socket.send(JSON.stringify(hello('n1')));
-  await until(() => agent.messages.length >= 2);
+  await until(() => agent.messages.length >= 3);
   await gateway.close();
   await until(agent.isClosed);
   expect(gateway.sessions).toBe(0);
@@ -116,9 +117,9 @@ test('a tunnel of the agent goes the same way, and its id is good for one connec
     { after: serviceRow('hello', 1) },
     { after: assignmentRow('hello-0', { node: 'n1', index: 0, state: 'running' }) },
   );
-  const agent = await relayed('tolerant,tunnels');
+  const agent = await relayed();
   agent.socket.send(JSON.stringify(hello('n1')));
-  await until(() => agent.messages.length >= 2);
+  await until(() => agent.messages.length >= 3);
   const clients = new WebSocketServer({ host: '127.0.0.1', port: 0 });
   onTestFinished(() => clients.close());
   await once(clients, 'listening');
@@ -129,8 +130,8 @@ test('a tunnel of the agent goes the same way, and its id is good for one connec
   await once(client, 'open');
   client.send(JSON.stringify({ kind: 'forward', port: 'http' }));
   client.send(encodeFrame('input', 'sent before the agent is there'));
-  await until(() => agent.messages.length >= 3);
-  const { id } = agent.messages[2] as unknown as { readonly id: string };
+  await until(() => agent.messages.length >= 4);
+  const { id } = agent.messages[3] as unknown as { readonly id: string };
   const open = (): WebSocket =>
     new WebSocket(`${urlOf(follower).replace('http', 'ws')}/ws/tunnel`, {
       headers: { 'orion-relay': '1', 'orion-tunnel': id },

@@ -29,15 +29,13 @@ function setUp(failures: number) {
         failuresLeft -= 1;
         own.endAll(new OrionError('NO_LEADER', 'too slow'));
       },
-      new Set(['logQueries']),
+      new Set(['level2']),
     );
     streams.set(node, own);
   }
   const logs = new ServiceLogs({
     view: peer.view,
     streamsOf: (node) => streams.get(node),
-    previousStreamsOf: () => undefined,
-    accessStreamsOf: () => undefined,
     clock: new FakeClock(),
     openStreams: () => [...streams.values()].reduce((sum, { size }) => sum + size, 0),
   });

@@ -3,11 +3,12 @@
 import { expect, test } from 'vitest';
 import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
+import { headersAt } from '../releases.ts';
 import { clock, gateway, joined, peer, until, useGateway } from './harness.ts';
 
 useGateway();
 
-const capable = { 'orion-capabilities': 'tolerant,usage' };
+const capable = headersAt(2);
 const running = (name: string, node: string, index: number) => ({
   after: assignmentRow(name, { node, index, state: 'running' }),
 });
@@ -74,7 +75,7 @@ test('an agent that does not answer holds up nobody for long', async () => {
 
 test('a total includes nodes that a service has left, and older agents where they can contribute', async () => {
   peer.write({ after: nodeRow('n1') }, running('a', 'n2', 0));
-  const left = await joined('n1', {}, { 'orion-capabilities': 'tolerant,usage,trends' });
+  const left = await joined('n1', {}, headersAt(3));
   const old = await joined('n2', {}, capable);
   left.say({ type: 'usage', disk: { used: 1, size: 2 }, replicas: [] });
   await until(() => gateway.usage.diskOf('n1') !== undefined);

@@ -3,11 +3,12 @@
 import { expect, test } from 'vitest';
 import type { Volume } from '../../src/model/objects.ts';
 import { nodeRow } from '../api/fake-rows.ts';
+import { headersAt } from '../releases.ts';
 import { clock, type FakeAgent, gateway, joined, peer, until, useGateway } from './harness.ts';
 
 useGateway();
 
-const capable = { 'orion-capabilities': 'tolerant,volumes,copies' };
+const capable = headersAt(3);
 const id = { name: 'data', uid: 'c1-1-1' };
 
 const volumeRow = (status: Partial<Volume['status']>): { after: Volume } => ({
@@ -35,7 +36,7 @@ test('an agent gets its orders when it connects and when they change, and an old
   peer.write({ after: nodeRow('n1') }, { after: nodeRow('n2') }, volumeRow({ holders: ['n2'] }));
   const owner = await joined('n1', {}, capable);
   const holder = await joined('n2', {}, capable);
-  const old = await joined('n3', {}, { 'orion-capabilities': 'tolerant,volumes' });
+  const old = await joined('n3', {}, headersAt(2));
   clock.settle();
   const { groups } = await owner.next('volumes.orders');
   expect(groups).toMatchObject([{ owner: 'n1', volumes: [id], holders: [{ node: 'n2' }], everySeconds: 60 }]);
@@ -44,7 +45,7 @@ test('an agent gets its orders when it connects and when they change, and an old
   await report(holder, {});
   await report(holder, { port: 7_000 });
   expect((await owner.next('volumes.orders')).groups[0]?.holders).toMatchObject([{ port: 7_000 }]);
-  expect(old.received.map(({ type }) => type)).toEqual(['welcome', 'assignments']);
+  expect(old.received.map(({ type }) => type)).toEqual(['welcome', 'assignments', 'logs.keep']);
 
   const { states } = gateway.volumes;
   holder.socket.terminate();

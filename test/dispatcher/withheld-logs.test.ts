@@ -1,7 +1,7 @@
 // Which logs the leader requests for a reader who may not see secrets, also from agents that do not know which of theirs have any.
 
 import { expect, test } from 'vitest';
-import type { Capability } from '../../src/model/capabilities.ts';
+import { parseCapabilities } from '../../src/model/capabilities.ts';
 import type { Assignment, Run } from '../../src/model/objects.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import type { LogRequest } from '../../src/protocol/agent/logs.ts';
@@ -12,6 +12,7 @@ import { ServiceLogs } from '../../src/server/dispatcher/service-logs.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { assignmentRow, nodeRow, serviceRow } from '../api/fake-rows.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
+import { announced, type Release } from '../releases.ts';
 
 function withSecrets(name: string): Assignment {
   const row = assignmentRow(name, { node: 'n1', state: 'running' });
@@ -31,19 +32,17 @@ const endedRun: Run = {
 };
 
 /** The service has no secrets now, but a replica of its earlier revision has. */
-async function read(capabilities: readonly Capability[], request: Partial<LogRequest>) {
+async function read(release: Release, request: Partial<LogRequest>) {
   const peer = new FakeControlPlane();
   const plain = assignmentRow('new', { node: 'n1', state: 'running' });
   const node = nodeRow('n1');
   peer.write(...[serviceRow('hello'), node, withSecrets('old'), plain, endedRun].map((after) => ({ after })));
   const sent: AgentDown[] = [];
   const notes: string[] = [];
-  const streams = new LogStreams((message) => sent.push(message), new Set(capabilities));
+  const streams = new LogStreams((message) => sent.push(message), parseCapabilities(announced[release]));
   const logs = new ServiceLogs({
     view: peer.view,
     streamsOf: () => streams,
-    previousStreamsOf: () => streams,
-    accessStreamsOf: () => undefined,
     clock: new FakeClock(),
     openStreams: () => 0,
   });
@@ -56,7 +55,7 @@ async function read(capabilities: readonly Capability[], request: Partial<LogReq
 }
 
 test('an older agent is asked only for replicas that the state knows to have no secrets', async () => {
-  const { peer, logs, sent, notes } = await read([], { follow: true });
+  const { peer, logs, sent, notes } = await read(3, { follow: true });
   peer.write({ after: withSecrets('later') });
   logs.refresh();
   logs.refresh();
@@ -68,14 +67,14 @@ test('an older agent is asked only for replicas that the state knows to have no 
 test.each([{ previous: true }, { service: 'run/dump-1' }])(
   'kept logs need an agent that can tell: %j',
   async (request) => {
-    expect(await read([], request)).toMatchObject({ sent: [], notes: [expect.stringContaining('withheld')] });
-    expect(await read(['level4'], request)).toMatchObject({ sent: [{ withoutSecrets: true }], notes: [] });
-    expect((await read([], { ...request, maySeeSecrets: true })).sent).toHaveLength(1);
+    expect(await read(3, request)).toMatchObject({ sent: [], notes: [expect.stringContaining('withheld')] });
+    expect(await read(4, request)).toMatchObject({ sent: [{ withoutSecrets: true }], notes: [] });
+    expect((await read(3, { ...request, maySeeSecrets: true })).sent).toHaveLength(1);
   },
 );
 
 test('the assistant does not ask an older agent on behalf of such a reader', async () => {
   const calls = { ask: () => expect.unreachable() } as unknown as AgentCalls;
-  const call = maskedLogCall(() => ({ capabilities: new Set(['assistant']), calls }));
+  const call = maskedLogCall(() => ({ capabilities: parseCapabilities(announced[3]), calls }));
   expect(await call('n1', { service: 'hello', lines: 10, withoutSecrets: true })).toBeUndefined();
 });

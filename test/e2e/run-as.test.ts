@@ -67,7 +67,7 @@ function directoryOfNobody(): string {
 
 async function leaderWithHooks(): Promise<FakeGateway> {
   const leader = await gateway();
-  leader.capabilities = 'tolerant,health,hooks';
+  leader.release = 2;
   return leader;
 }
 
@@ -403,7 +403,7 @@ describe.skipIf(!canRun)('--run-as', () => {
       'mkdir -p volumes/old/data && touch volumes/old/data/file volumes/old/volume.json && ln -s /etc volumes/link';
     runAsNobody('sh', '-c', `cd ${dataDir} && ${old}`);
     const leader = await leaderWithHooks();
-    leader.capabilities += ',volumes';
+    leader.release = 3;
     await splitAgent(leader, { dataDir });
     const claim = { name: 'new', uid: 'uid', epoch: 1 };
     const replica = assigned(

@@ -8,6 +8,7 @@ import type { ServiceSpec } from '../../src/model/objects.ts';
 import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { keptVolumesOf } from '../../src/model/services/binding.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
+import { namesAt } from '../releases.ts';
 import { parseManifests } from './file-schema.ts';
 
 /** `rest`: further lines of `spec`. */
@@ -61,7 +62,7 @@ test.each([
   ['env: { cluster.size: 1 }', 3, []],
 ])('%s needs level %d, and newer agents for %j', (fields, level, unsupported) => {
   expect(levelOf({ kind: 'manifest.apply', manifests: manifestsOf(fields, ''), prune: false })).toBe(level);
-  expect(unsupportedFields(specOf(fields, ''), ['runtimes'])).toEqual(unsupported);
+  expect(unsupportedFields(specOf(fields, ''), namesAt(2))).toEqual(unsupported);
 });
 
 test.each([

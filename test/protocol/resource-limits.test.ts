@@ -9,6 +9,7 @@ import type { ServiceSpec } from '../../src/model/objects.ts';
 import { unsupportedFields } from '../../src/model/scheduling/field-capabilities.ts';
 import { levelOf } from '../../src/model/spec-level.ts';
 import { supportedPart } from '../../src/protocol/agent/supported-part.ts';
+import { announced, namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 
 const manifestsOf = (resources: string): readonly Manifest[] =>
@@ -79,11 +80,11 @@ test('limits need level 2, and an agent that keeps them: others are told nothing
     desired: 'running',
     workload,
   } as const;
-  expect(supportedPart(parseCapabilities('tolerant,usage'), assigned)).toEqual(assigned);
-  expect(supportedPart(parseCapabilities('tolerant'), assigned).workload.resources).toEqual({
+  expect(supportedPart(parseCapabilities(announced[2]), assigned)).toEqual(assigned);
+  expect(supportedPart(parseCapabilities(announced[1]), assigned).workload.resources).toEqual({
     cpu: 0,
     memory: 0,
   });
-  expect(unsupportedFields(specOf('{ limits: { cpu: 1 } }'), ['health'])).toEqual(['resources.limits']);
+  expect(unsupportedFields(specOf('{ limits: { cpu: 1 } }'), namesAt(1))).toEqual(['resources.limits']);
   expect(unsupportedFields(specOf('{ cpu: 1 }'), [])).toEqual([]);
 });

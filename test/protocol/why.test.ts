@@ -3,6 +3,7 @@ import type { Assignment, Event, Node, Service } from '../../src/model/objects.t
 import { workloadWith } from '../../src/model/services/references.ts';
 import { checkNodes, missingReplicas, whyOf } from '../../src/views/explain/why.ts';
 import { assignment, node, service } from '../cli/objects.ts';
+import { namesAt } from '../releases.ts';
 import { like } from '../wording.ts';
 
 /** Needs two cores, 1 GiB, port 80 and a node with an ssd. */
@@ -132,19 +133,19 @@ test('why a replica is as it is: itself, its node, and what the nodes would say 
 });
 
 test.each([
-  [undefined, ['flows'], undefined, 'run `orion restart hello`'],
-  [3, [], undefined, 'upgrade pi-1'],
-  [3, ['flows'], undefined, undefined],
-  [undefined, ['flows'], '127.0.0.1', undefined],
-])(
-  'the hint on the source address at level %s, with %j, published at %s',
-  (level, capabilities, address, hint) => {
+  [undefined, 3, undefined, 'run `orion restart hello`'],
+  [3, 2, undefined, 'upgrade pi-1'],
+  [3, 3, undefined, undefined],
+  [undefined, 3, '127.0.0.1', undefined],
+] as const)(
+  'the hint on the source address at level %s, with an agent of release %i, published at %s',
+  (level, release, address, hint) => {
     const spec = { ...demanding, publish: { web: { port: 8_080, address } } };
     const why = whyOf('hello', {
       wallMs: 0,
       services: [{ ...asking, spec }],
       jobs: [],
-      nodes: [pi('pi-1', {}, { capabilities })],
+      nodes: [pi('pi-1', {}, { capabilities: namesAt(release) })],
       assignments: [replica(0, { workload: { ...workloadWith(spec, () => undefined), level } })],
       events: [],
     });

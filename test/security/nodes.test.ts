@@ -165,7 +165,7 @@ describe('trust', () => {
       lab.run({ kind: 'node.trust', name: 'a', trusted: false });
       return { result: { kind: 'listed', branches: [] } };
     });
-    const session = { capabilities: new Set(['git'] as const), calls: { ask } as never };
+    const session = { capabilities: new Set(['level3'] as const), calls: { ask } as never };
     const git = new GitCalls({ view: lab.state, sessionOf: () => session, deliver: undefined });
     const list = async (): Promise<string> =>
       (await git.list('a', { url: '/srv/shop', role: 'admin' }, new AbortController().signal)).kind;

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import type { CommandBody, CommandResult } from '../../src/model/command.ts';
 import type { ServiceSpec } from '../../src/model/objects.ts';
+import { namesAt } from '../releases.ts';
 import { applying, Lab } from './lab.ts';
 
 /** At level 2, three nodes, and a service of one replica that runs on node1. */
@@ -32,11 +33,11 @@ test('at level 1 a node stays as the first release wrote it, and level 2 makes t
   lab.raiseLevel(2);
   const { metadata, spec, status } = lab.node('node1');
   expect([spec, status.labels]).toEqual([{ schedulable: true }, { disk: 'ssd' }]);
-  lab.register('node1', { labels: { disk: 'ssd' }, capabilities: ['health'] });
+  lab.register('node1', { labels: { disk: 'ssd' }, capabilities: namesAt(2) });
   expect(lab.node('node1')).toMatchObject({
     metadata: { labels: metadata.labels },
     spec,
-    status: { ...status, capabilities: ['health'] },
+    status: { ...status, capabilities: namesAt(2) },
   });
 });
 

@@ -288,7 +288,7 @@ test('a secret that is reserved later is not delivered for the URL of a develope
   const ask = (): Promise<object> => Promise.resolve({ result: { kind: 'listed' } });
   const git = new GitCalls({
     view: lab.state,
-    sessionOf: () => ({ capabilities: new Set(['git'] as const), calls: { ask } as never }),
+    sessionOf: () => ({ capabilities: new Set(['level3'] as const), calls: { ask } as never }),
     deliver: () => ({ version: '1', data: '', key: '' }),
   });
   const poll = async (name: string): Promise<string | undefined> => {

@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { namesAt } from '../releases.ts';
 import { Lab } from './lab.ts';
 
 const problem = 'service web cannot have TCP port 3000 on this machine: another program listens there.';
@@ -8,10 +9,10 @@ test('a node shows its proxy and what that cannot serve, also after its agent ha
   lab.raiseLevel(2);
   const tell = (proxy: object): void =>
     void lab.run({ kind: 'node.proxy', fence: { term: lab.term }, node: 'node1', proxy });
-  lab.register('node1', { capabilities: ['network'] });
+  lab.register('node1', { capabilities: namesAt(2) });
   const proxy = { port: 7_000, dns: '127.53.0.1', problems: [problem] };
   tell(proxy);
-  lab.register('node1', { capabilities: ['network'] });
+  lab.register('node1', { capabilities: namesAt(2) });
   const { status } = lab.node('node1');
   expect(status.proxy).toEqual(proxy);
   expect(status.conditions).toContainEqual(

@@ -46,10 +46,7 @@ const from = (number: number): typeof db => ({
 });
 
 async function nodeNamed(nodeId: string): Promise<VolumeRig> {
-  return VolumeRig.start(
-    { nodeId, timing: { ...impatient, launchHoldMs: 0 } },
-    'tolerant,health,volumes,copies',
-  );
+  return VolumeRig.start({ nodeId, timing: { ...impatient, launchHoldMs: 0 } });
 }
 
 function order({ leader }: VolumeRig, ...groups: GroupOrder[]): void {

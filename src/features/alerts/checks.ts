@@ -2,6 +2,7 @@
 // Owns: the last verdict of each rule, in memory only. A new leader starts with `unknown`.
 
 import type { Clock } from '../../lib/clock.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import { type CheckResult, type CheckTarget, outsideCheckLimits } from '../../model/outside-check.ts';
 import type { CheckCalls } from '../../server/dispatcher/check-calls.ts';
 import type { View } from '../../server/state/view.ts';
@@ -89,7 +90,7 @@ export class OutsideChecks {
   /** Chosen from the state, not from the sessions: the first agent that reaches a new leader must not decide alone. */
   #voters(): readonly string[] {
     return [...this.#options.view.nodes.values()]
-      .filter(({ status }) => status.state === 'ready' && status.capabilities?.includes('outsideChecks'))
+      .filter((node) => node.status.state === 'ready' && agentSupports(node, 'level3'))
       .map(({ metadata }) => metadata.name)
       .toSorted()
       .slice(0, outsideCheckLimits.nodesMax);

@@ -10,6 +10,7 @@
 // B5. Such an image is built on a trusted node, even one outside the placement.
 
 import { isOrionError } from '../../lib/errors.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import { asService, jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment, Node } from '../../model/objects.ts';
 import { meetsPlacement } from '../../model/scheduling/fit.ts';
@@ -130,7 +131,7 @@ export class Build {
     this.#starts.push(best.node);
     const assigned = withSecrets(best.node, forBuilder(waiting[0]));
     this.#privilegedOn = isPrivileged ? best.node : undefined;
-    const isUnderstood = view.nodes.get(best.node)?.status.capabilities?.includes('level4') === true;
+    const isUnderstood = agentSupports(view.nodes.get(best.node), 'level4');
     const report = await ask(best.node, this.#target.image, {
       kind: 'start',
       assigned,
@@ -181,8 +182,7 @@ export class Build {
     const { metadata, status } = node;
     if (status.state !== 'ready' || status.arch !== this.#target.arch || this.#faults.has(metadata.name))
       return false;
-    if (status.capabilities?.includes('builds') !== true || !status.runtimes.includes('container'))
-      return false;
+    if (!agentSupports(node, 'level3') || !status.runtimes.includes('container')) return false;
     return waiting.some(({ spec }) => {
       if (spec.node === metadata.name) return true;
       const job = view.table('job').get(jobNameOf(spec.service) ?? '');

@@ -1,5 +1,6 @@
 // Requested verifications, and the events for the damage and the collapses that agents report.
 
+import { agentSupports } from '../../model/capabilities.ts';
 import type { CommandResult } from '../../model/command.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
 import { isAlive } from '../../model/volumes/operations.ts';
@@ -28,7 +29,7 @@ function startVerification(overlay: Overlay, { name, id }: CommandOf<'volume.ver
 function obstacleOnOwner(overlay: Overlay, node: string): string | undefined {
   if (!isAlive(node, overlay))
     return `its node ${node} is down; a failover or a restore verifies the copy that it uses`;
-  return overlay.get('node', node)?.status.capabilities?.includes('level4') === true
+  return agentSupports(overlay.get('node', node), 'level4')
     ? undefined
     : `the agent of ${node} is too old; upgrade it`;
 }

@@ -1,5 +1,6 @@
 // Tasks: requested copies, backups and restore tests. A volume has at most one of each kind, and each ends with a result.
 
+import { agentSupports } from '../../model/capabilities.ts';
 import type { CommandResult } from '../../model/command.ts';
 import type { Volume } from '../../model/objects.ts';
 import type { ScheduledKind } from '../../model/volumes/backups.ts';
@@ -41,11 +42,9 @@ export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask
 }
 
 function obstacleOnNode(overlay: Overlay, name: string): string | undefined {
-  const status = overlay.get('node', name)?.status;
-  if (status === undefined || status.state === 'down') return `the node ${name} is down`;
-  return status.capabilities?.includes('copies') === true
-    ? undefined
-    : `the agent of ${name} is too old; upgrade it`;
+  const node = overlay.get('node', name);
+  if (node === undefined || node.status.state === 'down') return `the node ${name} is down`;
+  return agentSupports(node, 'level3') ? undefined : `the agent of ${name} is too old; upgrade it`;
 }
 
 export function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind']): string | undefined {

@@ -4,6 +4,7 @@
 import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
@@ -44,9 +45,9 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       );
       const silent = [...view.nodes.values()]
         .filter(
-          ({ metadata, status }) =>
-            !context.volumes.current.has(metadata.name) &&
-            (status.state !== 'ready' || status.capabilities?.includes('copies') === true),
+          (node) =>
+            !context.volumes.current.has(node.metadata.name) &&
+            (node.status.state !== 'ready' || agentSupports(node, 'level3')),
         )
         .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
       return sendJson(reply, 200, {

@@ -3,7 +3,7 @@
 // F1. An agent is sent only fields that it supports. It would run the replica and silently ignore the others.
 // F2. The scheduler therefore places a service only where the agent supports every field that it uses (fit.ts).
 
-import type { Capability } from '../capabilities.ts';
+import { type Capability, listsCapability } from '../capabilities.ts';
 import { proxyProtocolPorts } from '../network/published-ports.ts';
 import type { ServiceSpec, Workload } from '../objects.ts';
 import { appOptionsOf } from '../services/container-options.ts';
@@ -11,17 +11,17 @@ import { isComponent, isFirstRuntime } from '../services/runtime-names.ts';
 
 /** The capability for each field that agents of the first release do not know. */
 const fieldCapabilities = {
-  health: 'health',
-  onIsolation: 'isolation',
-  fence: 'isolation',
-  gpus: 'hardware',
-  hooks: 'hooks',
-  secrets: 'secrets',
-  knownData: 'data',
-  keep: 'copies',
-  mountRules: 'mountRules',
-  pin: 'images',
-  pullsImage: 'images',
+  health: 'level2',
+  onIsolation: 'level2',
+  fence: 'level2',
+  gpus: 'level2',
+  hooks: 'level2',
+  secrets: 'level2',
+  knownData: 'level3',
+  keep: 'level3',
+  mountRules: 'level3',
+  pin: 'level3',
+  pullsImage: 'level3',
 } as const satisfies Record<string, Capability>;
 
 /**
@@ -29,20 +29,20 @@ const fieldCapabilities = {
  * not sent the replica.
  */
 const essentialCapabilities = {
-  source: 'sources',
-  build: 'sources',
-  runtimeVersion: 'runtimes',
-  image: 'runtimes',
-  container: 'runtimes',
-  mounts: 'runtimes',
-  volumes: 'volumes',
-  static: 'runtimes',
-  run: 'jobs',
-  app: 'apps',
-  devices: 'apps',
-  renamed: 'apps',
-  dockerfile: 'builds',
-  namedFiles: 'files',
+  source: 'level2',
+  build: 'level2',
+  runtimeVersion: 'level2',
+  image: 'level2',
+  container: 'level2',
+  mounts: 'level2',
+  volumes: 'level3',
+  static: 'level2',
+  run: 'level2',
+  app: 'level3',
+  devices: 'level3',
+  renamed: 'level3',
+  dockerfile: 'level3',
+  namedFiles: 'level3',
 } as const satisfies Partial<Record<keyof Workload, Capability>>;
 
 type OuterField = keyof typeof fieldCapabilities;
@@ -66,14 +66,14 @@ const essentialFields = Object.keys(essentialCapabilities) as EssentialField[];
 export const capabilities: Readonly<Record<Field, Capability>> = {
   ...fieldCapabilities,
   ...essentialCapabilities,
-  'resources.limits': 'usage',
-  'placement.gpus': 'hardware',
-  'resources.gpuMemory': 'models',
-  model: 'models',
-  runtime: 'runtimes',
-  'wasi:http': 'components',
-  'ports.proxyProtocol': 'flows',
-  'container options': 'apps',
+  'resources.limits': 'level2',
+  'placement.gpus': 'level2',
+  'resources.gpuMemory': 'level3',
+  model: 'level3',
+  runtime: 'level2',
+  'wasi:http': 'level3',
+  'ports.proxyProtocol': 'level3',
+  'container options': 'level3',
 };
 
 export const essentialIn = (workload: ServiceSpec | Workload): readonly Field[] => [
@@ -103,6 +103,6 @@ export function demandingFields(spec: ServiceSpec): readonly Field[] {
   return fields;
 }
 
-/** F2: those that an agent with `capabilities` does not support. */
-export const unsupportedFields = (spec: ServiceSpec, known: readonly string[] = []): readonly Field[] =>
-  demandingFields(spec).filter((field) => !known.includes(capabilities[field]));
+/** The fields of a service that an agent does not support (F2). `names` are from the row of its node. */
+export const unsupportedFields = (spec: ServiceSpec, names: readonly string[] = []): readonly Field[] =>
+  demandingFields(spec).filter((field) => !listsCapability(names, capabilities[field]));

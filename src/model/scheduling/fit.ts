@@ -1,6 +1,7 @@
 // The filters that decide whether a replica fits a node. The scheduler uses them to plan, and apply checks the plan with them again.
 // Cpu is counted in thousandths of a core, so that sums are whole numbers and the same on every peer.
 
+import { agentSupports } from '../capabilities.ts';
 import { jobNameOf } from '../jobs/jobs.ts';
 import { modelLimits } from '../limits.ts';
 import type { Assignment, Node, Resources, Service, ServiceSpec, Workload } from '../objects.ts';
@@ -126,7 +127,7 @@ const hasCapableAgent: FitFilter = {
 };
 const architecturesOf = ({ status }: Asking): readonly string[] | undefined =>
   status?.pushedImage?.architectures;
-const fetchesImages = ({ status }: Node): boolean => status.capabilities?.includes('storedImages') === true;
+const fetchesImages = (node: Node): boolean => agentSupports(node, 'level3');
 const runsPushedImage: FitFilter = {
   name: 'image',
   concerns: (service) => architecturesOf(service) !== undefined,
@@ -144,7 +145,7 @@ const runsPushedImage: FitFilter = {
       : `upgrade the agent of ${node.metadata.name}`,
 };
 const isJob = ({ metadata }: Asking): boolean => jobNameOf(metadata.name) !== undefined;
-const knowsJobs = ({ status }: Node): boolean => status.capabilities?.includes('jobs') === true;
+const knowsJobs = (node: Node): boolean => agentSupports(node, 'level2');
 const runsJobs: FitFilter = {
   name: 'jobs',
   concerns: isJob,

@@ -44,7 +44,7 @@ export const machineFactsSchema = z.strictObject({
     .array(runtimeVersionSchema)
     .max(64)
     .describe('Each version of each runtime; the default version comes first.'),
-  /** Only to peers with `apps`. */
+  /** Only to peers with `level3`. */
   devices: z.array(z.string().max(256)).max(devicesMax).optional(),
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
   git: z.boolean().optional(),

@@ -16,10 +16,10 @@ export const joinedServicesOf = ({ container }: Program): readonly string[] => [
   ...new Set(namespaceOptions.flatMap((option) => joinedServiceOf(container?.[option]) ?? [])),
 ];
 
-/** The options that agents have without the capability `apps`. */
+/** The options that agents have without the capability `level3`. */
 const basicOptions: ReadonlySet<string> = new Set(['pull', 'credentials', 'user', 'healthcheck']);
 
-/** Those of its options that need the capability `apps`, and feature level 3. */
+/** Those of its options that need level 3, in the cluster and in the agent. */
 export const appOptionsOf = ({ container = {} }: Program): readonly string[] =>
   Object.keys(container).filter((option) => !basicOptions.has(option));
 

@@ -112,7 +112,7 @@ export const containerSchema = z.strictObject({
     .literal(false)
     .optional()
     .describe("false: ignore the image's HEALTHCHECK. Absent: it applies unless `health` has a check."),
-  // These need the capability `apps` (container-options.ts).
+  // These need the capability `level3` (container-options.ts).
   aliases: listOf(hostSchema).describe('Further names under which the containers of its app reach it.'),
   hostname: hostSchema.max(64).optional().describe('Its host name. Absent: that of the replica.'),
   network: matching(/^(host|none|service:.+)$/, 'write host, none or service:NAME')

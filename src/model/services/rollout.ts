@@ -6,6 +6,7 @@
 // R3. Only the Progressing condition decides whether a rollout has failed. The result of the revision is recorded from
 //     it, so all readers see a failure at the same time.
 
+import { listsCapability } from '../capabilities.ts';
 import type { Assignment, Node, Service } from '../objects.ts';
 import { indexesOf, isAskedFor } from '../scheduling/every-node.ts';
 import { isRevert } from './progress.ts';
@@ -109,6 +110,6 @@ function failureOf(assignment: Assignment): FailedReplica {
 /** The first service with ports makes the agents start their proxies. */
 export const isProxyStarting = ({ status: { state, capabilities, proxy } }: Node): boolean =>
   state === 'ready' &&
-  capabilities?.includes('network') === true &&
+  listsCapability(capabilities, 'level2') &&
   proxy?.port === undefined &&
   proxy?.problems === undefined;

@@ -7,6 +7,7 @@
 // X5. The target must fit all users. That is checked at the beginning, before they stop, and at the commit.
 // X6. A volume that is not ready gets no replica during an operation, because that replica would create it empty.
 
+import { agentSupports } from '../capabilities.ts';
 import { asService, isAttempt, jobNameOf } from '../jobs/jobs.ts';
 import type { Assignment, Job, Node, Service, Volume } from '../objects.ts';
 import {
@@ -113,9 +114,7 @@ export function obstacleOnNode(name: string, rows: OperationRows): string | unde
   if (node.status.state !== 'ready') return `${name} is ${node.status.state}`;
   if (placeProblem(node) !== undefined)
     return `${name} has no working disk for volumes: see \`orion describe node ${name}\``;
-  return node.status.capabilities?.includes('copies') === true
-    ? undefined
-    : `the agent of ${name} cannot copy volumes: upgrade it`;
+  return agentSupports(node, 'level3') ? undefined : `the agent of ${name} cannot copy volumes: upgrade it`;
 }
 
 /** The users of `volumes` as one app, since they share a node. */

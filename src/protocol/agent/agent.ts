@@ -87,9 +87,9 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     runtimes: z.array(runtimeSchema),
     running: z.array(z.strictObject({ assignmentId: z.string(), pid: z.int(), startedAt: z.string() })),
     lastVersion: setVersionSchema.optional(),
-    /** Only to peers with `network`: digest of the rows that the agent has (network-digest.ts). */
+    /** Only to peers with `level2`: digest of the rows that the agent has (network-digest.ts). */
     network: z.string().max(64).optional(),
-    /** Only to peers with `hardware`. */
+    /** Only to peers with `level2`. */
     facts: machineFactsSchema.optional(),
   }),
   z.strictObject({
@@ -114,7 +114,7 @@ export const agentUpSchema = z.discriminatedUnion('type', [
         index: z.int(),
         time: z.iso.datetime(),
         line: z.string(),
-        /** Only to a `tolerant` side: the line is the agent's own and says that so many were skipped here. */
+        /** Only to a `level2` side: the line is the agent's own and says that so many were skipped here. */
         skipped: z.int().min(1).optional(),
       }),
     ),
@@ -124,15 +124,15 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     end: z.boolean(),
     error: z.string().optional(),
   }),
-  /** Only to peers with `usage`, as the next one: what runs here uses now. */
+  /** Only to peers with `level2`, as the next one: what runs here uses now. */
   z.strictObject({
     type: z.literal('usage'),
     disk: diskSchema.optional(),
-    /** What copies of volumes may still take (capability `copies`). Negative: the agent refuses them. */
+    /** What copies of volumes may still take (capability `level3`). Negative: the agent refuses them. */
     spareBytes: z.number().optional(),
     /** The disks of its places, and those that are mounted within its volumes. */
     volumeDisks: z.array(diskSchema).max(volumeDisksMax).optional(),
-    /** Only to peers with `hardware`. */
+    /** Only to peers with `level2`. */
     gpus: z.array(gpuUsageSchema).max(64).optional(),
     replicas: z.array(measuredReplicaSchema),
   }),
@@ -144,7 +144,7 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     total: serviceTotalSchema.optional(),
     node: nodeHistorySchema.optional(),
   }),
-  /** Only to peers with `hooks`: how a hook ended, in the environment of this assignment. */
+  /** Only to peers with `level2`: how a hook ended, in the environment of this assignment. */
   z.strictObject({
     type: z.literal('hook.end'),
     service: z.string(),
@@ -153,16 +153,16 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     run: z.string().optional(),
     end: hookEndSchema,
   }),
-  /** Only to peers with `network`: the proxy of its machine. Said on each connection, and after a change. */
+  /** Only to peers with `level2`: the proxy of its machine. Said on each connection, and after a change. */
   z.strictObject({
     type: z.literal('proxy'),
     proxy: nodeProxySchema,
     /** Of the running proxy, for people. Null: it does not report its build. */
     build: z.string().max(64).nullish(),
   }),
-  /** Only to peers with `network`: what went through that proxy. Of several agents that share one, only one reports it. */
+  /** Only to peers with `level2`: what went through that proxy. Of several agents that share one, only one reports it. */
   z.strictObject({ type: z.literal('traffic'), traffic: trafficSchema }),
-  /** Only to peers with `network`: the on-demand services that this proxy uses. Said on each connection, and after a change. */
+  /** Only to peers with `level2`: the on-demand services that this proxy uses. Said on each connection, and after a change. */
   z.strictObject({ type: z.literal('demand'), demand: demandSchema }),
   /** The model usage of each key at this proxy. */
   z.strictObject({ type: z.literal('model.usage'), report: usageReportSchema }),
@@ -184,13 +184,13 @@ export const agentUpSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('machine.probed'), requestId: z.int(), outcome: probeOutcomeSchema }),
   /** Response to `address.probe`. */
   z.strictObject({ type: z.literal('address.probed'), requestId: z.int(), result: probeResultSchema }),
-  /** Only to peers with `volumes`: the directories that it has created and removed. Sent on each connection, until the cluster has recorded them. */
+  /** Only to peers with `level3`: the directories that it has created and removed. Sent on each connection, until the cluster has recorded them. */
   z.strictObject({
     type: z.literal('volumes'),
     created: z.array(volumeEpochSchema),
     removed: z.array(volumeIdSchema),
   }),
-  /** Only to peers with `copies`. Sent on each connection, and after a change. */
+  /** Only to peers with `level3`. Sent on each connection, and after a change. */
   z.strictObject({ type: z.literal('volumes.state'), ...volumeStateShape }),
   ...gitResponseSchemas,
   fileReportSchema,
@@ -211,15 +211,15 @@ export const agentUpSchema = z.discriminatedUnion('type', [
     requestId: z.int(),
     error: z.string().max(4_096).optional(),
   }),
-  /** Only to peers with `apps`: its devices differ from those of its hello. If a service is affected, the leader asks for a new hello. */
+  /** Only to peers with `level3`: its devices differ from those of its hello. If a service is affected, the leader asks for a new hello. */
   z.strictObject({ type: z.literal('devices'), devices: machineFactsSchema.shape.devices.unwrap() }),
-  /** Only to peers with `apps`: images that the agent has pulled, and would remove. */
+  /** Only to peers with `level3`: images that the agent has pulled, and would remove. */
   z.strictObject({ type: z.literal('images.ask'), images: z.array(namedImageSchema).max(askedImagesMax) }),
   /** Response to `credentials.ask`: its public keys, and the proof that it has them. */
   z.strictObject({ type: z.literal('credentials.offer'), machine: newMachineSchema }),
   /** The agent stops; its services live on. */
   z.strictObject({ type: z.literal('goodbye') }),
-  /** Only to peers with `shutdown`: the machine shuts down, and the agent stops its replicas. */
+  /** Only to peers with `level2`: the machine shuts down, and the agent stops its replicas. */
   z.strictObject({ type: z.literal('shutdown') }),
 ]);
 
@@ -234,7 +234,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   }),
   /** This peer does not lead: go there (URL), or ask another when it is null. The connection is closed after it. */
   z.strictObject({ type: z.literal('redirect'), leader: z.string().nullable(), peers: z.array(z.string()) }),
-  /** Only to `tolerant` agents: as in the welcome, when a peer was added or has moved. */
+  /** Only to `level2` agents: as in the welcome, when a peer was added or has moved. */
   z.strictObject({ type: z.literal('peers'), peers: z.array(z.string()) }),
   /** This agent cannot be served: another holds its node id, or it speaks another protocol. Closed after it. */
   z.strictObject({
@@ -263,7 +263,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
       )
       .optional(),
   }),
-  /** Only to agents with `network`: what the proxy of the node needs to know. */
+  /** Only to agents with `level2`: what the proxy of the node needs to know. */
   z.strictObject({
     type: z.literal('network'),
     version: setVersionSchema,
@@ -278,30 +278,30 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   }),
   buildOrderSchema,
   buildProgressSchema,
-  /** To agents with `otel`. Without `config`, the export ends. */
+  /** To agents with `level3`. Without `config`, the export ends. */
   z.strictObject({ type: z.literal('otel.config'), config: otelConfigSchema.optional() }),
-  /** To agents with `upgrades`, repeatedly while an upgrade runs. Without an order, it asks whether one could succeed. */
+  /** To agents with `level3`, repeatedly while an upgrade runs. Without an order, it asks whether one could succeed. */
   z.strictObject({
     type: z.literal('upgrade.order'),
     requestId: z.int(),
     order: upgradeOrderSchema.optional(),
   }),
-  /** To agents with `outsideChecks`. */
+  /** To agents with `level3`. */
   z.strictObject({
     type: z.literal('checks.run'),
     requestId: z.int(),
     targets: z.array(checkTargetSchema).max(outsideCheckLimits.targetsMax),
   }),
-  /** To agents with `probes`: asks whether the machine of a silent node responds. */
+  /** To agents with `level3`: asks whether the machine of a silent node responds. */
   z.strictObject({ type: z.literal('machine.probe'), requestId: z.int(), probe: machineProbeSchema }),
-  /** To agents with `address`: asks which device replies to ARP for an address. */
+  /** To agents with `level3`: asks which device replies to ARP for an address. */
   z.strictObject({
     type: z.literal('address.probe'),
     requestId: z.int(),
     spec: addressSpecSchema,
     waitMs: z.int().min(1).max(5_000),
   }),
-  /** Only to agents with `hooks`. Said again on each connection, until the end of the run is known. */
+  /** Only to agents with `level2`. Said again on each connection, until the end of the run is known. */
   z.strictObject({
     type: z.literal('hook.run'),
     service: z.string(),
@@ -312,7 +312,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     type: z.literal('logs.open'),
     streamId: z.int(),
     assignmentId: z.string(),
-    /** Only to agents with `jobs`: the assignment is an attempt of this task, and may have ended. */
+    /** Only to agents with `level2`: the assignment is an attempt of this task, and may have ended. */
     task: z.int().min(0).optional(),
     /** Lines from the end to begin with. */
     tail: z.int().min(0),
@@ -323,7 +323,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     /** Only to agents with `level4`: a note replaces a log that may contain secrets. */
     withoutSecrets: z.literal(true).optional(),
   }),
-  /** To agents with `previousLogs`: what earlier runs and replaced replicas of a service wrote on this node; handled like `logs.open`. */
+  /** To agents with `level2`: what earlier runs and replaced replicas of a service wrote on this node; handled like `logs.open`. */
   z.strictObject({
     type: z.literal('logs.previous'),
     streamId: z.int(),
@@ -336,7 +336,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     select: logSelectionSchema.optional(),
     withoutSecrets: z.literal(true).optional(),
   }),
-  /** To agents with `network`: the access log of a service on this node; handled like `logs.open`. */
+  /** To agents with `level2`: the access log of a service on this node; handled like `logs.open`. */
   z.strictObject({
     type: z.literal('logs.access'),
     streamId: z.int(),
@@ -346,20 +346,20 @@ export const agentDownSchema = z.discriminatedUnion('type', [
     credit: z.int().min(1),
     select: logSelectionSchema.optional(),
   }),
-  /** To agents with `jobs`, after each complete set: the only attempts whose logs stay. */
+  /** To agents with `level2`, after each complete set: the only attempts whose logs stay. */
   z.strictObject({ type: z.literal('logs.keep'), assignmentIds: z.array(z.string()) }),
   /** To the same: attempts whose runs are gone. */
   z.strictObject({ type: z.literal('logs.remove'), assignmentIds: z.array(z.string()) }),
-  /** To agents with `volumes`: all deleted volumes whose data the node may still have. */
+  /** To agents with `level3`: all deleted volumes whose data the node may still have. */
   z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
-  /** To agents with `copies`, after the assignments of the same change. `wallMs`: the leader's time. */
+  /** To agents with `level3`, after the assignments of the same change. `wallMs`: the leader's time. */
   z.strictObject({
     type: z.literal('volumes.orders'),
     version: setVersionSchema,
     wallMs: timestampMs.optional(),
     ...volumeOrdersShape,
   }),
-  /** To agents with `copies`: asks for the snapshots of a repository. */
+  /** To agents with `level3`: asks for the snapshots of a repository. */
   z.strictObject({ type: z.literal('backups.list'), ...backupsListShape }),
   /** To the same: one step of sending a backup of the state to a target. */
   z.strictObject({ type: z.literal('state.upload'), requestId: z.int(), step: stateStepSchema }),
@@ -367,7 +367,7 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('volumes.forget'), name: z.string(), id: z.string() }),
   /** To the same: like `tunnel`, for the export of a volume. */
   z.strictObject({ type: z.literal('volumes.export'), id: z.string().max(64), volume: volumeIdSchema }),
-  /** To agents with `assistant`: like `tunnel`, for HTTP requests to the model gateway of their proxy. */
+  /** To agents with `level3`: like `tunnel`, for HTTP requests to the model gateway of their proxy. */
   z.strictObject({ type: z.literal('models.connect'), id: z.string().max(64) }),
   /** To agents with `level4`: asks for the identity of a backup target. */
   z.strictObject({ type: z.literal('backups.sight'), ...backupsSightShape }),
@@ -380,21 +380,21 @@ export const agentDownSchema = z.discriminatedUnion('type', [
   z.strictObject({ type: z.literal('images.unused'), ids: z.array(z.string()) }),
   z.strictObject({ type: z.literal('logs.credit'), streamId: z.int(), credit: z.int().min(1) }),
   z.strictObject({ type: z.literal('logs.close'), streamId: z.int() }),
-  /** To agents with `usage`. `service`: of its replicas; absent: of the node. `range` needs `trends`. */
+  /** To agents with `level2`. `service`: of its replicas; absent: of the node. `range` needs `level3`. */
   z.strictObject({
     type: z.literal('usage.read'),
     requestId: z.int(),
     service: z.string().optional(),
     range: usageRangeSchema.optional(),
   }),
-  /** To agents with `tunnels`: the agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
+  /** To agents with `level2`: the agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
   z.strictObject({
     type: z.literal('tunnel'),
     id: z.string().max(64),
     assignmentId: z.string(),
     request: tunnelRequestSchema,
   }),
-  /** To agents with `credentials`, while an open cluster is being locked: the agent makes keys. */
+  /** To agents with `level2`, while an open cluster is being locked: the agent makes keys. */
   z.strictObject({ type: z.literal('credentials.ask'), nonce: nonceSchema }),
   /** The certificate for these keys, and what else the agent needs to speak TLS from now on. */
   z.strictObject({

@@ -25,34 +25,34 @@ export const assignedSchema = z.strictObject({
   revision: z.int(),
   desired: z.enum(['running', 'stopped']),
   workload: workloadSchema,
-  /** Only to agents with `health`. It may change while the replica runs. */
+  /** Only to agents with `level2`. It may change while the replica runs. */
   health: healthSchema.optional(),
-  /** Only to agents with `isolation`. */
+  /** Only to agents with `level2`. */
   onIsolation: z.literal('stop').optional(),
   fence: z.int().optional(),
-  /** Only to agents with `hooks`. */
+  /** Only to agents with `level2`. */
   hooks: hooksSchema.optional(),
-  /** Only to agents with `secrets`: those that the workload uses, by name. */
+  /** Only to agents with `level2`: those that the workload uses, by name. */
   secrets: z.record(z.string(), deliveredSecretSchema).optional(),
-  /** Only to agents with `hardware`: ids of the graphics processors that the replica has for itself. */
+  /** Only to agents with `level2`: ids of the graphics processors that the replica has for itself. */
   gpus: z.array(z.string()).optional(),
-  /** Only to agents with `network`: where the services of `dependsOn` are reached, by name. */
+  /** Only to agents with `level2`: where the services of `dependsOn` are reached, by name. */
   urls: z.record(z.string(), z.string()).optional(),
-  /** Only to agents with `builds`. */
+  /** Only to agents with `level3`. */
   buildFailure: z.string().optional(),
-  /** Only to agents with `storedImages`. It overrides `pin` and `workload.image`. */
+  /** Only to agents with `level3`. It overrides `pin` and `workload.image`. */
   storedImage: imageVariantSchema.optional(),
-  /** Only to agents with `data`: left on this node by earlier replicas. If the workload uses it, it must exist. */
+  /** Only to agents with `level3`: left on this node by earlier replicas. If the workload uses it, it must exist. */
   knownData: replicaDataSchema.optional(),
-  /** Only to agents with `volumes`. It may change until the replica starts. */
+  /** Only to agents with `level3`. It may change until the replica starts. */
   volumes: volumeClaimsSchema,
-  /** Only to agents with `copies`. */
+  /** Only to agents with `level3`. */
   keep: rolloutKeepSchema.optional(),
-  /** Only to agents with `mountRules`. */
+  /** Only to agents with `level3`. */
   mountRules: mountRulesSchema.optional(),
-  /** Only to agents with `images`: the image of its revision, once a replica has resolved the tag. */
+  /** Only to agents with `level3`: the image of its revision, once a replica has resolved the tag. */
   pin: replicaPinSchema.optional(),
   pullsImage: z.literal(true).optional(),
-  /** Only to agents with `holding`: fetch and build, but do not start it. `gpus` comes with the release. */
+  /** Only to agents with `level3`: fetch and build, but do not start it. `gpus` comes with the release. */
   held: z.literal(true).optional(),
 });

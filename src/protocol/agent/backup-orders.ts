@@ -1,4 +1,4 @@
-// What the leader tells an agent about backups, and what the agent reports (capability `copies`). Secrets are sealed to the agent.
+// What the leader tells an agent about backups, and what the agent reports (capability `level3`). Secrets are sealed to the agent.
 
 import { z } from 'zod';
 import { volumeIdSchema } from '../../model/services/volume-schema.ts';

@@ -1,4 +1,4 @@
-// The messages about Dockerfile builds, for agents with `builds`. The leader polls the builder, and relays its output.
+// The messages about Dockerfile builds, for agents with `level3`. The leader polls the builder, and relays its output.
 
 import { z } from 'zod';
 import { storedImageSchema } from '../../model/services/stored-image.ts';

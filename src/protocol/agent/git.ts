@@ -1,4 +1,4 @@
-// The leader's calls to an agent that has git (capability `git`), and their results. The agent keeps nothing between calls.
+// The leader's calls to an agent that has git (capability `level3`), and their results. The agent keeps nothing between calls.
 
 import { z } from 'zod';
 import { clusterFactsSchema, commitPlanSchema } from '../../model/commit-plan.ts';

@@ -1,4 +1,4 @@
-// Log filters. Agents with `logQueries` apply them, so that only matching lines cross the network.
+// Log filters. Agents with `level2` apply them, so that only matching lines cross the network.
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { assistantLimits } from '../../features/assistant/limits.ts';
 
-/** To agents with `assistant`. */
+/** To agents with `level3`. */
 export const maskLogsSchema = z.strictObject({
   type: z.literal('logs.mask'),
   requestId: z.int(),

@@ -1,4 +1,4 @@
-// The messages about named files, for sides with the capability `files`. The leader responds to each report with a plan.
+// The messages about named files, for sides with the capability `level3`. The leader responds to each report with a plan.
 
 import { z } from 'zod';
 import { nameSchema } from '../../model/name-schema.ts';

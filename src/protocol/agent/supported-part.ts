@@ -9,9 +9,9 @@ import type { Assigned } from './agent.ts';
 export function supportedPart(known: ReadonlySet<Capability>, assigned: Assigned): Assigned {
   const taken = { ...assigned };
   for (const field of outerFields) if (!known.has(capabilities[field])) delete taken[field];
-  const workload = known.has('data') ? assigned.workload : belowLevel3(assigned.workload);
+  const workload = known.has('level3') ? assigned.workload : belowLevel3(assigned.workload);
   const { limits, ...resources } = workload.resources;
-  if (limits === undefined || known.has('usage')) return { ...taken, workload };
+  if (limits === undefined || known.has('level2')) return { ...taken, workload };
   return { ...taken, workload: { ...workload, resources } };
 }
 
@@ -25,7 +25,7 @@ export const mayReceive = (
   known: ReadonlySet<Capability>,
   { workload, held, storedImage }: Assigned,
 ): boolean =>
-  (storedImage === undefined || known.has('storedImages')) &&
-  (held === undefined || known.has('holding')) &&
-  (workload.usedSecrets === undefined || known.has('secrets')) &&
+  (storedImage === undefined || known.has('level3')) &&
+  (held === undefined || known.has('level3')) &&
+  (workload.usedSecrets === undefined || known.has('level2')) &&
   essentialIn(workload).every((field) => known.has(capabilities[field]));

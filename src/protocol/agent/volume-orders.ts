@@ -1,4 +1,4 @@
-// What the leader tells an agent about volumes, and what the agent reports (capability `copies`).
+// What the leader tells an agent about volumes, and what the agent reports (capability `level3`).
 //
 // O1. Both messages are complete, so the newest one is enough. Each side repeats its own on every connection.
 // O2. An agent never removes data because orders no longer mention it, only for `discard` or `volumes.remove`. A copy that is

@@ -61,7 +61,7 @@ export class AddressReports {
   async probe(node: string, spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
     const session = this.#sessionOf(node);
     if (session === undefined) return { problem: 'the agent is not connected' };
-    if (!session.capabilities.has('address')) return { problem: 'the agent is too old: upgrade it' };
+    if (!session.capabilities.has('level3')) return { problem: 'the agent is too old: upgrade it' };
     const response = await session.calls.ask(
       'address.probe',
       { spec, waitMs },

@@ -51,7 +51,7 @@ export class BackupTargets {
   connected(): readonly string[] {
     const { view, sessionOf } = this.#options;
     return namesOfNodes(view)
-      .filter((node) => sessionOf(node)?.capabilities.has('copies') === true)
+      .filter((node) => sessionOf(node)?.capabilities.has('level3') === true)
       .toSorted()
       .toSorted((a, b) => Number(mayEntrust(view, b)) - Number(mayEntrust(view, a)));
   }

@@ -15,7 +15,7 @@ const timeoutMs = outsideCheckLimits.timeoutMs + 3_000;
 export const checkCalls = (sessionOf: SessionOf): CheckCalls => ({
   async ask(node, targets) {
     const session = sessionOf(node);
-    if (session?.capabilities.has('outsideChecks') !== true) return undefined;
+    if (session?.capabilities.has('level3') !== true) return undefined;
     return (await session.calls.ask('checks.run', { targets }, { timeoutMs }))?.results;
   },
 });

@@ -161,14 +161,6 @@ export class Dispatcher implements LogSource, SessionHost {
     this.#logs = new ServiceLogs({
       view: options.controlPlane.view,
       streamsOf: (node) => this.#liveSession(node)?.logs,
-      previousStreamsOf: (node) => {
-        const session = this.#liveSession(node);
-        return session?.capabilities.has('previousLogs') === true ? session.logs : undefined;
-      },
-      accessStreamsOf: (node) => {
-        const session = this.#liveSession(node);
-        return session?.capabilities.has('network') === true ? session.logs : undefined;
-      },
       clock: options.clock,
       openStreams: () => [...this.#sessions].reduce((sum, session) => sum + session.logs.size, 0),
     });
@@ -354,11 +346,11 @@ export class Dispatcher implements LogSource, SessionHost {
 
   onLive(session: Session, node: string): void {
     this.#options.liveness.sessionOpened(node);
-    if (session.capabilities.has('network') && this.controlPlane.view.level >= 2) {
+    if (session.capabilities.has('level2') && this.controlPlane.view.level >= 2) {
       for (const part of this.#network) part.begin(session, node);
     }
     this.volumes.states.onContact(node);
-    if (session.capabilities.has('copies') && this.controlPlane.view.level >= 3)
+    if (session.capabilities.has('level3') && this.controlPlane.view.level >= 3)
       this.volumes.begin(session, node);
     this.log({ node }, 'agent connected');
     this.#logs.refresh();
@@ -442,7 +434,7 @@ export class Dispatcher implements LogSource, SessionHost {
     }
     for (const [node, assignmentIds] of removedAttempts(changes)) {
       const session = this.#liveSession(node);
-      if (session?.capabilities.has('jobs') === true) session.send({ type: 'logs.remove', assignmentIds });
+      if (session?.capabilities.has('level2') === true) session.send({ type: 'logs.remove', assignmentIds });
     }
     for (const { node, message } of newHooks(changes)) this.#byNode.get(node)?.session.sendHook(message);
     this.#logs.refresh();

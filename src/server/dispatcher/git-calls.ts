@@ -59,7 +59,7 @@ export class GitCalls {
   /** Whether the node is connected, and has git. */
   canUse(node: string): boolean {
     const { view, sessionOf } = this.#options;
-    return sessionOf(node)?.capabilities.has('git') === true && view.nodes.get(node)?.status.git !== false;
+    return sessionOf(node)?.capabilities.has('level3') === true && view.nodes.get(node)?.status.git !== false;
   }
 
   list(node: string, remote: Remote, signal: AbortSignal): Promise<ListResult> {
@@ -104,7 +104,7 @@ export class GitCalls {
     const isBarred = (): boolean => needsTrust({ credentials, role }) && !mayEntrust(view, node);
     if (isBarred()) return untrusted;
     const session = sessionOf(node);
-    if (session?.capabilities.has('git') !== true) return { kind: 'failed', message: noResponse };
+    if (session?.capabilities.has('level3') !== true) return { kind: 'failed', message: noResponse };
     const use = repositoryUse({ credentials });
     const user = byDeveloper && use && reservationsIn(rowsOf(view))(use.secret);
     if (user !== undefined) {

@@ -61,15 +61,15 @@ export class LogStreams {
   readonly #send: (message: AgentDown) => void;
   #lastId = 0;
 
-  /** The agent filters lines itself, and accepts `select`. */
-  readonly canSelect: boolean;
+  /** The agent accepts `select`, and has previous logs and access logs. */
+  readonly hasQueries: boolean;
 
   /** The agent knows which of its logs may contain secrets. */
   readonly knowsSecrets: boolean;
 
   constructor(send: (message: AgentDown) => void, capabilities: ReadonlySet<Capability>) {
     this.#send = send;
-    this.canSelect = capabilities.has('logQueries');
+    this.hasQueries = capabilities.has('level2');
     this.knowsSecrets = capabilities.has('level4');
   }
 
@@ -87,7 +87,7 @@ export class LogStreams {
     }));
   }
 
-  /** What the agent keeps of earlier runs and replaced replicas; as {@link open}. Only for agents with `previousLogs`. */
+  /** What the agent keeps of earlier runs and replaced replicas; as {@link open}. It needs {@link hasQueries}. */
   openPrevious({ replica, select, ...request }: PreviousRequest, sink: StreamSink): () => void {
     const one = replica === undefined ? {} : { replica };
     return this.#begin(sink, undefined, (stream) => ({
@@ -99,7 +99,7 @@ export class LogStreams {
     }));
   }
 
-  /** The access log of a service on this node; as {@link open}. Only for agents with `network`. */
+  /** The access log of a service on this node; as {@link open}. It needs {@link hasQueries}. */
   openAccess({ index, select, ...request }: AccessRequest, sink: StreamSink): () => void {
     return this.#begin(sink, index, (stream) => ({
       type: 'logs.access',
@@ -110,7 +110,7 @@ export class LogStreams {
   }
 
   #selected(select: LogSelection = {}): { readonly select?: LogSelection } {
-    return this.canSelect ? { select } : {};
+    return this.hasQueries ? { select } : {};
   }
 
   #begin(

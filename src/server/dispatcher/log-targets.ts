@@ -1,6 +1,7 @@
 // The logs that a request names: those of the replicas of a service, or of the attempts of a job (`job/NAME`) or a run (`run/NAME`).
 
 import { jobLimits } from '../../lib/limits.ts';
+import { listsCapability } from '../../model/capabilities.ts';
 import { isActive } from '../../model/jobs/jobs.ts';
 import type { Assignment, AssignmentState } from '../../model/objects.ts';
 import { hasSecrets, hasUpstreamInput } from '../../model/security/secret-output.ts';
@@ -47,7 +48,10 @@ export function logTargets(view: View, subject: string): readonly LogTarget[] {
       hasSecrets: hasUpstreamInput(run) || secretsIn(view.assignments.get(id)),
       run: run.metadata.name,
     }))
-    .filter(({ node }) => view.nodes.get(node)?.status.capabilities?.includes('jobs') !== false); // Unless its agent was downgraded.
+    .filter(({ node }) => {
+      const names = view.nodes.get(node)?.status.capabilities;
+      return names === undefined || listsCapability(names, 'level2'); // Its agent may have been downgraded.
+    });
 }
 
 const secretsIn = (attempt: Assignment | undefined): boolean | undefined =>

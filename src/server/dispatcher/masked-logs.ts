@@ -14,6 +14,6 @@ export const maskedLogCall =
   (sessionOf: (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined): MaskedLogCall =>
   async (node, request) => {
     const session = sessionOf(node);
-    if (session?.capabilities.has(request.withoutSecrets ? 'level4' : 'assistant') !== true) return undefined;
+    if (session?.capabilities.has(request.withoutSecrets ? 'level4' : 'level3') !== true) return undefined;
     return (await session.calls.ask('logs.mask', request, { timeoutMs: assistantLimits.logMs }))?.logs;
   };

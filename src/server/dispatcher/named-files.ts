@@ -7,6 +7,7 @@
 
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import type { NamedFile } from '../../model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../model/services/named-files.ts';
@@ -124,7 +125,7 @@ export class FleetFiles {
       return { kind: 'node', node, address, port };
     }
     const silent = [...nodes.values()].filter(({ metadata }) => !this.#nodes.has(metadata.name));
-    if (silent.some(({ status }) => status.state === 'ready' && status.capabilities?.includes('files')))
+    if (silent.some((node) => node.status.state === 'ready' && agentSupports(node, 'level3')))
       return { kind: 'wait' };
     if (origin === 'none') {
       const offline = silent.filter(({ status }) => status.files?.includes(sha256));

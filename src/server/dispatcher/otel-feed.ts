@@ -50,7 +50,7 @@ export class OtelFeed {
     } of view.nodes.values()) {
       const session = sessionOf(node);
       const inputs = shared + (view.security.credential('agent', node)?.box ?? '');
-      if (session?.capabilities.has('otel') !== true || this.#sent.get(session) === inputs) continue;
+      if (session?.capabilities.has('level3') !== true || this.#sent.get(session) === inputs) continue;
       this.#sent.set(session, inputs);
       const secret = name === undefined ? undefined : { name, sealed: deliver?.(node, otelUse(name)) };
       session.send({ type: 'otel.config', config: config && { ...config, secret } });

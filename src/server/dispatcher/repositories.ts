@@ -1,5 +1,6 @@
 // Describes the repositories of a backup target to an agent, with secrets that only that agent can open.
 
+import { agentSupports } from '../../model/capabilities.ts';
 import type { BackupTarget } from '../../model/objects.ts';
 import { backupUse } from '../../model/security/secret-uses.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
@@ -17,7 +18,7 @@ export interface RepositoryFacts {
 
 /** Whether the agent of `node` verifies targets, and keeps young backups. */
 export const verifiesTargets = (view: View, node: string): boolean =>
-  view.level >= targetLevel && view.nodes.get(node)?.status.capabilities?.includes('level4') === true;
+  view.level >= targetLevel && agentSupports(view.nodes.get(node), 'level4');
 
 /** A restored cluster has none until it has adopted one. */
 export const identityOf = ({ status: { identity } }: BackupTarget, view: View): string | undefined =>

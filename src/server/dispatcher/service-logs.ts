@@ -24,10 +24,6 @@ export interface ServiceLogsOptions {
   readonly view: View;
   /** The streams of the node's agent; undefined while it has no session. */
   readonly streamsOf: (node: string) => LogStreams | undefined;
-  /** The same for agents that keep previous logs. */
-  readonly previousStreamsOf: (node: string) => LogStreams | undefined;
-  /** The same for agents with a proxy. */
-  readonly accessStreamsOf: (node: string) => LogStreams | undefined;
   readonly clock: Clock;
   /** Streams open in all sessions. */
   readonly openStreams: () => number;
@@ -72,7 +68,7 @@ export class ServiceLogs {
             .assignmentsOfService(service)
             .filter(({ spec }) => replica === undefined || spec.index === replica)
             .map(({ spec }) => spec.node);
-    for (const node of nodes) if (streamsOf(node)?.canSelect === false) throw cannotSelect(node);
+    for (const node of nodes) if (streamsOf(node)?.hasQueries === false) throw cannotSelect(node);
   }
 
   /** Assignments or sessions have changed. */
@@ -224,8 +220,8 @@ class Reader {
   #openPrevious(): void {
     const { service, replica, tail, select } = this.#request;
     for (const { metadata } of this.#options.view.nodes.values()) {
-      const streams = this.#options.previousStreamsOf(metadata.name);
-      if (streams === undefined) continue;
+      const streams = this.#options.streamsOf(metadata.name);
+      if (streams?.hasQueries !== true) continue;
       const place = { node: metadata.name, index: replica ?? 0 };
       if (!this.#request.maySeeSecrets && !streams.knowsSecrets) {
         this.#withhold(`what the older agent of ${place.node} keeps`, { index: place.index });
@@ -254,8 +250,8 @@ class Reader {
     const tail = isFirst ? this.#request.tail : 0;
     for (const [index, { metadata }] of [...this.#options.view.nodes.values()].entries()) {
       const { name } = metadata;
-      const streams = this.#options.accessStreamsOf(name);
-      if (streams === undefined || this.#open.has(name) || this.#finished.has(name)) continue;
+      const streams = this.#options.streamsOf(name);
+      if (streams?.hasQueries !== true || this.#open.has(name) || this.#finished.has(name)) continue;
       this.#begin(name, { node: name, index }, streams, (sink) =>
         streams.openAccess({ service, index, tail, follow, select }, sink),
       );
@@ -265,15 +261,15 @@ class Reader {
   #begin(
     id: string,
     { node, index }: { readonly node: string; readonly index: number },
-    { canSelect }: LogStreams,
+    { hasQueries }: LogStreams,
     open: (sink: StreamSink) => () => void,
     prepare = (lines: readonly LogLine[]): readonly LogLine[] => lines,
   ): void {
     if (this.#state === 'ended') return; // An earlier node ended it.
-    if (this.#request.select !== undefined && !canSelect) return this.end(cannotSelect(node));
+    if (this.#request.select !== undefined && !hasQueries) return this.end(cannotSelect(node));
     const merged = this.#merge.begin();
     // Other agents do not report the end of their backlog.
-    if (this.#request.follow && !canSelect) merged.onCurrent();
+    if (this.#request.follow && !hasQueries) merged.onCurrent();
     let hasEnded = false; // A session that rejects the request ends the stream within the call.
     const close = open({
       onLines: (lines) => merged.add(prepare(lines)),

@@ -21,7 +21,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Pacer } from '../../lib/pacer.ts';
-import { type Capability, parseTolerant } from '../../model/capabilities.ts';
+import { type Capability, listNames, parseTolerant } from '../../model/capabilities.ts';
 import type { Event, Resources } from '../../model/objects.ts';
 import { devicesMatter } from '../../model/scheduling/devices.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
@@ -235,14 +235,15 @@ export class Session {
 
   sendHook(message: RunMessage): void {
     const state = this.#state;
-    if (state.kind !== 'live' || state.cancelCatchUp !== undefined || !this.capabilities.has('hooks')) return;
+    if (state.kind !== 'live' || state.cancelCatchUp !== undefined || !this.capabilities.has('level2'))
+      return;
     if (this.#host.controlPlane.controlTerm() === this.term) this.send(message);
     else this.#catchUpLater(state); // S1
   }
 
   /** A committed deletion is final, so it may be sent whatever the term. */
   sendDeletedVolumes(volumes: readonly VolumeId[]): void {
-    if (this.capabilities.has('volumes')) this.send({ type: 'volumes.remove', volumes: [...volumes] });
+    if (this.capabilities.has('level3')) this.send({ type: 'volumes.remove', volumes: [...volumes] });
   }
 
   /** False while assignments are held back (S1). */
@@ -273,7 +274,7 @@ export class Session {
   /** S6. `peers`: the current URLs of their APIs. */
   sendPeers(peers: readonly string[]): void {
     const state = this.#state;
-    if (state.kind !== 'live' || !this.capabilities.has('tolerant')) return;
+    if (state.kind !== 'live' || !this.capabilities.has('level2')) return;
     if (peers.every((url) => state.sentPeers.includes(url))) return;
     state.sentPeers = peers;
     this.send({ type: 'peers', peers: [...peers] });
@@ -531,7 +532,10 @@ export class Session {
         labels,
         capacity,
         runtimes: isPlain ? runtimes.filter(isFirstRuntime) : runtimes,
-        ...(!isPlain && { capabilities: [...this.capabilities], ...(facts !== undefined && { facts }) }),
+        ...(!isPlain && {
+          capabilities: listNames(this.capabilities),
+          ...(facts !== undefined && { facts }),
+        }),
         running: hello.running.map(({ assignmentId }) => assignmentId),
       });
       this.#host.pacer.take(() => {
@@ -599,24 +603,20 @@ export class Session {
   }
 
   #sendSet({ agent, sentVersion: version }: Live): void {
-    const rows = this.#host.controlPlane.view.assignmentsOfNode(agent.nodeId);
+    const { view } = this.#host.controlPlane;
+    const rows = view.assignmentsOfNode(agent.nodeId);
     const set = assignedSet(rows).flatMap((one) => this.#forAgent({ agent }, one));
     this.#sendAssignments({ version, previous: 0, complete: true, set });
-    if (this.capabilities.has('jobs')) {
-      this.send({
-        type: 'logs.keep',
-        assignmentIds: keptAttempts(this.#host.controlPlane.view, agent.nodeId),
-      });
-    }
-    if (!this.capabilities.has('hooks')) return;
-    for (const message of hooksOfNode(agent.nodeId, this.#host.controlPlane.view)) this.send(message);
+    if (!this.capabilities.has('level2')) return;
+    this.send({ type: 'logs.keep', assignmentIds: keptAttempts(view, agent.nodeId) });
+    for (const message of hooksOfNode(agent.nodeId, view)) this.send(message);
   }
 
   /** The assignment as this agent gets it; none if the agent must not run the replica. */
   #forAgent({ agent }: Pick<Live, 'agent'>, assigned: Assigned): Assigned[] {
     if (!mayReceive(this.capabilities, assigned)) return [];
     const report = supportedPart(this.capabilities, this.#host.withSecrets(agent.nodeId, assigned));
-    return [this.capabilities.has('network') ? withUrls(report, this.#host.controlPlane.view) : report];
+    return [this.capabilities.has('level2') ? withUrls(report, this.#host.controlPlane.view) : report];
   }
 
   #sendAssignments(

@@ -85,7 +85,7 @@ export class Tunnels {
       throw new OrionError('CONFLICT', `${who} ${runs} now: run \`orion why ${service}\` for details.`);
     }
     const { node } = best.spec;
-    this.assertReachable(node, 'tunnels');
+    this.assertReachable(node, 'level2');
     return { assignment: best.metadata.name, service, index: best.spec.index, node };
   }
 
@@ -142,7 +142,7 @@ export class Tunnels {
         client.send(encodeFrame('exit', '0'));
         client.close();
       };
-    this.assertReachable(node, 'files');
+    this.assertReachable(node, 'level3');
     this.#options.log({ caller, node, ...upload }, 'client uploads a file');
     return (client) => this.#ask(this.#add(client, node), (id) => ({ type: 'files.upload', id, ...upload }));
   }
@@ -153,7 +153,7 @@ export class Tunnels {
     port: string,
     signal: AbortSignal,
   ): Promise<Duplex> {
-    this.assertReachable(node, 'tunnels');
+    this.assertReachable(node, 'level2');
     const id = newId();
     return new Promise((resolve, reject) => {
       this.#awaited.set(id, { node, join: (agent) => resolve(portStream(agent, signal)) });
@@ -172,12 +172,12 @@ export class Tunnels {
     return [...view.nodes.values()]
       .filter(({ status }) => status.state === 'ready' && status.proxy !== undefined)
       .map(({ metadata }) => metadata.name)
-      .filter((node) => sessionOf(node)?.capabilities.has('assistant'));
+      .filter((node) => sessionOf(node)?.capabilities.has('level3'));
   }
 
   /** Like {@link openPort}, for the model gateway in the proxy of `node`. */
   async openGateway(node: string, signal: AbortSignal): Promise<Duplex> {
-    this.assertReachable(node, 'assistant');
+    this.assertReachable(node, 'level3');
     const id = newId();
     return new Promise((resolve, reject) => {
       const cancel = this.#options.clock.after(limits.tunnelOpenMs, () => {

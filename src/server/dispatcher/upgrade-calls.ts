@@ -20,7 +20,7 @@ export class UpgradeCalls {
     order?: UpgradeOrder,
   ): Promise<(UpgradeReport & { proxy: Session['proxyBuild'] }) | undefined> {
     const session = this.#sessionOf(node);
-    if (session?.capabilities.has('upgrades') !== true) return undefined;
+    if (session?.capabilities.has('level3') !== true) return undefined;
     const response = await session.calls.ask('upgrade.order', { order }, { timeoutMs: responseMs });
     return response && { ...response.report, proxy: session.proxyBuild };
   }

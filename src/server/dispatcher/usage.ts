@@ -2,6 +2,7 @@
 // request.
 // Owns: the newest sample of each node. Samples are never written to the log.
 
+import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Resources } from '../../model/objects.ts';
 import { isPastStartup } from '../../model/services/replica.ts';
 import type { AgentUp } from '../../protocol/agent/agent.ts';
@@ -33,7 +34,7 @@ export interface FleetUsageOptions {
   /** By name: each node with a session, and what the whole machine uses. */
   readonly nodes: () => Iterable<readonly [node: string, used: Resources]>;
   /** Undefined: the node has no session, or its agent lacks the capability. */
-  readonly historyOf: (node: string, capability: 'usage' | 'trends') => AgentCalls | undefined;
+  readonly historyOf: (node: string, capability: Capability) => AgentCalls | undefined;
   readonly wallMs: () => number;
 }
 
@@ -103,7 +104,7 @@ export class FleetUsage implements UsageSource {
     const nodes = [...new Set(running.map(({ spec }) => spec.node))];
     // The state does not record where earlier replicas ran.
     const others = [...this.#reports.keys()].filter(
-      (node) => !nodes.includes(node) && historyOf(node, 'trends') !== undefined,
+      (node) => !nodes.includes(node) && historyOf(node, 'level3') !== undefined,
     );
     const responses = await Promise.all(
       [...nodes, ...others].map((node) => this.#read(node, range, { service })),
@@ -136,8 +137,8 @@ export class FleetUsage implements UsageSource {
   ): Promise<History | undefined> {
     const { historyOf } = this.#options;
     return range === '15m'
-      ? historyOf(node, 'usage')?.ask('usage.read', subject, historyCall)
-      : historyOf(node, 'trends')?.ask('usage.read', { ...subject, range }, historyCall);
+      ? historyOf(node, 'level2')?.ask('usage.read', subject, historyCall)
+      : historyOf(node, 'level3')?.ask('usage.read', { ...subject, range }, historyCall);
   }
 
   #nodeUsage(node: string, used: Resources): readonly NodeUsage[] {

@@ -1,6 +1,7 @@
 // The machines that still use plain text while a cluster is being locked, and would be cut off if it finished
 // now.
 
+import { agentSupports } from '../../model/capabilities.ts';
 import type { Node } from '../../model/objects.ts';
 import type { MachineRole } from '../../model/security/security.ts';
 import type { SecurityResponse } from '../../protocol/api/machines.ts';
@@ -44,7 +45,7 @@ export function plainMachines(
   return plain;
 }
 
-function outlookOf({ status: { state, capabilities = [] } }: Node): Plain {
-  if (state === 'down') return isOff;
-  return capabilities.includes('credentials') ? soon : isOld;
+function outlookOf(node: Node): Plain {
+  if (node.status.state === 'down') return isOff;
+  return agentSupports(node, 'level2') ? soon : isOld;
 }

@@ -1,6 +1,7 @@
 // Warns of replicas to which the clients of a published port still look local.
 
 import { isLoopback } from '../../lib/address.ts';
+import { agentSupports } from '../../model/capabilities.ts';
 import type { Condition } from '../../model/metadata.ts';
 import { sharesLoopback } from '../../model/network/client-source.ts';
 import { servicePorts } from '../../model/network/published-ports.ts';
@@ -18,8 +19,7 @@ export function sourceWarnings(
   if (!isExposed || spec.runtime === 'static') return [];
   const replicas = own.filter((one) => isLive(one) && sharesLoopback(one.spec.workload));
   const outdated = nodes.find(
-    ({ metadata: { name }, status }) =>
-      status.capabilities?.includes('flows') !== true && replicas.some((one) => one.spec.node === name),
+    (node) => !agentSupports(node, 'level3') && replicas.some((one) => one.spec.node === node.metadata.name),
   );
   if (outdated === undefined && replicas.every((one) => one.spec.workload.level !== undefined)) return [];
   const hint =

@@ -9,7 +9,7 @@ import { agentLimits } from '../../../agent/limits.ts';
 import { createSequence } from '../../../agent/replicas/status.ts';
 import { DesiredSet } from '../../../agent/session/desired.ts';
 import type { Prng } from '../../../src/lib/prng.ts';
-import { announcedCapabilities, parseCapabilities } from '../../../src/model/capabilities.ts';
+import { parseCapabilities } from '../../../src/model/capabilities.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../src/model/network/machine-probe.ts';
 import type { Replica } from '../../../src/protocol/agent/agent-directory.ts';
 import {
@@ -18,6 +18,7 @@ import {
   type AgentUp,
   type Assigned,
 } from '../../../src/protocol/agent/agent.ts';
+import { announced, type Release } from '../../releases.ts';
 import type { VirtualTime } from '../virtual-time.ts';
 import { AgentSession, type Dial, nowhere } from './agent-session.ts';
 import type { Program, SimBox } from './box.ts';
@@ -62,8 +63,8 @@ interface Running {
 }
 
 export class SimAgent {
-  /** Announced in the next session. */
-  readonly capabilities = new Set(parseCapabilities(announcedCapabilities));
+  /** Its next session announces the capabilities of this release. */
+  release: Release = 4;
   readonly box: SimBox;
   readonly #options: SimAgentOptions;
   /** In memory, as if its disk had it: this agent never loses what it accepted. */
@@ -257,7 +258,7 @@ export class SimAgent {
           if (gateway === undefined || process === undefined) return onRefused();
           const wire = new Wire({ time, process, isCut, agent });
           gateway.accept(wire.socket, {
-            capabilities: new Set(this.capabilities),
+            capabilities: parseCapabilities(announced[this.release]),
             build: {},
             address: this.box.name,
             node: undefined,

@@ -81,7 +81,7 @@ const doubts: Readonly<Record<string, (run: FailoverRun) => unknown>> = {
 };
 
 async function downgrade(run: FailoverRun, node: string): Promise<void> {
-  run.agent(node).capabilities.delete('probes');
+  run.agent(node).release = 2;
   run.agent(node).restartWith(run.cluster.peers);
   await run.pass(2_000);
 }

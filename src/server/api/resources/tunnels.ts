@@ -76,7 +76,7 @@ export const exportUpgrade = (app: FastifyInstance, context: ApiContext, tunnels
       const hint = `restore an entry of \`orion volume history ${name}\` with --as, and export that`;
       throw new OrionError('CONFLICT', `The node ${node} of the volume "${name}" is down: ${hint}.`);
     }
-    tunnels.assertReachable(node, 'copies');
+    tunnels.assertReachable(node, 'level3');
     return (client) => tunnels.openExport(client, { name, uid, node }, callerOf(request).name);
   });
 

@@ -8,6 +8,7 @@
 // F4. Any response or heartbeat ends the suspicion.
 
 import { isOrionError, passingCodes } from '../../../lib/errors.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
 import { type CommandBody, commandLevels } from '../../../model/command.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../model/network/machine-probe.ts';
 import { failsOverEarly } from '../../../model/services/early-failover.ts';
@@ -104,9 +105,7 @@ export class FailureDetector implements Controller {
     const { view, callsOf } = this.#options;
     const agents = [...view.nodes.values()]
       .filter(({ metadata, status }) => metadata.name !== suspect && status.state !== 'down')
-      .map(({ metadata, status }) =>
-        status.capabilities?.includes('probes') === true ? callsOf(metadata.name) : undefined,
-      );
+      .map((node) => (agentSupports(node, 'level3') ? callsOf(node.metadata.name) : undefined));
     if (!agents.every((agent) => agent !== undefined)) return [];
     const responses = await Promise.all(
       agents.map((agent) => agent.ask('machine.probe', { probe }, { timeoutMs: responseMs })),

@@ -8,6 +8,7 @@
 
 import { backoffMs } from '../../../lib/backoff.ts';
 import { jobLimits, limits } from '../../../lib/limits.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
 import { blockagesOf } from '../../../model/jobs/blocked.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';
 import {
@@ -119,7 +120,7 @@ export class JobReconciler {
     const hasFollowers = [...view.table('job').values()].some(({ spec }) => spec.after?.includes(name));
     if (view.level < 3 || !hasFollowers) return [];
     return [...view.nodes.values()]
-      .filter(({ status }) => status.capabilities?.includes('outputs') !== true)
+      .filter((node) => !agentSupports(node, 'level3'))
       .map(({ metadata }) => metadata.name);
   }
 

@@ -7,6 +7,7 @@
 // H4. A held replica is released when its predecessors have ended. If its node lacks capacity by then, it is placed again.
 // H5. A replica that has nothing to prepare, or whose agent cannot hold it, is placed after the old one has stopped.
 
+import { agentSupports } from '../../../model/capabilities.ts';
 import { hasOwnFiles } from '../../../model/manifest/workload-rules.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
@@ -33,7 +34,7 @@ export function heldCreation(
   const needsPreparation =
     hasOwnFiles(service.spec) || (service.spec.volumes ?? service.spec.namedFiles) !== undefined;
   if (view.level < 3 || !needsPreparation || !old.some(isReserving) || node === undefined) return undefined;
-  if (node.status.capabilities?.includes('holding') !== true) return undefined;
+  if (!agentSupports(node, 'level3')) return undefined;
   if (misfitWhileHeld(service, node, freeCapacityOf(node, view.assignmentsOfNode(name))) !== undefined)
     return undefined;
   return { ...creation(service, index, name), held: true };

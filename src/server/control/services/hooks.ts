@@ -2,6 +2,7 @@
 // whose agent is connected and supports hooks. That agent reports the result. If its node is down, the run is
 // abandoned, and never started a second time.
 
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { Condition } from '../../../model/metadata.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { HookRun } from '../../../model/services/hooks.ts';
@@ -46,9 +47,7 @@ function runnerOf({ metadata, status }: Service, view: View): Assignment | strin
     .filter(({ spec }) => view.nodes.get(spec.node)?.status.state === 'ready');
   const rank = (one: Assignment): number =>
     (isReady(one) ? 0 : 2) + (one.spec.revision === status.revision ? 0 : 1);
-  const capable = candidates.filter(
-    ({ spec }) => view.nodes.get(spec.node)?.status.capabilities?.includes('hooks') === true,
-  );
+  const capable = candidates.filter(({ spec }) => agentSupports(view.nodes.get(spec.node), 'level2'));
   const [first] = capable.toSorted((a, b) => rank(a) - rank(b) || a.spec.index - b.spec.index);
   if (first !== undefined) return first;
   const nodes = [...new Set(candidates.map(({ spec }) => spec.node))];

@@ -1,5 +1,6 @@
 // Facts about groups and their copies that several decisions share.
 
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { Fenced } from '../../../model/command.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
@@ -32,7 +33,7 @@ export const isCopied = ({ spec }: Volume): boolean => policyOf(spec).copies > 0
 export const copiesWanted = ({ volumes }: VolumeGroup): number =>
   Math.max(...volumes.map(({ spec }) => policyOf(spec).copies));
 
-export const canCopy = ({ status }: Node): boolean => status.capabilities?.includes('copies') === true;
+export const canCopy = (node: Node): boolean => agentSupports(node, 'level3');
 
 /** Also true for a node that was deleted. */
 export const isDown = (node: string, view: View): boolean =>

@@ -10,6 +10,7 @@
 
 import { present } from '../../../lib/assert.ts';
 import { limits } from '../../../lib/limits.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
 import { activeBindings } from '../../../model/services/binding.ts';
 import { secondsSince, secondsText } from '../../../model/volumes/ages.ts';
 import type { Failover, FailoverBody } from '../../../model/volumes/copy-commands.ts';
@@ -116,7 +117,7 @@ export function chooseAutomatically(
 
 /** An agent of 0.3.0 overwrites a copy that the volume does not continue, and may still run at level 4. */
 const keepsSuperseded = (node: string, { view }: VolumeFacts): boolean =>
-  view.level >= 4 && view.nodes.get(node)?.status.capabilities?.includes('level4') === true;
+  view.level >= 4 && agentSupports(view.nodes.get(node), 'level4');
 
 function obstacleToAutomatic(
   { node, volumes, users }: VolumeGroup,

@@ -3,6 +3,7 @@
 // S2. A directory on which no program has started is not data, unless the volume is ready.
 // S3. Nor is one that a failover has given up, and no node is awaited for it.
 
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
 import { isInherited, isUnconfirmed } from '../../../model/volumes/inheritance.ts';
 import type { VolumeFacts } from './copies.ts';
@@ -41,7 +42,7 @@ export function laterData(volume: Volume, facts: VolumeFacts): Survivor | undefi
 /** The nodes that are not down, and whose report has not arrived. */
 export const unreportedNodes = ({ view, states }: VolumeFacts): readonly string[] =>
   [...view.nodes.values()]
-    .filter(({ status }) => status.state !== 'down' && status.capabilities?.includes('copies') === true)
+    .filter((node) => node.status.state !== 'down' && agentSupports(node, 'level3'))
     .map(({ metadata }) => metadata.name)
     .filter((node) => !states.current.has(node));
 

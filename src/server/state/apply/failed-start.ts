@@ -6,6 +6,7 @@
 // F3. The number of such attempts is bounded, and they back off like retries.
 
 import { jobLimits } from '../../../lib/limits.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';
 import { asService, uncountedAttempts } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Run } from '../../../model/objects.ts';
@@ -32,8 +33,7 @@ export function isUncounted(
   const earlier = uncountedAttempts(run, attempt.task);
   if (earlier.length >= uncountedMax || run.status.history.length >= jobLimits.attemptsMax) return false; // F3
   // F1: an older agent starts it after all if it can save its set before it gets the next one.
-  if (reason === 'SET_NOT_SAVED')
-    return overlay.get('node', attempt.node)?.status.capabilities?.includes('finalFailures') === true;
+  if (reason === 'SET_NOT_SAVED') return agentSupports(overlay.get('node', attempt.node), 'level3');
   if (outOfSpace.test(message)) return true;
   // F1: an engine may have started the container, and then failed to respond.
   if (reason === 'SPAWN_FAILED' && ended.spec.workload.runtime === 'container') return false;

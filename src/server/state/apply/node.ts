@@ -17,6 +17,7 @@
 //     row stays until it is down, so that nothing replaces them before its lease has ended.
 
 import { unreachable } from '../../../lib/assert.ts';
+import { listsCapability } from '../../../model/capabilities.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
@@ -49,7 +50,7 @@ export function registerNode(overlay: Overlay, command: CommandOf<'node.register
   );
   const isPlain = overlay.level < 2;
   // The proxy keeps running without its agent, which reports any changes.
-  const proxy = capabilities?.includes('network') === true ? existing?.status.proxy : undefined;
+  const proxy = listsCapability(capabilities, 'level2') ? existing?.status.proxy : undefined;
   const spec: Node['spec'] = isPlain ? {} : { schedulable: true, ...existing?.spec }; // N5
   const allLabels = { ...labels, ...spec.labels };
   const wasLost = existing !== undefined && (existing.status.state === 'down' || isUnreachable(existing));

@@ -1,6 +1,7 @@
 // Deletes a volume, for a user or with its preview (V5 of src/features/volumes/schema.ts).
 
 import { volumeLimits } from '../../../features/volumes/limits.ts';
+import { agentSupports } from '../../../model/capabilities.ts';
 import type { CommandResult } from '../../../model/command.ts';
 import type { Node } from '../../../model/objects.ts';
 import type { VolumeId } from '../../../model/services/volume-schema.ts';
@@ -26,9 +27,8 @@ export function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete
   if (users.length > 0) return refused('CONFLICT', volumeInUse(name, users));
   overlay.delete(volume);
   // Former owners and holders may have data of it, too.
-  const mayHaveData = ({ metadata, status }: Node): boolean =>
-    metadata.name === nodeName ||
-    (volume.status.phase === 'ready' && status.capabilities?.includes('copies') === true);
+  const mayHaveData = (node: Node): boolean =>
+    node.metadata.name === nodeName || (volume.status.phase === 'ready' && agentSupports(node, 'level3'));
   for (const node of overlay.nodes().filter(mayHaveData)) {
     putDeletions(overlay, node, [...(node.status.deletedVolumes ?? []), { name, uid: volume.metadata.uid }]);
   }
