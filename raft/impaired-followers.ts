@@ -29,7 +29,6 @@
 // The number of an impairment differs in every run of the peer: `mended` applies to one run, because a later
 // run may have lost more.
 
-import type { Replication } from './replication.ts';
 import type { Shared } from './shared.ts';
 import {
   type Impairment,
@@ -50,6 +49,12 @@ interface Statement {
 }
 
 type HeartbeatResponse = Extract<Message, { kind: 'heartbeatResponse' }>;
+
+/** The part of `Replication` that a repair depends on. */
+interface Matches {
+  readonly followers: Iterable<StoreId>;
+  matchOf(follower: StoreId): LogIndex;
+}
 
 export class ImpairedFollowers {
   readonly #shared: Shared;
@@ -84,7 +89,7 @@ export class ImpairedFollowers {
   }
 
   /** A heartbeat is due (X2). `append` is absent while nothing may be appended (X4). */
-  onBeat(replication: Replication, append: (() => LogIndex) | undefined): void {
+  onBeat(replication: Matches, append: (() => LogIndex) | undefined): void {
     const { self, log, outbox } = this.#shared;
     let appended: LogIndex | undefined;
     for (const to of replication.followers) {

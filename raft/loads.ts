@@ -8,20 +8,7 @@
 import { assert, present } from '../src/lib/assert.ts';
 import type { Log } from './log.ts';
 import type { Outbox } from './outbox.ts';
-import type { Entry, LogIndex, StoreId } from './types.ts';
-
-/** Why evicted entries are read from disk. */
-export type LoadPurpose =
-  | { readonly kind: 'apply' }
-  | { readonly kind: 'follower'; readonly storeId: StoreId };
-
-export interface LoadRequest {
-  readonly purpose: LoadPurpose;
-  /** Entries in `[from, to)`, at most about `bytesMax` bytes but at least one. */
-  readonly from: LogIndex;
-  readonly to: LogIndex;
-  readonly bytesMax: number;
-}
+import type { Entry, LoadPurpose, LogIndex } from './types.ts';
 
 /** Store ids are hex digits, so none collides with `apply`. */
 function keyOf(purpose: LoadPurpose): string {

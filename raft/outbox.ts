@@ -1,15 +1,15 @@
 // The outbox: collects effects for the driver until the next `takeReady`.
 
-import type { LoadRequest } from './loads.ts';
-import type { TransferOutcome } from './transfer.ts';
 import type {
   ChangeOutcome,
+  LoadRequest,
   Message,
   ProposalOutcome,
   ReadOutcome,
   Ready,
   Snapshot,
   SnapshotRequest,
+  TransferOutcome,
 } from './types.ts';
 
 export class Outbox {

@@ -10,15 +10,7 @@
 
 import { unreachable } from '../src/lib/assert.ts';
 import type { VoteRequest } from './election.ts';
-import type { StoreId, Term } from './types.ts';
-
-/** The cause of a campaign. It decides whether peers with an active leader consider the request (§4.2.3). */
-export type VoteCause =
-  | { readonly kind: 'timeout' }
-  /** The leader of the previous term transferred its leadership (§3.10). */
-  | { readonly kind: 'transfer' }
-  /** The process that led `term` is dead. Considered only by peers that detected this too. */
-  | { readonly kind: 'lost'; readonly leader: StoreId; readonly term: Term };
+import type { StoreId, Term, VoteCause } from './types.ts';
 
 export class Succession {
   #lost: { readonly leader: StoreId; readonly term: Term } | undefined;

@@ -13,27 +13,7 @@
 
 import type { Replication } from './replication.ts';
 import type { Shared } from './shared.ts';
-import type { Input, RequestId, StoreId, Term } from './types.ts';
-
-export type TransferOutcome =
-  /** This peer has stepped down. A later status shows the new leader, if any. */
-  | { readonly kind: 'ended'; readonly requestId: RequestId }
-  /** This peer is still the leader, or never was. */
-  | {
-      readonly kind: 'refused';
-      readonly requestId: RequestId;
-      readonly reason:
-        | 'NOT_LEADER'
-        /** No other voter has that store. */
-        | 'UNKNOWN_TARGET'
-        /** No other voter that could lead has responded recently. */
-        | 'NO_TARGET'
-        /** The target cannot lead: its disk is full or impaired, or it needs a snapshot first. */
-        | 'UNFIT_TARGET'
-        | 'TRANSFERRING'
-        /** The target did not catch up within `electionMaxMs`. */
-        | 'TIMED_OUT';
-    };
+import type { Input, RequestId, StoreId, Term, TransferOutcome } from './types.ts';
 
 interface Attempt {
   readonly to: StoreId;

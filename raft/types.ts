@@ -4,9 +4,6 @@
 // docs/internals/architecture/durability.md.
 
 import { assertCount, type Brand } from '../src/lib/brand.ts';
-import type { LoadPurpose, LoadRequest } from './loads.ts';
-import type { VoteCause } from './succession.ts';
-import type { TransferOutcome } from './transfer.ts';
 
 /**
  * A peer's name in cluster.toml, such as `pi-1`. It survives the loss of a disk; a {@link StoreId} does not.
@@ -130,6 +127,14 @@ export interface HardState {
 /** Non-zero if a disk lost entries that it may have acknowledged; the number identifies the reporting run. */
 export type Impairment = Brand<number, 'Impairment'>;
 export const unimpaired = 0 as Impairment;
+
+/** The cause of a campaign. It decides whether peers with an active leader consider the request (§4.2.3). */
+export type VoteCause =
+  | { readonly kind: 'timeout' }
+  /** The leader of the previous term transferred its leadership (§3.10). */
+  | { readonly kind: 'transfer' }
+  /** The process that led `term` is dead. Considered only by peers that detected this too. */
+  | { readonly kind: 'lost'; readonly leader: StoreId; readonly term: Term };
 
 interface Addressed {
   readonly from: StoreId;
@@ -312,6 +317,26 @@ export type ReadOutcome =
   | { readonly kind: 'confirmed'; readonly requestId: RequestId; readonly index: LogIndex }
   | { readonly kind: 'refused'; readonly requestId: RequestId; readonly reason: 'NO_LEADER' | 'BUSY' };
 
+export type TransferOutcome =
+  /** This peer has stepped down. A later status shows the new leader, if any. */
+  | { readonly kind: 'ended'; readonly requestId: RequestId }
+  /** This peer is still the leader, or never was. */
+  | {
+      readonly kind: 'refused';
+      readonly requestId: RequestId;
+      readonly reason:
+        | 'NOT_LEADER'
+        /** No other voter has that store. */
+        | 'UNKNOWN_TARGET'
+        /** No other voter that could lead has responded recently. */
+        | 'NO_TARGET'
+        /** The target cannot lead: its disk is full or impaired, or it needs a snapshot first. */
+        | 'UNFIT_TARGET'
+        | 'TRANSFERRING'
+        /** The target did not catch up within `electionMaxMs`. */
+        | 'TIMED_OUT';
+    };
+
 export type ChangeRefusal =
   | 'NOT_LEADER'
   /** The leader has not yet committed an entry of its term: another configuration may still win. */
@@ -367,6 +392,19 @@ export interface PersistOperation {
   readonly mended: boolean;
   /** Contiguous with what the log holds after the truncation. */
   readonly entries: readonly Entry[];
+}
+
+/** Why evicted entries are read from disk. */
+export type LoadPurpose =
+  | { readonly kind: 'apply' }
+  | { readonly kind: 'follower'; readonly storeId: StoreId };
+
+export interface LoadRequest {
+  readonly purpose: LoadPurpose;
+  /** Entries in `[from, to)`, at most about `bytesMax` bytes but at least one. */
+  readonly from: LogIndex;
+  readonly to: LogIndex;
+  readonly bytesMax: number;
 }
 
 /** A follower needs compacted entries: stream it a snapshot. At most one per follower is in flight. */

@@ -4,8 +4,6 @@
 import { raftDefaults, type RaftConfig } from '../../raft/config.ts';
 import { makeGenesis } from '../../raft/genesis.ts';
 import { Raft } from '../../raft/raft.ts';
-import type { VoteCause } from '../../raft/succession.ts';
-import type { TransferOutcome } from '../../raft/transfer.ts';
 import {
   asIndex,
   asPeerId,
@@ -24,8 +22,10 @@ import {
   type ReadOutcome,
   type Ready,
   type Snapshot,
+  type TransferOutcome,
   unimpaired,
   type StoreId,
+  type VoteCause,
 } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import { Disk } from './disk.ts';

@@ -1,8 +1,7 @@
 // When a leader is followed by another before its time: its process is dead (U2), or its disk hangs (U3, T2).
 
 import { describe, expect, test } from 'vitest';
-import type { VoteCause } from '../../raft/succession.ts';
-import { asIndex, asRequestId, asTerm } from '../../raft/types.ts';
+import { asIndex, asRequestId, asTerm, type VoteCause } from '../../raft/types.ts';
 import { TestNetwork } from './network.ts';
 import { ackOf, acceptOf, campaign, config, grantOf, leader, store, TestNode } from './node.ts';
 

@@ -1,8 +1,7 @@
 // Handing over leadership (§3.10): R11, T1–T3 of raft/transfer.ts, U1 of raft/succession.ts.
 
 import { describe, expect, test } from 'vitest';
-import type { VoteCause } from '../../raft/succession.ts';
-import { asIndex, asRequestId, asTerm, type StoreId } from '../../raft/types.ts';
+import { asIndex, asRequestId, asTerm, type StoreId, type VoteCause } from '../../raft/types.ts';
 import { TestNetwork } from './network.ts';
 import { acceptOf, ackOf, config, leader, store, TestNode, timedOut } from './node.ts';
 

@@ -4,7 +4,6 @@
 // S3. A write is acknowledged when the entry that was appended for it is applied here; refused when another term's is.
 // S4. A read is served once the state has applied the index that the core confirmed.
 
-import type { TransferOutcome } from '../../raft/transfer.ts';
 import {
   asRequestId,
   type ChangeOutcome,
@@ -17,6 +16,7 @@ import {
   type RequestId,
   type StoreId,
   type Term,
+  type TransferOutcome,
 } from '../../raft/types.ts';
 import { assert, present } from '../../src/lib/assert.ts';
 import type { Counters, Situation } from './counters.ts';

@@ -25,15 +25,14 @@
 // CPU time under load (`npm run bench -- crossing`). It would only isolate Raft from stalls of the API, and
 // their one known cause, large bodies, is already handled on another thread.
 
-import type { LoadRequest } from '../../../raft/loads.ts';
 import type { Raft } from '../../../raft/raft.ts';
 import type { RaftStatus } from '../../../raft/status.ts';
-import type { TransferOutcome } from '../../../raft/transfer.ts';
 import {
   asIndex,
   type ChangeOutcome,
   type Entry,
   type Input,
+  type LoadRequest,
   type Message,
   type PersistOperation,
   type ProposalOutcome,
@@ -42,6 +41,7 @@ import {
   type Snapshot,
   type SnapshotRequest,
   type Term,
+  type TransferOutcome,
 } from '../../../raft/types.ts';
 import { assert } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';

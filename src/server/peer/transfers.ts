@@ -2,8 +2,7 @@
 // Owns: the pending requests. Does not own: the choice of the new leader, and the transfer itself (the core).
 // T1. Each settles exactly once: with the core's outcome, or `unknown` on a timeout, a full queue or a stop.
 
-import type { TransferOutcome } from '../../../raft/transfer.ts';
-import type { Input, RequestId, StoreId } from '../../../raft/types.ts';
+import type { Input, RequestId, StoreId, TransferOutcome } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { peerLimits } from './limits.ts';
 import { PendingRequests } from './pending-requests.ts';

@@ -1,14 +1,12 @@
 // The core's inputs and effects in words, for golden stories: short, stable, and readable without the code at hand.
 // An entry is named by index and term, as `3/2`: index 3, written in term 2.
 
-import type { LoadRequest } from '../../../raft/loads.ts';
 import type { RaftStatus } from '../../../raft/status.ts';
-import type { VoteCause } from '../../../raft/succession.ts';
-import type { TransferOutcome } from '../../../raft/transfer.ts';
 import {
   type ChangeOutcome,
   type Entry,
   type Impairment,
+  type LoadRequest,
   type Member,
   type Membership,
   type Message,
@@ -17,7 +15,9 @@ import {
   type ReadOutcome,
   type RequestId,
   type Snapshot,
+  type TransferOutcome,
   unimpaired,
+  type VoteCause,
 } from '../../../raft/types.ts';
 import { unreachable } from '../../../src/lib/assert.ts';
 import type { Disk } from '../disk.ts';
