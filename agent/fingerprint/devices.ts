@@ -2,7 +2,8 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { devicesMax, isUnlistedDevice } from '../../src/model/scheduling/devices.ts';
+import { modelLimits } from '../../src/model/limits.ts';
+import { isUnlistedDevice } from '../../src/model/scheduling/devices.ts';
 
 /** The devices that a node reports. `root`: where /dev is. */
 export const listDevices = (root = '/'): string[] => {
@@ -19,7 +20,7 @@ export function findDevices(path: string, isSkipped = (_path: string): boolean =
   const found: string[] = [];
   const queue = [path];
   for (const next of queue) {
-    if (found.length === devicesMax) break;
+    if (found.length === modelLimits.devicesMax) break;
     try {
       const stats = fs.statSync(next);
       if (stats.isCharacterDevice() || stats.isBlockDevice()) found.push(next);

@@ -1,7 +1,6 @@
 // Facts about channels that apply, the leader and the views share.
 
 import { present } from '../lib/assert.ts';
-import type { Channel } from './objects.ts';
 import { partsOf } from './services/reference-parts.ts';
 
 export const channelTypes = [
@@ -17,9 +16,9 @@ export const channelTypes = [
 
 export type ChannelType = (typeof channelTypes)[number];
 
-type Spec = Channel['spec'];
-
-export const channelTypeOf = (spec: Spec): ChannelType =>
+export const channelTypeOf = (spec: {
+  readonly [Type in ChannelType]?: string | object | undefined;
+}): ChannelType =>
   present(
     channelTypes.find((type) => spec[type] !== undefined),
     'a channel has a type',
@@ -29,8 +28,3 @@ export const isWebUrl = (text: string): boolean => /^https?:\/\//i.test(text) &&
 
 export const secretsIn = (text: string): readonly string[] =>
   partsOf(text, true).flatMap((part) => (part.kind === 'secret' ? [part.name] : []));
-
-const ranks = { info: 0, warning: 1, critical: 2 };
-
-export const acceptsSeverity = ({ spec }: Channel, severity: keyof typeof ranks): boolean =>
-  spec.heartbeat === undefined && ranks[severity] >= ranks[spec.minSeverity ?? 'info'];

@@ -6,6 +6,7 @@
 //     refuses it (STALE) if either has changed.
 // C3. `schema` is the format version. A peer stops on an unknown one; it never skips a committed command.
 
+import type { PlannedFor, Target } from '../features/git/schema.ts';
 import type { ErrorCode, Issue } from '../lib/errors.ts';
 import { mergeParts } from '../lib/merge-parts.ts';
 import type { Commit } from './commit.ts';
@@ -27,6 +28,7 @@ import type {
   Runtime,
   ServiceSpec,
 } from './objects.ts';
+import type { Fenced, Preconditions } from './preconditions.ts';
 import type { MachineFacts } from './scheduling/machine-facts.ts';
 import type { KeyLimits } from './security/key-limits.ts';
 import type { TokenRole } from './security/roles.ts';
@@ -44,17 +46,6 @@ import type { Session } from './security/sessions.ts';
 import type { HookEnd } from './services/hooks.ts';
 
 export const commandSchemaVersion = 1;
-
-/** Preconditions of HTTP: `If-Match: "RV"` (or `*`: exists) and `If-None-Match: *` (does not exist). */
-export interface Preconditions {
-  readonly ifMatch?: string | undefined;
-  readonly ifNoneMatch?: boolean | undefined;
-}
-
-/** Refused unless the entry has this term, which proves that the planning leader still leads. */
-export interface Fenced {
-  readonly fence: { readonly term: number };
-}
 
 /** A replica and the node that was chosen for it. */
 export interface NewReplica {
@@ -121,7 +112,25 @@ export type AssignmentReport = ReplicaReport & {
 /** An event that occurred `count` times since it was last recorded. */
 export type SeenEvent = Event['spec'] & Event['status'];
 
-export type FeatureCommand = CommandsOf<(typeof features)[keyof typeof features]>;
+/** The objects that a commit deploys. */
+export interface CommitContent {
+  readonly manifests: readonly Manifest[];
+  /** As in `manifest.apply`. */
+  readonly candidates?: readonly SealedSecret[];
+  /** The values of an imported Compose file. The leader omits the secrets that are unchanged. */
+  readonly secrets: readonly SealedSecret[];
+  readonly settings: readonly { readonly name: string; readonly data: string }[];
+  readonly notes: readonly string[];
+}
+
+/** Applies a commit. No feature can declare a command with manifests, because their sections come from all features. */
+export type DeploymentStart = PlannedFor & {
+  readonly kind: 'deployment.start';
+  readonly target: Target;
+  readonly content: CommitContent;
+};
+
+export type FeatureCommand = CommandsOf<(typeof features)[keyof typeof features]> | DeploymentStart;
 
 export type CommandBody =
   | FeatureCommand
@@ -550,6 +559,7 @@ export const commandLevels: Readonly<Record<CommandBody['kind'], number>> = {
   'hook.give': 2,
   'hook.lose': 2,
   'hook.end': 2,
+  'deployment.start': 3,
   ...jobCommandLevels,
   ...mergeParts(features, 'commands'),
 };

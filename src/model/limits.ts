@@ -8,6 +8,8 @@ export const modelLimits = {
   replicaSecretsBytesMax: 384 * KiB,
   /** Terms in one selector. */
   selectorTermsMax: 32,
+  /** Devices that a node lists. A list of this length may be incomplete. */
+  devicesMax: 512,
   /** Manifests in one request. */
   manifestDocumentsMax: 100,
   /** Values in one YAML text, with aliases expanded. */

@@ -38,7 +38,7 @@ import { metricsSchema } from './services/metrics-schema.ts';
 import { modelSchema } from './services/model-schema.ts';
 import { digestsSchema, namedFilesSchema } from './services/named-file-schema.ts';
 import { resourceLimitsSchema } from './services/resource-limits.ts';
-import { rolloutPolicySchema } from './services/rollout-policy.ts';
+import { rolloutPolicySchema } from './services/rollout-schema.ts';
 import { runtimeNames } from './services/runtime-names.ts';
 import { scaleSchema } from './services/scaling.ts';
 import { sourceSchema } from './services/source-schema.ts';

@@ -10,7 +10,7 @@ import { containerSchema } from '../../src/model/services/container-schema.ts';
 import { checkSchema, healthSchema } from '../../src/model/services/health.ts';
 import { hookActionSchema, hooksSchema } from '../../src/model/services/hooks.ts';
 import { resourceLimitsSchema } from '../../src/model/services/resource-limits.ts';
-import { rolloutPolicySchema } from '../../src/model/services/rollout-policy.ts';
+import { rolloutPolicySchema } from '../../src/model/services/rollout-schema.ts';
 import { scaleSchema } from '../../src/model/services/scaling.ts';
 
 const textOf = (file: string): string => readFileSync(join(import.meta.dirname, '../..', file), 'utf8');

@@ -1,7 +1,8 @@
 // If-Match and If-None-Match, as docs/reference/http-api/objects.md describes them, for every command that takes them.
 
 import { expect, test } from 'vitest';
-import type { CommandBody, Preconditions } from '../../src/model/command.ts';
+import type { CommandBody } from '../../src/model/command.ts';
+import type { Preconditions } from '../../src/model/preconditions.ts';
 import { applying, Lab } from './lab.ts';
 
 function labWithAll(): Lab {

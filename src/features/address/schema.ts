@@ -1,7 +1,6 @@
 // The kind Address: the shared address of the cluster, and the node that holds it.
 
 import { z } from 'zod';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import {
@@ -10,6 +9,7 @@ import {
   type AddressStatus,
   addressStatusSchema,
 } from '../../model/network/address-schema.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 
 const addressSchema = z.strictObject({
   kind: z.literal('Address').describe('The kind of the object.'),

@@ -5,11 +5,11 @@
 
 import { z } from 'zod';
 import { ruleSchema, rulesSchema, severitySchema } from '../../model/alerts/rule-schema.ts';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { textSchema } from '../../model/manifest/values.ts';
 import { metadataSchema, timestampSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { alertLimits } from './limits.ts';
 
 const sentStateSchema = z.enum(['firing', 'explained', 'resolved']);

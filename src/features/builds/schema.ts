@@ -1,7 +1,7 @@
 // The commands that record the builders and results of Dockerfile builds.
 
-import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import type { Fenced } from '../../model/preconditions.ts';
 import type { StoredImage } from '../../model/services/stored-image.ts';
 
 interface OfBuild {

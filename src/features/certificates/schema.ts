@@ -2,10 +2,10 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { type Condition, conditionSchema, metadataSchema } from '../../model/metadata.ts';
 import { networkRowSchemas } from '../../model/network/network-rows.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 
 const certificateSpecSchema = z.strictObject({

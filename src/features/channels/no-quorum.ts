@@ -4,8 +4,14 @@
 // takes over if that one stays away. The peer counts ticks, so a pause of its process does not look like an outage.
 
 import type { Log } from '../../lib/log.ts';
-import { dueState, isAbandoned, isExpired, isOpen, silenceName } from '../../model/alerts/incident.ts';
-import { acceptsSeverity } from '../../model/channels.ts';
+import {
+  acceptsSeverity,
+  dueState,
+  isAbandoned,
+  isExpired,
+  isOpen,
+  silenceName,
+} from '../../model/alerts/incident.ts';
 import type { Peer } from '../../server/peer/peer.ts';
 import type { Incident } from '../alerts/schema.ts';
 import { Delivery, type DeliveryOptions } from './delivery.ts';

@@ -6,11 +6,11 @@
 import { z } from 'zod';
 import { severitySchema } from '../../model/alerts/rule-schema.ts';
 import { channelTypes, isWebUrl, secretsIn } from '../../model/channels.ts';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema, timestampSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { malformedReference, partsOf } from '../../model/services/reference-parts.ts';
 import { channelLimits } from './limits.ts';
 

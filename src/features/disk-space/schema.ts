@@ -1,7 +1,7 @@
 // The command that records whether the disk of a node is full. Such a node gets no new work (src/model/scheduling/fit.ts).
 
-import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import type { Fenced } from '../../model/preconditions.ts';
 
 /** Without `problem`, the disk has space again. */
 export type DiskCommand = Fenced & {

@@ -2,10 +2,10 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
 import { sha256Schema } from '../../model/services/named-file-schema.ts';
 import { federationLimits } from './limits.ts';

@@ -1,7 +1,7 @@
 // Applies a commit, and records how its deployment ends (G1, G5 of schema.ts).
 
 import { present } from '../../lib/assert.ts';
-import type { CommandResult, ObjectChange } from '../../model/command.ts';
+import type { CommandResult, CommitContent, ObjectChange } from '../../model/command.ts';
 import { ownedManifest } from '../../model/manifest/owned.ts';
 import { secretBytesOf } from '../../protocol/api/secrets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -20,7 +20,7 @@ import {
 } from './apply-ownership.ts';
 import { refusedPreview } from './apply-preview.ts';
 import { gitLimits } from './limits.ts';
-import type { Content, Deployment, Report, Repository } from './schema.ts';
+import type { Deployment, Report, Repository } from './schema.ts';
 
 export function startDeployment(
   overlay: Overlay,
@@ -55,7 +55,7 @@ export function startDeployment(
 function putValues(
   overlay: Overlay,
   owner: string,
-  { secrets, settings }: Content,
+  { secrets, settings }: CommitContent,
 ): CommandResult | undefined {
   return [
     ...secrets.map((sealed) =>

@@ -3,7 +3,7 @@
 // The owner of a preview derives from a branch name, so it may be that of an unrelated app. An annotation therefore marks the objects
 // of a preview, and no others are changed or deleted for it.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { CommandResult, CommitContent } from '../../model/command.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import { tableOf } from '../../model/kinds.ts';
 import type { Job, Route, Secret, Service, Setting, Volume } from '../../model/objects.ts';
@@ -16,7 +16,7 @@ import { deleteSetting } from '../../server/state/apply/setting.ts';
 import { refused } from '../../server/state/apply/validate.ts';
 import { deleteVolume } from '../../server/state/apply/volume-deletion.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import type { Content, Repository, Target } from './schema.ts';
+import type { Repository, Target } from './schema.ts';
 
 type Owned = Service | Job | Route | Volume | Secret | Setting;
 
@@ -48,7 +48,7 @@ export function refusedOwnership(
   overlay: Overlay,
   repository: Repository,
   target: Target,
-  content: Content,
+  content: CommitContent,
 ): CommandResult | undefined {
   const problem =
     previewProblem(overlay, repository, target) ??
@@ -69,7 +69,11 @@ function previewProblem(
   return isTaken ? `Another app has the name "${owner}": rename the branch.` : undefined;
 }
 
-function volumeProblem(overlay: Overlay, { owner }: Target, { manifests }: Content): string | undefined {
+function volumeProblem(
+  overlay: Overlay,
+  { owner }: Target,
+  { manifests }: CommitContent,
+): string | undefined {
   const listed = manifests.flatMap(({ sections }) => sections?.volumes ?? []).map(({ name }) => name);
   const mounted = manifests.flatMap(programsIn).flatMap(({ spec }) => volumeNamesOf(spec));
   const foreign = [...listed, ...mounted]
@@ -84,7 +88,7 @@ function volumeProblem(overlay: Overlay, { owner }: Target, { manifests }: Conte
 function valueProblem(
   overlay: Overlay,
   { owner }: Target,
-  { secrets, settings }: Content,
+  { secrets, settings }: CommitContent,
 ): string | undefined {
   const reserved = settings.find(({ name }) => name.startsWith('orion-'));
   if (reserved !== undefined) return `The setting "${reserved.name}" is reserved for the cluster.`;

@@ -1,6 +1,7 @@
 // The commands of followed repositories (G1 to G5 of schema.ts).
 
-import type { CommandResult, Preconditions } from '../../model/command.ts';
+import type { CommandResult, DeploymentStart } from '../../model/command.ts';
+import type { Preconditions } from '../../model/preconditions.ts';
 import { keepsNoSecrets } from '../../model/security/security.ts';
 import {
   type CommandOf,
@@ -53,7 +54,7 @@ export const gitState = {
       content: 'developer',
     },
   },
-} satisfies FeatureState<GitCommand>;
+} satisfies FeatureState<GitCommand | DeploymentStart>;
 
 function byUser<Command extends { readonly name: string } & Preconditions>(apply: Applier<Command>) {
   return (overlay: Overlay, command: Command): CommandResult => {

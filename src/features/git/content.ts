@@ -3,6 +3,7 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
+import type { CommitContent } from '../../model/command.ts';
 import {
   type ClusterFacts,
   clusterFactsOf,
@@ -16,7 +17,7 @@ import { candidatesFor } from '../../server/api/resources/secrets.ts';
 import { boundedMessage } from '../../server/state/deployments.ts';
 import { gitLimits } from './limits.ts';
 import { previewOf } from './preview-plan.ts';
-import type { Content, Target } from './schema.ts';
+import type { Target } from './schema.ts';
 import type { GitHost, Scope } from './scope.ts';
 
 /** A preview inherits nothing from the followed branch. */
@@ -37,7 +38,7 @@ export async function contentOf(
   { host, planned }: Scope,
   target: Target,
   plan: CommitPlan,
-): Promise<Content> {
+): Promise<CommitContent> {
   const written = await host.bodies.manifests({ text: plan.manifests, format: 'json' });
   if (written.every((one) => programsIn(one).length === 0 && one.routes === undefined))
     throw new OrionError('INVALID', 'The commit has no services, jobs or routes.');
@@ -63,7 +64,7 @@ function changedValues(
   { peer: { view }, registrar, openSecret }: GitHost,
   { owner, preview }: Target,
   values: readonly StoredValue[],
-): Pick<Content, 'secrets' | 'settings' | 'notes'> {
+): Pick<CommitContent, 'secrets' | 'settings' | 'notes'> {
   const secrets = [];
   const settings = [];
   const notes = [];

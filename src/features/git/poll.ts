@@ -2,7 +2,7 @@
 
 import { isOrionError, messageOf, OrionError, passingCodes } from '../../lib/errors.ts';
 import { randomId } from '../../lib/hash.ts';
-import type { Origin } from '../../model/command.ts';
+import type { DeploymentStart, Origin } from '../../model/command.ts';
 import { accepted } from '../../server/api/context.ts';
 import { boundedMessage, wasTried } from '../../server/state/deployments.ts';
 import { contentOf, factsFor } from './content.ts';
@@ -145,7 +145,7 @@ const isTransient = (error: OrionError): boolean =>
 /** Proposes a command with the repository as its actor, so that it is audited and apply checks its role. */
 async function submit(
   scope: Scope,
-  command: GitCommand,
+  command: GitCommand | DeploymentStart,
   request: Pick<Origin, 'method' | 'path' | 'role'>,
 ): Promise<void> {
   const { name } = scope.repository.metadata;

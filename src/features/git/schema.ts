@@ -8,13 +8,12 @@
 
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
-import type { Fenced, Manifest, Preconditions } from '../../model/command.ts';
 import { commitIdSchema, commitSchema } from '../../model/commit.ts';
 import { composeVariablesSchema } from '../../model/compose-variables.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { gitRemoteSchema } from '../../model/git-remote.ts';
 import { metadataSchema, timestampSchema } from '../../model/metadata.ts';
-import type { SealedSecret } from '../../model/security/security.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { gitLimits } from './limits.ts';
 
 const previewsSchema = z.strictObject({
@@ -167,19 +166,9 @@ export interface PlannedFor extends Fenced {
 
 export type Target = Pick<Deployment, 'branch' | 'owner' | 'preview' | 'commit'>;
 
-/** The objects that a commit deploys. */
-export interface Content {
-  readonly manifests: readonly Manifest[];
-  /** As in `manifest.apply`. */
-  readonly candidates?: readonly SealedSecret[];
-  /** The values of an imported Compose file. The leader omits the secrets that are unchanged. */
-  readonly secrets: readonly SealedSecret[];
-  readonly settings: readonly { readonly name: string; readonly data: string }[];
-  readonly notes: readonly string[];
-}
-
 type Named = { readonly name: string } & Preconditions;
 
+/** `deployment.start` is in src/model/command.ts, next to the manifests that it contains. */
 export type GitCommand =
   | (Named & { readonly kind: 'repository.put'; readonly spec: z.infer<typeof repositoryBodySchema> })
   | (Named & { readonly kind: 'repository.pause'; readonly paused: boolean })
@@ -188,7 +177,6 @@ export type GitCommand =
   | (Named & { readonly kind: 'repository.delete' })
   | (PlannedFor & { readonly kind: 'repository.trust'; readonly knownHosts: string })
   | (PlannedFor & { readonly kind: 'repository.reported'; readonly report: Report })
-  | (PlannedFor & { readonly kind: 'deployment.start'; readonly target: Target; readonly content: Content })
   /** Records a commit that cannot be applied. */
   | (PlannedFor & { readonly kind: 'deployment.reject'; readonly target: Target; readonly message: string })
   /** Records the result of each deployment whose rollouts have ended. */
@@ -204,7 +192,6 @@ export const gitModel = {
     'repository.delete': 3,
     'repository.trust': 3,
     'repository.reported': 3,
-    'deployment.start': 3,
     'deployment.reject': 3,
     'deployment.finish': 3,
     'preview.remove': 3,

@@ -1,9 +1,9 @@
 // The kind Image: a container image that the peers store, pushed by a user or built from a Dockerfile.
 
 import { z } from 'zod';
-import type { Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { metadataSchema } from '../../model/metadata.ts';
+import type { Preconditions } from '../../model/preconditions.ts';
 import {
   type ImageVariant,
   imageVariantSchema,

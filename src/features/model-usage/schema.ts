@@ -1,9 +1,9 @@
 // The kind ModelUsage: what one key has used of one model. It is separate from the token, which only admins may read.
 
 import { z } from 'zod';
-import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { metadataSchema } from '../../model/metadata.ts';
+import type { Fenced } from '../../model/preconditions.ts';
 import { modelNameSchema } from '../../model/services/model-schema.ts';
 import { modelUsageLimits } from './limits.ts';
 

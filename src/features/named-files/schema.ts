@@ -1,7 +1,7 @@
 // The command that records which named files a node has.
 
-import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import type { Fenced } from '../../model/preconditions.ts';
 
 export type NamedFileCommand = Fenced & {
   readonly kind: 'node.files';

@@ -1,8 +1,8 @@
 // The commands that record the places of nodes (src/model/volumes/places.ts), and the requests that accept files as they are.
 
 import { z } from 'zod';
-import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
+import type { Fenced } from '../../model/preconditions.ts';
 import { type Place, placeSchema } from '../../model/volumes/place-schema.ts';
 
 export const acceptDiskBodySchema = z.strictObject({

@@ -1,9 +1,9 @@
 // The schema of a Plugin object: the leader's record of one [[plugin]] of cluster.toml, from which the next leader continues.
 
 import { z } from 'zod';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { metadataSchema } from '../../model/metadata.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { roles } from '../../model/security/roles.ts';
 
 const pluginSpecSchema = z.strictObject({

@@ -1,9 +1,9 @@
 // The commands of queues, and the bodies of their HTTP requests and responses.
 
 import { z } from 'zod';
-import type { Fenced } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { messageStates, type QueueStep } from '../../model/jobs/queue-records.ts';
+import type { Fenced } from '../../model/preconditions.ts';
 import { queueLimits } from './limits.ts';
 
 const { priorityMax, retriesMax, timerSecondsMax, messageBytesMax } = queueLimits;

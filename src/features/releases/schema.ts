@@ -1,9 +1,9 @@
 // The kind Release: a tarball of orion that the peers keep as an archive, for installing and upgrading machines.
 
 import { z } from 'zod';
-import type { Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { metadataSchema } from '../../model/metadata.ts';
+import type { Preconditions } from '../../model/preconditions.ts';
 import { releaseInfoSchema } from '../../model/release.ts';
 import { archiveDigestSchema } from '../../model/services/source-schema.ts';
 

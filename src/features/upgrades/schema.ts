@@ -1,10 +1,10 @@
 // The kind Upgrade: the request to switch all machines to a release, and its progress.
 
 import { z } from 'zod';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { archiveDigestSchema } from '../../model/services/source-schema.ts';
 
 const machineSchema = z.strictObject({

@@ -7,11 +7,11 @@
 // B4. From level 4, a target has an identity (src/server/dispatcher/target-survey.ts). Only a user or a new location replaces it.
 
 import { z } from 'zod';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
 import type { ScheduleState } from '../../model/volumes/status-schema.ts';
 import { backupLimits } from './limits.ts';

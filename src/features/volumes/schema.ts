@@ -16,10 +16,10 @@
 //     and never counts as its data again. If it has backups, that needs a user's consent.
 
 import { z } from 'zod';
-import type { Fenced, Preconditions } from '../../model/command.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
 import {
   type CopyCommand,

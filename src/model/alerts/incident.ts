@@ -2,11 +2,15 @@
 
 import { alertLimits } from '../../features/alerts/limits.ts';
 import type { Alert, Incident, SentState, Silence } from '../../features/alerts/schema.ts';
-import { acceptsSeverity } from '../channels.ts';
 import type { Channel } from '../objects.ts';
 
 /** `status.noData` of a new or changed rule. */
 export const notEvaluated = 'no data yet';
+
+const ranks = { info: 0, warning: 1, critical: 2 };
+
+export const acceptsSeverity = ({ spec }: Channel, severity: keyof typeof ranks): boolean =>
+  spec.heartbeat === undefined && ranks[severity] >= ranks[spec.minSeverity ?? 'info'];
 
 export const hasRule = ({ spec }: Alert): boolean => Object.keys(spec).length > 0;
 

@@ -198,6 +198,7 @@ export const workloadRunSchema = z.strictObject({
   startBy: timestamp.optional().describe('The agent does not start it later.'),
 });
 
+export type Schedule = z.infer<z.ZodObject<Pick<typeof jobShape, 'schedule' | 'timeZone'>>>;
 export type Payload = z.infer<typeof payloadSchema>;
 export type RunState = z.infer<typeof runStateSchema>;
 export type Attempt = z.infer<typeof attemptSchema>;

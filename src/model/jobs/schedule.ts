@@ -3,10 +3,8 @@
 
 import { Cron } from 'croner';
 import { messageOf } from '../../lib/errors.ts';
-import type { JobSpec } from '../objects.ts';
 import { intervalMsOf, isInterval, plainExpression, zoneIn } from './cron-forms.ts';
-
-export type Schedule = Pick<JobSpec, 'schedule' | 'timeZone'>;
+import type { Schedule } from './job-schema.ts';
 
 /** `(fromMs, toMs]` */
 interface Interval {

@@ -13,7 +13,7 @@ import { containerSchema } from '../services/container-schema.ts';
 import { checkSchema, healthSchema } from '../services/health.ts';
 import { hookActionSchema, hooksSchema } from '../services/hooks.ts';
 import { modelSchema } from '../services/model-schema.ts';
-import { rolloutPolicySchema } from '../services/rollout-policy.ts';
+import { rolloutPolicySchema } from '../services/rollout-schema.ts';
 import { scaleSchema } from '../services/scaling.ts';
 import { containerForms } from './containers.ts';
 import { dockerfileForm } from './dockerfile.ts';

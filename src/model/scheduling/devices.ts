@@ -4,10 +4,8 @@
 // that exist by the dozen on every machine. Any node is taken to have those; if it does not, the start fails there, and the scheduler
 // tries another node.
 
+import { modelLimits } from '../limits.ts';
 import type { Node, ServiceSpec } from '../objects.ts';
-
-/** A list of this length may be incomplete. */
-export const devicesMax = 512;
 
 const unlisted =
   /^\/dev\/((tty|vcs[au]?|loop|ram|nbd)\d[^/]*|std(in|out|err)|(pts|fd|char|block|cpu|bus|disk\/by-(diskseq|loop-\w+))(\/.*)?)$/;
@@ -22,7 +20,7 @@ export function missingDevices(
   devices: readonly string[] = [],
 ): readonly string[] {
   const has = (path: string): boolean => devices.some((one) => one === path || one.startsWith(`${path}/`));
-  if (devices.length === devicesMax) return [];
+  if (devices.length === modelLimits.devicesMax) return [];
   return asked.map(({ source }) => source).filter((path) => !isUnlistedDevice(path) && !has(path));
 }
 

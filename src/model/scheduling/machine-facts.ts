@@ -1,7 +1,7 @@
 // Facts that an agent detects about its machine besides cores and memory: GPUs, disks, devices and runtimes.
 
 import { z } from 'zod';
-import { devicesMax } from './devices.ts';
+import { modelLimits } from '../limits.ts';
 
 export const gpuSchema = z.strictObject({
   id: z
@@ -45,7 +45,7 @@ export const machineFactsSchema = z.strictObject({
     .max(64)
     .describe('Each version of each runtime; the default version comes first.'),
   /** Only to peers with `level3`. */
-  devices: z.array(z.string().max(256)).max(devicesMax).optional(),
+  devices: z.array(z.string().max(256)).max(modelLimits.devicesMax).optional(),
   engineProblem: z.string().max(engineProblemCharsMax).optional(),
   git: z.boolean().optional(),
   lacks: z.array(z.string().max(256)).max(16).optional(),

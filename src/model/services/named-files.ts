@@ -1,7 +1,5 @@
 // Named files: large read-only files of a service, such as model weights. Nodes store them by digest; peers know only the digests.
 
-import type { Node, ServiceSpec } from '../objects.ts';
-
 export const namedFileLimits = {
   perServiceMax: 32,
   perNodeMax: 256,
@@ -21,7 +19,3 @@ export const expandFiles = (text: string, paths: ReadonlyMap<string, string>): s
   text.replaceAll(reference, (whole, name: string | undefined) =>
     name === undefined ? whole.slice(1) : (paths.get(name) ?? whole),
   );
-
-/** How many of a service's named files a node has. */
-export const filesOn = (node: Node, { namedFiles }: Pick<ServiceSpec, 'namedFiles'>): number =>
-  namedFiles?.filter(({ sha256 }) => node.status.files?.includes(sha256)).length ?? 0;

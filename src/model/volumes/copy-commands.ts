@@ -1,8 +1,8 @@
 // The commands of tasks, holders, failovers and recovery. The leader decides from the agents' reports; apply checks what the log knows.
 
 import { z } from 'zod';
-import type { Fenced } from '../command.ts';
 import { nameSchema } from '../name-schema.ts';
+import type { Fenced } from '../preconditions.ts';
 import type { VolumeEpoch } from '../services/volume-schema.ts';
 import {
   type Generation,

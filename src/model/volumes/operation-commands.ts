@@ -1,8 +1,8 @@
 // The commands of a move, a restore and an import (operations.ts).
 
 import { z } from 'zod';
-import type { Fenced } from '../command.ts';
 import { nameSchema } from '../name-schema.ts';
+import type { Fenced } from '../preconditions.ts';
 import type { DataSource, Generation } from './status-schema.ts';
 
 export const moveBodySchema = z.strictObject({ to: nameSchema.describe('The node that gets the volume.') });

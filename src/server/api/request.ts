@@ -3,8 +3,8 @@
 import type { FastifyInstance, RawRequestDefaultExpression, FastifyRequest } from 'fastify';
 import { type Issue, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { Preconditions } from '../../model/command.ts';
 import { type DocumentFormat, parseDocument } from '../../model/documents/document.ts';
+import type { Preconditions } from '../../model/preconditions.ts';
 
 // ── Query ────────────────────────────────────────────────────────────────────────────────────────────────
 

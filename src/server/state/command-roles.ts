@@ -1,7 +1,8 @@
 // How a command states the role that it needs. Each command that a user can send, and each of its fields, has an entry, or the
 // registry does not compile. The route has a role, too; these entries also see the state, and hold for every route.
 
-import type { CommandBody, Fenced, Preconditions } from '../../model/command.ts';
+import type { CommandBody } from '../../model/command.ts';
+import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { firstOf, type Privileges } from './privileged.ts';
 
 /** Why `command` needs the role admin; undefined if a developer may send it. It runs if its field is present, and the reason is stored in the audit. */

@@ -2,8 +2,7 @@
 // scheduler.ts.
 
 import { present, unreachable } from '../../../lib/assert.ts';
-import type { Service } from '../../../model/objects.ts';
-import { filesOn } from '../../../model/services/named-files.ts';
+import type { Node, Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Score } from './plugin-scores.ts';
 import { byUse, putInOrder, type Rank, type Standing, type Use } from './standings.ts';
 
@@ -138,3 +137,7 @@ export class LeastUsed<T extends Ranked> {
     }
   }
 }
+
+/** How many of a service's named files a node has. */
+const filesOn = (node: Node, { namedFiles }: Pick<ServiceSpec, 'namedFiles'>): number =>
+  namedFiles?.filter(({ sha256 }) => node.status.files?.includes(sha256)).length ?? 0;

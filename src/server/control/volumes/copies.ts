@@ -1,8 +1,8 @@
 // Facts about groups and their copies that several decisions share.
 
 import { agentSupports } from '../../../model/capabilities.ts';
-import type { Fenced } from '../../../model/command.ts';
 import type { Node, Volume } from '../../../model/objects.ts';
+import type { Fenced } from '../../../model/preconditions.ts';
 import { freeCapacityOf, lastingFilters, misfit } from '../../../model/scheduling/fit.ts';
 import type { VolumeEpoch } from '../../../model/services/volume-schema.ts';
 import type { CopyCommand } from '../../../model/volumes/copy-commands.ts';

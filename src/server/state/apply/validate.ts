@@ -1,8 +1,9 @@
 // Helpers for all commands: refusals, and HTTP preconditions.
 
 import type { ErrorCode, Issue } from '../../../lib/errors.ts';
-import type { CommandBody, CommandResult, PlannedOn, Preconditions } from '../../../model/command.ts';
+import type { CommandBody, CommandResult, PlannedOn } from '../../../model/command.ts';
 import type { Service } from '../../../model/objects.ts';
+import type { Preconditions } from '../../../model/preconditions.ts';
 import type { Overlay } from '../overlay.ts';
 import type { ObjectRow } from '../row.ts';
 
