@@ -18,7 +18,7 @@ import type { Controller } from './control/leader-loop.ts';
 import type { Dispatcher } from './dispatcher/dispatcher.ts';
 import type { Peer } from './peer/peer.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
-import type { Metric } from './telemetry/metrics.ts';
+import type { Metric } from './telemetry/registry.ts';
 
 export interface Feature {
   readonly routes?: {

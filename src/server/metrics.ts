@@ -2,7 +2,7 @@
 
 import type { Peer } from './peer/peer.ts';
 import type { LogStore } from './peer/ports.ts';
-import type { Metric, Reading } from './telemetry/metrics.ts';
+import type { Metric, Reading } from './telemetry/registry.ts';
 import type { TcpTransport } from './transport/tcp-transport.ts';
 
 export interface MetricSources {

@@ -2,8 +2,8 @@
 
 import { latencyBoundsMs, type ServiceTraffic } from '../protocol/agent/traffic.ts';
 import type { FleetTraffic } from './dispatcher/traffic.ts';
-import type { Metric } from './telemetry/metrics.ts';
 import type { HistogramMetric } from './telemetry/read-histogram.ts';
+import type { Metric } from './telemetry/registry.ts';
 
 export function proxyMetrics(
   traffic: Pick<FleetTraffic, 'sums' | 'connections'>,

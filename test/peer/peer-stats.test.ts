@@ -3,7 +3,8 @@
 import { expect, test } from 'vitest';
 import { asPeerId, asStoreId, type Member, type StoreId } from '../../raft/types.ts';
 import type { PeerStats } from '../../src/protocol/api/watch.ts';
-import { PeerStatsExchange, type PeerStatsMessage } from '../../src/server/peer/peer-stats.ts';
+import { PeerStatsExchange } from '../../src/server/peer/peer-stats.ts';
+import type { PeerStatsMessage } from '../../src/server/peer/ports.ts';
 
 const member = (name: string): Member => ({
   storeId: asStoreId(`disk-${name}`),

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { expect, test } from 'vitest';
-import { type Metric, Metrics } from '../../src/server/telemetry/metrics.ts';
+import { Metrics } from '../../src/server/telemetry/metrics.ts';
+import type { Metric } from '../../src/server/telemetry/registry.ts';
 
 const metric = (change: Partial<Metric>): Metric => ({
   name: 'log_size_bytes',

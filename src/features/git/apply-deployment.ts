@@ -11,6 +11,7 @@ import { restartService } from '../../server/state/apply/service.ts';
 import { putSetting } from '../../server/state/apply/setting.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import { deploymentOf, reportsStatuses, resultOf, wasTried } from '../../server/state/deployments.ts';
+import type { SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import {
   deletePreviewData,
@@ -26,6 +27,7 @@ export function startDeployment(
   overlay: Overlay,
   repository: Repository,
   { target, content }: CommandOf<'deployment.start'>,
+  sections: readonly SectionApplier[],
 ): CommandResult {
   const { owner, commit, preview = false } = target;
   if (wasTried(repository, owner, commit.id)) return stale('the commit was tried before');
@@ -37,7 +39,7 @@ export function startDeployment(
   if (refusal !== undefined) return refusal;
   const { candidates = [], notes } = content;
   const prune = preview || repository.spec.prune;
-  const result = applyManifests(overlay, { kind: 'manifest.apply', manifests, candidates, prune });
+  const result = applyManifests(overlay, { kind: 'manifest.apply', manifests, candidates, prune }, sections);
   if (result.kind !== 'applied') return result;
   if (deploymentOf(repository, owner)?.retry === true) restartFailed(overlay, result.changes);
   if (preview) markPreview(overlay, repository, target);

@@ -10,7 +10,7 @@ import {
   stale,
   unmetPrecondition,
 } from '../../server/state/apply/validate.ts';
-import type { FeatureState } from '../../server/state/feature.ts';
+import type { Applier, FeatureState, SectionApplier } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import type { Privileges } from '../../server/state/privileged.ts';
 import { same } from '../../server/state/same.ts';
@@ -25,7 +25,12 @@ import { deletePreviewWorkloads, previewWithOwner } from './apply-ownership.ts';
 import { gitLimits } from './limits.ts';
 import type { Deployment, GitCommand, PlannedFor, Repository } from './schema.ts';
 
-type Applier<Command> = (overlay: Overlay, repository: Repository, command: Command) => CommandResult;
+type RepositoryApplier<Command> = (
+  overlay: Overlay,
+  repository: Repository,
+  command: Command,
+  sections: readonly SectionApplier[],
+) => CommandResult;
 type Spec = CommandOf<'repository.put'>['spec'];
 
 export const gitState = {
@@ -56,20 +61,22 @@ export const gitState = {
   },
 } satisfies FeatureState<GitCommand | DeploymentStart>;
 
-function byUser<Command extends { readonly name: string } & Preconditions>(apply: Applier<Command>) {
-  return (overlay: Overlay, command: Command): CommandResult => {
+function byUser<Command extends { readonly name: string } & Preconditions>(
+  apply: RepositoryApplier<Command>,
+): Applier<Command> {
+  return (overlay, command, sections) => {
     const repository = overlay.get('repository', command.name);
     if (repository === undefined) return notFound('Repository', command.name);
-    return unmetPrecondition(command, repository) ?? apply(overlay, repository, command);
+    return unmetPrecondition(command, repository) ?? apply(overlay, repository, command, sections);
   };
 }
 
-function byLeader<Command extends PlannedFor>(apply: Applier<Command>) {
-  return (overlay: Overlay, command: Command): CommandResult => {
+function byLeader<Command extends PlannedFor>(apply: RepositoryApplier<Command>): Applier<Command> {
+  return (overlay, command, sections) => {
     const repository = overlay.get('repository', command.name);
     if (repository?.metadata.uid !== command.uid || repository.metadata.generation !== command.generation)
       return stale(`the repository "${command.name}" has changed`);
-    return apply(overlay, repository, command);
+    return apply(overlay, repository, command, sections);
   };
 }
 

@@ -1,7 +1,7 @@
 // Metrics as plain data, for the Prometheus endpoint and the OTLP exporter.
 
-import type { Metric } from '../../server/telemetry/metrics.ts';
 import type { HistogramMetric } from '../../server/telemetry/read-histogram.ts';
+import type { Metric } from '../../server/telemetry/registry.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 

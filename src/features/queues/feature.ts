@@ -2,7 +2,7 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import type { Feature, FeatureHost } from '../../server/feature.ts';
-import type { Metric, Reading } from '../../server/telemetry/metrics.ts';
+import type { Metric, Reading } from '../../server/telemetry/registry.ts';
 import { QueueConsumers } from './job-consumers.ts';
 import { queueRoutes } from './routes.ts';
 import { queueSpec } from './spec.ts';

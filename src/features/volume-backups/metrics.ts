@@ -2,7 +2,7 @@
 
 import type { Volume } from '../../model/objects.ts';
 import type { View } from '../../server/state/view.ts';
-import type { Metric } from '../../server/telemetry/metrics.ts';
+import type { Metric } from '../../server/telemetry/registry.ts';
 
 const secondsOf = (time: string | undefined): number => (time === undefined ? 0 : Date.parse(time) / 1_000);
 

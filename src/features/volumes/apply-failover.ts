@@ -18,7 +18,7 @@ import {
   usersAsApp,
   usersOf,
 } from '../../model/volumes/operations.ts';
-import { askToStop } from '../../server/state/apply/assignment.ts';
+import { askToStop } from '../../server/state/apply/assignment-stop.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
 import { letResume } from '../../server/state/apply/maintenance.ts';

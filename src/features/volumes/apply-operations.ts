@@ -16,7 +16,8 @@ import {
   usersOf,
 } from '../../model/volumes/operations.ts';
 import type { DataSource, Origin, VolumeOperation, VolumeResult } from '../../model/volumes/status-schema.ts';
-import { askToStop, placeReplica } from '../../server/state/apply/assignment.ts';
+import { askToStop } from '../../server/state/apply/assignment-stop.ts';
+import { placeReplica } from '../../server/state/apply/assignment.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { stopping } from '../../server/state/apply/job-run.ts';
 import { letResume } from '../../server/state/apply/maintenance.ts';

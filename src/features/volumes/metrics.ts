@@ -6,7 +6,7 @@ import { policyOf } from '../../model/volumes/policy.ts';
 import type { VolumeFacts } from '../../server/control/volumes/copies.ts';
 import { copiesOf } from '../../server/control/volumes/live-status.ts';
 import { directoryIn } from '../../server/control/volumes/states.ts';
-import type { Metric } from '../../server/telemetry/metrics.ts';
+import type { Metric } from '../../server/telemetry/registry.ts';
 
 export function volumeMetrics(facts: VolumeFacts, isLeading: () => boolean): readonly Metric[] {
   const { view, states } = facts;

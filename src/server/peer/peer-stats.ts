@@ -5,16 +5,7 @@
 import type { Member, PeerId, StoreId } from '../../../raft/types.ts';
 import type { Clock } from '../../lib/clock.ts';
 import type { PeerStats } from '../../protocol/api/watch.ts';
-import type { LogStore, PeerMessage } from './ports.ts';
-
-/** The sender's own stats; `asks` requests those of the receiver. Its kind and field keep the names that released builds send. */
-export interface PeerStatsMessage {
-  readonly kind: 'figures';
-  readonly figures: PeerStats;
-  readonly asks: boolean;
-  /** The sender's time. Absent before 0.4.0. */
-  readonly wallMs?: number;
-}
+import type { LogStore, PeerMessage, PeerStatsMessage } from './ports.ts';
 
 export interface PeerStatsExchangeOptions {
   readonly self: PeerId;

@@ -21,8 +21,8 @@ import type {
 import type { ErrorCode } from '../../lib/errors.ts';
 import type { Command } from '../../model/command.ts';
 import type { LeaderRequest } from '../../protocol/api/api.ts';
+import type { PeerStats } from '../../protocol/api/watch.ts';
 import type { Row, RowKey } from '../state/row.ts';
-import type { PeerStatsMessage } from './peer-stats.ts';
 import type { SnapshotReceiverMessage, SnapshotSenderMessage, SnapshotStore } from './snapshots/ports.ts';
 
 // ── Log ──────────────────────────────────────────────────────────────────────────────────────────────────
@@ -223,6 +223,15 @@ export type PeerMessage =
   /** All alarms that the sender raised, about itself and others. Sent whenever they change. */
   | { readonly kind: 'alarms'; readonly alarms: readonly Alarm[] }
   | PeerStatsMessage;
+
+/** The sender's own stats; `asks` requests those of the receiver. Its kind and field keep the names that released builds send. */
+export interface PeerStatsMessage {
+  readonly kind: 'figures';
+  readonly figures: PeerStats;
+  readonly asks: boolean;
+  /** The sender's time. Absent before 0.4.0. */
+  readonly wallMs?: number;
+}
 
 /** A problem that needs an operator, or that a peer eventually recovers from by itself. */
 export interface Alarm {

@@ -3,7 +3,7 @@
 import { type Merged, mergeParts } from '../../lib/merge-parts.ts';
 import type { Feature, FeatureHost, PeerHost, RunningFeature } from '../feature.ts';
 import * as features from '../features.ts';
-import type { Metric } from '../telemetry/metrics.ts';
+import type { Metric } from '../telemetry/registry.ts';
 import { runControllers } from './controllers.ts';
 
 type Listed = (typeof features)[keyof typeof features];

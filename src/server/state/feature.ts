@@ -5,9 +5,16 @@ import type { CommandOf } from './apply/validate.ts';
 import type { CommandRoles } from './command-roles.ts';
 import type { Overlay } from './overlay.ts';
 
+/** `sections` are those of all features, for a command that applies manifests. */
+export type Applier<Body> = (
+  overlay: Overlay,
+  command: Body,
+  sections: readonly SectionApplier[],
+) => CommandResult;
+
 /** An apply function for each of these commands. */
 export type Appliers<Body extends CommandBody> = {
-  readonly [Kind in Body['kind']]: (overlay: Overlay, command: CommandOf<Kind>) => CommandResult;
+  readonly [Kind in Body['kind']]: Applier<CommandOf<Kind>>;
 };
 
 /**

@@ -7,28 +7,7 @@
 //     the process 100 times per second, and many peers are never scraped.
 
 import type { HistogramMetric } from './read-histogram.ts';
-
-/** One value, or several that differ by their labels. */
-export type Reading = number | undefined | readonly { readonly labels: Labels; readonly value: number }[];
-type Labels = Readonly<Record<string, string>>;
-
-/** One metric, read at each scrape. */
-export interface Metric {
-  /** Without the prefix `orion_`. */
-  readonly name: string;
-  readonly help: string;
-  /** A `counter` never falls while the process runs. */
-  readonly kind: 'gauge' | 'counter';
-  /** Names of the labels of its readings. Default none. */
-  readonly labels?: readonly string[];
-  readonly read: () => Reading;
-}
-
-export interface MetricsOptions {
-  /** Labels of `orion_info`. */
-  readonly about: Labels;
-  readonly metrics: readonly (Metric | HistogramMetric)[];
-}
+import type { Labels, MetricsOptions } from './registry.ts';
 
 /** In seconds: from a read in memory to a write that times out. */
 const requestBuckets = [0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2, 5];

@@ -1,8 +1,30 @@
 // The registry of prom-client, with a peer's metrics and those of its process (metrics.ts, N1 to N3).
 
 import { collectDefaultMetrics, Counter, Gauge, Registry } from 'prom-client';
-import type { Metric, MetricsOptions, Reading } from './metrics.ts';
 import { type HistogramMetric, ReadHistogram } from './read-histogram.ts';
+
+/** One value, or several that differ by their labels. */
+export type Reading = number | undefined | readonly { readonly labels: Labels; readonly value: number }[];
+
+export type Labels = Readonly<Record<string, string>>;
+
+/** One metric, read at each scrape. */
+export interface Metric {
+  /** Without the prefix `orion_`. */
+  readonly name: string;
+  readonly help: string;
+  /** A `counter` never falls while the process runs. */
+  readonly kind: 'gauge' | 'counter';
+  /** Names of the labels of its readings. Default none. */
+  readonly labels?: readonly string[];
+  readonly read: () => Reading;
+}
+
+export interface MetricsOptions {
+  /** Labels of `orion_info`. */
+  readonly about: Labels;
+  readonly metrics: readonly (Metric | HistogramMetric)[];
+}
 
 /** Gauges of the library that are named like counters. */
 const misnamed = ['handles', 'requests', 'resources'];

@@ -29,8 +29,7 @@ import { failureOf } from '../../../model/scheduling/avoidance.ts';
 import { type FreeCapacity, isCapacityFilter, meetsPlacement } from '../../../model/scheduling/fit.ts';
 import { returnHint, unbindHint } from '../../../model/services/binding.ts';
 import { isFaultOfNode, isLive } from '../../../model/services/replica.ts';
-import type { Claim } from './scheduler.ts';
-import { byUse, type Use } from './standings.ts';
+import { byUse, type Claim, type Use } from './standings.ts';
 
 /** A node as it would be without the app. */
 export interface Site {

@@ -20,7 +20,8 @@ import { type Slot, slotsOf } from '../services/slots.ts';
 import { claimOfApp } from './app-placement.ts';
 import { type Forecast, forecastApp } from './forecast.ts';
 import { preempt } from './preemption.ts';
-import { type Claim, type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
+import { type Placement, SchedulingPass, type SchedulingView } from './scheduler.ts';
+import type { Claim } from './standings.ts';
 
 /** Node evaluations per step. */
 const stepNodes = 1_000;

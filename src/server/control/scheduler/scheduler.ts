@@ -60,7 +60,7 @@ import { type Candidate, Candidates } from './candidates.ts';
 import type { PluginScores } from './plugin-scores.ts';
 import { byScore, bySpread, choose, highestScored } from './ranking.ts';
 import { isOpen, type Place, type Reason, Search } from './search.ts';
-import { Standings, useOf } from './standings.ts';
+import { type Claim, Standings, useOf } from './standings.ts';
 
 export type Placement = { readonly kind: 'placed'; readonly node: string } | Unplaced;
 
@@ -98,14 +98,6 @@ export interface SchedulingView extends Pick<
   'nodes' | 'assignmentsOfNode' | 'assignmentsOfService' | 'membersOf'
 > {
   readonly services: Pick<View['services'], 'get'>;
-}
-
-/** Capacity that is being freed for a replica of `service` on `node`. */
-export interface Claim {
-  readonly service: Service;
-  readonly node: string;
-  /** Present in the claim of an app (D12): `service` is the sum of this many replicas. */
-  readonly appReplicas?: number;
 }
 
 /** A node that lacks only capacity. */

@@ -5,7 +5,7 @@
 import { present } from '../../../lib/assert.ts';
 import { firstWhere } from '../../../lib/first-where.ts';
 import { rememberLast } from '../../../lib/remember-last.ts';
-import type { Assignment, Node } from '../../../model/objects.ts';
+import type { Assignment, Node, Service } from '../../../model/objects.ts';
 import { milli, type FreeCapacity, freeBeside, freeCapacityOf } from '../../../model/scheduling/fit.ts';
 import { isLive } from '../../../model/services/replica.ts';
 import type { RowChange, View } from '../../state/view.ts';
@@ -142,4 +142,12 @@ function standingWith(node: Node, position: number, free: FreeCapacity, replicas
 
 export function useOf({ status: { capacity } }: Node, free: FreeCapacity, replicas: number): Use {
   return { milliCpu: milli(capacity.cpu) - free.milliCpu, memory: capacity.memory - free.memory, replicas };
+}
+
+/** Capacity that is being freed for a replica of `service` on `node`. */
+export interface Claim {
+  readonly service: Service;
+  readonly node: string;
+  /** Present in the claim of an app (D12): `service` is the sum of this many replicas. */
+  readonly appReplicas?: number;
 }

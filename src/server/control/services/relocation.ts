@@ -20,8 +20,7 @@ import type { View } from '../../state/view.ts';
 import { type ControlCommand, creation, stopping } from '../plan.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import { heldCreation } from './handover.ts';
-import type { Obstacle } from './service-conditions.ts';
-import { isSettled, type Slot } from './slots.ts';
+import { isSettled, type Obstacle, type Slot } from './slots.ts';
 
 /**
  * Whether a replica has to leave its node. Never for a node that is not ready, whose state is unknown until

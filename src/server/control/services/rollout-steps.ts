@@ -25,8 +25,7 @@ import { type ControlCommand, creation, stopping } from '../plan.ts';
 import type { SchedulingPass } from '../scheduler/scheduler.ts';
 import { handOver, hasHeld, heldCreation } from './handover.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
-import type { Obstacle } from './service-conditions.ts';
-import type { Slot } from './slots.ts';
+import type { Obstacle, Slot } from './slots.ts';
 import { outlook, nodeBeingFreed } from './swap-deadlock.ts';
 
 export interface Planning {

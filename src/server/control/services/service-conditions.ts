@@ -23,15 +23,7 @@ import type { ConditionsCommand } from '../plan.ts';
 import type { Wait } from './dependencies.ts';
 import { reasonToLeave } from './relocation.ts';
 import type { RolloutProgress } from './rollout-progress.ts';
-import { currentOf, type Slot } from './slots.ts';
-
-/** The first replica that fits no node, and why. */
-export interface Obstacle {
-  readonly index: number;
-  readonly explanation: string;
-  /** A node may fit it once its agent has connected; the previous condition stays until that is known. */
-  readonly isProvisional: boolean;
-}
+import { currentOf, type Obstacle, type Slot } from './slots.ts';
 
 type ConditionUpdate = Omit<Condition, 'lastTransitionTime'>;
 

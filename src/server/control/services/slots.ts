@@ -19,6 +19,14 @@ export interface Slot {
   readonly isVacating: boolean;
 }
 
+/** The first replica that fits no node, and why. */
+export interface Obstacle {
+  readonly index: number;
+  readonly explanation: string;
+  /** A node may fit it once its agent has connected; the previous condition stays until that is known. */
+  readonly isProvisional: boolean;
+}
+
 /**
  * One slot per desired replica of `service`, in order. `assignments` are all assignments with its service
  * name.

@@ -30,7 +30,7 @@ import { volumeNamesOf } from '../../../model/services/volumes.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { withField } from '../with-field.ts';
-import { askToStop } from './assignment.ts';
+import { askToStop } from './assignment-stop.ts';
 import { recordEvent } from './event.ts';
 import { rootOf } from './outcome.ts';
 import { type CommandOf, refused, stale } from './validate.ts';

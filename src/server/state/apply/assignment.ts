@@ -19,8 +19,7 @@
 // A11. No replica starts while an operation of its volume suspends it (src/model/volumes/operations.ts).
 
 import { assert } from '../../../lib/assert.ts';
-import type { AssignmentReport, CommandResult, NewReplica } from '../../../model/command.ts';
-import { isAttempt } from '../../../model/jobs/jobs.ts';
+import type { CommandResult, NewReplica } from '../../../model/command.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import { appOf, effectivePriority, obstacleInApp, runsOnce } from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
@@ -34,28 +33,21 @@ import {
   mustEndFirst,
   predecessorsOf,
 } from '../../../model/services/recreate.ts';
-import {
-  holdsSlot,
-  isHeld,
-  isLive,
-  isReady,
-  isReserving,
-  priorityOf,
-} from '../../../model/services/replica.ts';
+import { holdsSlot, isHeld, isLive, priorityOf } from '../../../model/services/replica.ts';
 import { suspendingVolume } from '../../../model/volumes/operations.ts';
 import type { Overlay } from '../overlay.ts';
 import { Privileges } from '../privileged.ts';
 import { evictApp, moveApp } from './app.ts';
-import { bindReported, knownDataFor } from './binding.ts';
+import { askToStop } from './assignment-stop.ts';
+import { knownDataFor } from './binding.ts';
 import { builtVariants } from './built-images.ts';
 import { recordEvent } from './event.ts';
-import { pinFor, recordImage } from './image-pin.ts';
-import { reportAttempt } from './job-attempt.ts';
+import { pinFor } from './image-pin.ts';
 import { mountRulesFor } from './privileges.ts';
 import { currentOf, currentWorkload } from './revision.ts';
 import { keepFor } from './rollout-keep.ts';
 import { storedImageFor } from './stored-images.ts';
-import { succeed, withdrawn } from './succession.ts';
+import { succeed } from './succession.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
 export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
@@ -333,26 +325,6 @@ export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignme
   return { kind: 'done' };
 }
 
-/** A3. If nothing can run any more, or no agent is left to report, the row is deleted immediately. */
-export function askToStop(overlay: Overlay, assignment: Assignment): void {
-  const { state } = assignment.status;
-  const alone = withdrawn(overlay, assignment);
-  const hasStopped = state === 'lost' || state === 'exited' || state === 'failed';
-  if (hasStopped && !mayRunAgain(overlay, assignment)) overlay.delete(assignment);
-  else {
-    const { readySince: _readySince, ...status } = assignment.status;
-    overlay.put('assignment', {
-      ...alone,
-      spec: { ...alone.spec, desired: 'stopped' },
-      status: { ...status, ...(status.ready === true && { ready: false }) },
-    });
-  }
-}
-
-/** A3. Whether the agent may have started the replica since its last report. */
-export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
-  overlay.level >= 2 && isReserving(assignment);
-
 /** What agents need in addition to the workload. */
 const supervisionOf = ({
   health,
@@ -369,75 +341,4 @@ export function updateSupervision(overlay: Overlay, { metadata, spec, status }: 
     if (rest.serviceUid !== metadata.uid || rest.revision !== status.revision) continue;
     overlay.put('assignment', { ...assignment, spec: { ...rest, ...supervisionOf(spec) } });
   }
-}
-
-export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): CommandResult {
-  for (const report of command.reports) {
-    const assignment = overlay.get('assignment', report.assignmentId);
-    if (assignment === undefined || assignment.spec.node !== command.node) continue;
-    if (assignment.status.state === 'lost') continue; // A4
-    if (report.sequence <= assignment.status.sequence) continue; // A2
-    const reported = withReport(assignment, report, overlay);
-    bindReported(overlay, reported);
-    if (isAttempt(assignment)) {
-      reportAttempt(overlay, reported, report);
-      continue;
-    }
-    if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
-    const isOver = report.state === 'exited' || report.state === 'failed';
-    // A3: the report of a crash may be in flight when the replica is asked to stop.
-    const isStopped =
-      assignment.spec.desired === 'stopped' &&
-      (report.reason === 'STOPPED' || !mayRunAgain(overlay, reported));
-    if (isOver && (isStopped || hasNeverRun(assignment, report))) overlay.delete(assignment);
-    else overlay.put('assignment', reported);
-  }
-  return { kind: 'done' };
-}
-
-/**
- * M3 of maintenance.ts: a replica evicted before it had a process may start elsewhere. Agents report that
- * without a message.
- */
-const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport): boolean =>
-  spec.evicted === true && reason === 'STOPPED' && message === undefined;
-
-function withReport(assignment: Assignment, report: AssignmentReport, { level, time }: Overlay): Assignment {
-  const added = level >= 3 && sinceLevel3(assignment, report, time);
-  const reported = { ...assignment, status: { ...statusOf(report), ...added } };
-  if (level < 2) return reported;
-  const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
-  const updated = { ...reported, status: { ...reported.status, ...ready } };
-  if (!isReady(updated)) return updated;
-  const readySince = (isReady(assignment) ? assignment.status.readySince : undefined) ?? time;
-  return { ...updated, status: { ...updated.status, readySince } };
-}
-
-function sinceLevel3(
-  { status }: Assignment,
-  { data = status.data, image, preparation }: AssignmentReport,
-  time: string,
-): Pick<Assignment['status'], 'data' | 'image' | 'preparation' | 'progressAt'> {
-  const progressAt = [status.preparation, preparation].includes('progressing') ? time : status.progressAt;
-  return {
-    ...(data !== undefined && { data }),
-    ...(image !== undefined && { image }),
-    ...(preparation !== undefined && { preparation }),
-    ...(progressAt !== undefined && { progressAt }),
-  };
-}
-
-function statusOf(report: AssignmentReport): Assignment['status'] {
-  const { pid, startedAt, exitCode, reason, message } = report;
-  return {
-    state: report.state,
-    sequence: report.sequence,
-    ports: report.ports,
-    restarts: report.restarts,
-    ...(pid !== undefined && { pid }),
-    ...(startedAt !== undefined && { startedAt }),
-    ...(exitCode !== undefined && { exitCode }),
-    ...(reason !== undefined && { reason }),
-    ...(message !== undefined && { message }),
-  };
 }

@@ -16,7 +16,7 @@ import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { withField } from '../with-field.ts';
-import { askToStop } from './assignment.ts';
+import { askToStop } from './assignment-stop.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
 /**

@@ -10,6 +10,7 @@ import { limits } from '../../../lib/limits.ts';
 import type { CommandResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
+import type { SectionApplier } from '../feature.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
 import { refusedApps } from './app.ts';
@@ -21,7 +22,6 @@ import { applyJob, refusedJobs, removeJob } from './job.ts';
 import { refusedModels } from './models.ts';
 import { outcomeOf, prunedBy, rootOf } from './outcome.ts';
 import { portIssues } from './ports.ts';
-import { sectionAppliers } from './registry.ts';
 import { refusedRenames } from './renames.ts';
 import {
   absorbStopMark,
@@ -39,7 +39,11 @@ import { type CommandOf, refused, unmetPrecondition } from './validate.ts';
 import { storeValues } from './values.ts';
 import { refusedWriters } from './writers.ts';
 
-export function applyManifests(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult {
+export function applyManifests(
+  overlay: Overlay,
+  command: CommandOf<'manifest.apply'>,
+  sectionAppliers: readonly SectionApplier[],
+): CommandResult {
   const { manifests, prune } = command;
   const listedTwice = findListedTwice(manifests);
   if (listedTwice.length > 0) {

@@ -29,7 +29,8 @@ import { failsOverEarly, isUnreachable, unreachableReason } from '../../../model
 import { isEnded, isUnknown } from '../../../model/services/replica.ts';
 import { type ConditionUpdate, withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
-import { mayRunAgain, slotHolder } from './assignment.ts';
+import { mayRunAgain } from './assignment-stop.ts';
+import { slotHolder } from './assignment.ts';
 import { bindAssumed } from './binding.ts';
 import { recordEvent } from './event.ts';
 import { loseAttempt, resumeAttempt } from './job-attempt.ts';

@@ -5,7 +5,7 @@ import { mergeParts } from '../../../lib/merge-parts.ts';
 import type { CommandResult, FeatureCommand } from '../../../model/command.ts';
 import type { SectionName } from '../../../model/manifest/sections.ts';
 import type { CommandRoles } from '../command-roles.ts';
-import type { Appliers, FeatureState, SectionApplier } from '../feature.ts';
+import type { Applier, Appliers, FeatureState, SectionApplier } from '../feature.ts';
 import * as features from '../features.ts';
 import type { Overlay } from '../overlay.ts';
 
@@ -25,8 +25,8 @@ const states: readonly (Pick<FeatureState<FeatureCommand>, 'afterCommand'> & {
 
 export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): CommandResult {
   if (!Object.hasOwn(appliers, command.kind)) return unreachable(command as never);
-  const apply = appliers[command.kind] as (overlay: Overlay, command: FeatureCommand) => CommandResult;
-  return apply(overlay, command);
+  const apply = appliers[command.kind] as Applier<FeatureCommand>;
+  return apply(overlay, command, sectionAppliers);
 }
 
 export function afterCommand(overlay: Overlay): void {

@@ -3,13 +3,13 @@
 import type { Command, CommandResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';
 import { placeApp } from './app.ts';
+import { reportAssignments } from './assignment-report.ts';
 import {
   createAssignment,
   createAssignments,
   moveReplica,
   preemptAssignment,
   releaseAssignment,
-  reportAssignments,
   stopAssignment,
 } from './assignment.ts';
 import { unbind } from './binding.ts';
@@ -23,7 +23,7 @@ import { drainNode, evictReplicas, labelNode, scheduleNode, setDrained, trustNod
 import { applyManifests } from './manifest.ts';
 import { deleteNode, registerNode, setNodeState, setUnreachable } from './node.ts';
 import { setProxy } from './proxy.ts';
-import { applyFeatureCommand } from './registry.ts';
+import { applyFeatureCommand, sectionAppliers } from './registry.ts';
 import { controlRollout, promoteRollout, revertRollout } from './rollout.ts';
 import { deleteRoute } from './route.ts';
 import { autoscaleService } from './scaling.ts';
@@ -55,7 +55,7 @@ export function runCommand(overlay: Overlay, command: Command, term: number): Co
   }
   switch (command.kind) {
     case 'manifest.apply':
-      return applyManifests(overlay, command);
+      return applyManifests(overlay, command, sectionAppliers);
     case 'leadership.moved':
       return { kind: 'done' };
     case 'service.scale':

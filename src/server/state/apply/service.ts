@@ -7,7 +7,7 @@ import { isExternalModel } from '../../../model/services/models.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { refusedApp } from './app.ts';
-import { askToStop } from './assignment.ts';
+import { askToStop } from './assignment-stop.ts';
 import { leaveData } from './binding.ts';
 import { withCurrentModel } from './models.ts';
 import { outcomeWith } from './outcome.ts';

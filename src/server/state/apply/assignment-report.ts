@@ -1,0 +1,83 @@
+// Records what agents report about their replicas (A2 to A4 and A6 of assignment.ts).
+
+import type { AssignmentReport, CommandResult } from '../../../model/command.ts';
+import { isAttempt } from '../../../model/jobs/jobs.ts';
+import type { Assignment } from '../../../model/objects.ts';
+import { isLive, isReady } from '../../../model/services/replica.ts';
+import type { Overlay } from '../overlay.ts';
+import { mayRunAgain } from './assignment-stop.ts';
+import { bindReported } from './binding.ts';
+import { recordImage } from './image-pin.ts';
+import { reportAttempt } from './job-attempt.ts';
+import type { CommandOf } from './validate.ts';
+
+export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): CommandResult {
+  for (const report of command.reports) {
+    const assignment = overlay.get('assignment', report.assignmentId);
+    if (assignment === undefined || assignment.spec.node !== command.node) continue;
+    if (assignment.status.state === 'lost') continue; // A4
+    if (report.sequence <= assignment.status.sequence) continue; // A2
+    const reported = withReport(assignment, report, overlay);
+    bindReported(overlay, reported);
+    if (isAttempt(assignment)) {
+      reportAttempt(overlay, reported, report);
+      continue;
+    }
+    if (overlay.level >= 3 && report.image !== undefined) recordImage(overlay, assignment, report.image);
+    const isOver = report.state === 'exited' || report.state === 'failed';
+    // A3: the report of a crash may be in flight when the replica is asked to stop.
+    const isStopped =
+      assignment.spec.desired === 'stopped' &&
+      (report.reason === 'STOPPED' || !mayRunAgain(overlay, reported));
+    if (isOver && (isStopped || hasNeverRun(assignment, report))) overlay.delete(assignment);
+    else overlay.put('assignment', reported);
+  }
+  return { kind: 'done' };
+}
+
+/**
+ * M3 of maintenance.ts: a replica evicted before it had a process may start elsewhere. Agents report that
+ * without a message.
+ */
+const hasNeverRun = ({ spec }: Assignment, { reason, message }: AssignmentReport): boolean =>
+  spec.evicted === true && reason === 'STOPPED' && message === undefined;
+
+function withReport(assignment: Assignment, report: AssignmentReport, { level, time }: Overlay): Assignment {
+  const added = level >= 3 && sinceLevel3(assignment, report, time);
+  const reported = { ...assignment, status: { ...statusOf(report), ...added } };
+  if (level < 2) return reported;
+  const ready = report.ready !== undefined && { ready: report.ready && isLive(assignment) }; // A6
+  const updated = { ...reported, status: { ...reported.status, ...ready } };
+  if (!isReady(updated)) return updated;
+  const readySince = (isReady(assignment) ? assignment.status.readySince : undefined) ?? time;
+  return { ...updated, status: { ...updated.status, readySince } };
+}
+
+function sinceLevel3(
+  { status }: Assignment,
+  { data = status.data, image, preparation }: AssignmentReport,
+  time: string,
+): Pick<Assignment['status'], 'data' | 'image' | 'preparation' | 'progressAt'> {
+  const progressAt = [status.preparation, preparation].includes('progressing') ? time : status.progressAt;
+  return {
+    ...(data !== undefined && { data }),
+    ...(image !== undefined && { image }),
+    ...(preparation !== undefined && { preparation }),
+    ...(progressAt !== undefined && { progressAt }),
+  };
+}
+
+function statusOf(report: AssignmentReport): Assignment['status'] {
+  const { pid, startedAt, exitCode, reason, message } = report;
+  return {
+    state: report.state,
+    sequence: report.sequence,
+    ports: report.ports,
+    restarts: report.restarts,
+    ...(pid !== undefined && { pid }),
+    ...(startedAt !== undefined && { startedAt }),
+    ...(exitCode !== undefined && { exitCode }),
+    ...(reason !== undefined && { reason }),
+    ...(message !== undefined && { message }),
+  };
+}

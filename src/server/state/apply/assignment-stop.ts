@@ -1,0 +1,26 @@
+// Asks a replica to stop (A3 of assignment.ts).
+
+import type { Assignment } from '../../../model/objects.ts';
+import { isReserving } from '../../../model/services/replica.ts';
+import type { Overlay } from '../overlay.ts';
+import { withdrawn } from './succession.ts';
+
+/** A3. If nothing can run any more, or no agent is left to report, the row is deleted immediately. */
+export function askToStop(overlay: Overlay, assignment: Assignment): void {
+  const { state } = assignment.status;
+  const alone = withdrawn(overlay, assignment);
+  const hasStopped = state === 'lost' || state === 'exited' || state === 'failed';
+  if (hasStopped && !mayRunAgain(overlay, assignment)) overlay.delete(assignment);
+  else {
+    const { readySince: _readySince, ...status } = assignment.status;
+    overlay.put('assignment', {
+      ...alone,
+      spec: { ...alone.spec, desired: 'stopped' },
+      status: { ...status, ...(status.ready === true && { ready: false }) },
+    });
+  }
+}
+
+/** A3. Whether the agent may have started the replica since its last report. */
+export const mayRunAgain = (overlay: Overlay, assignment: Assignment): boolean =>
+  overlay.level >= 2 && isReserving(assignment);
