@@ -4,9 +4,14 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { kinds } from '../src/model/kinds.ts';
 import { makeDirectories } from '../src/platform/fs/directories.ts';
 import { replaceFile } from '../src/platform/fs/durable-file.ts';
-import { emptyMemory, type Memory, parseMemory } from '../src/views/model/memory.ts';
+import { shownKinds } from '../src/views/kinds/list.ts';
+import { commandsMax, emptyMemory, type Memory, type Sort } from '../src/views/model/memory.ts';
+import { otherViewIds } from '../src/views/model/view-ids.ts';
+
+const viewIds = [...otherViewIds, ...shownKinds.map((kind) => kinds[kind].plural)];
 
 export function memoryPath(env: Readonly<Record<string, string | undefined>>): string {
   const { XDG_STATE_HOME = '' } = env;
@@ -30,3 +35,35 @@ export function writeMemory(path: string, memory: Memory): void {
     // The home directory is not writable, so the next start uses the defaults.
   }
 }
+
+/** Invalid fields fall back to their defaults. */
+export function parseMemory(text: string): Memory {
+  const value = jsonOf(text);
+  if (value === undefined) return emptyMemory;
+  const { view, sorts, commands, wrap } = value;
+  return {
+    view: viewIds.find((id) => id === view) ?? emptyMemory.view,
+    sorts: isRecord(sorts) ? Object.fromEntries(Object.entries(sorts).flatMap(sortEntry)) : {},
+    commands: Array.isArray(commands)
+      ? commands.filter((one) => typeof one === 'string').slice(-commandsMax)
+      : [],
+    wrap: wrap === true,
+  };
+}
+
+function sortEntry([view, sort]: [string, unknown]): [string, Sort][] {
+  if (!isRecord(sort) || typeof sort['column'] !== 'string') return [];
+  return [[view, { column: sort['column'], descending: sort['descending'] === true }]];
+}
+
+function jsonOf(text: string): Readonly<Record<string, unknown>> | undefined {
+  try {
+    const value: unknown = JSON.parse(text);
+    return isRecord(value) ? value : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
+const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);

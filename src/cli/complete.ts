@@ -5,7 +5,7 @@
 import { Option } from 'clipanion';
 import { builtInNames } from '../model/alerts/names.ts';
 import { collectionOf } from '../model/kinds.ts';
-import type { KindName } from '../views/kinds/kind-view.ts';
+import type { KindName } from '../views/model/refs.ts';
 import { printable } from '../views/text.ts';
 import { commands, commandsOf, type CommandEntry, findCommand, type Word } from './commands.ts';
 import { shells } from './completion.ts';

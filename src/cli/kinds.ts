@@ -3,7 +3,7 @@
 import { OrionError } from '../lib/errors.ts';
 import { kinds as objectFacts, objectKinds } from '../model/kinds.ts';
 import { namePattern } from '../model/names.ts';
-import type { KindName } from '../views/kinds/kind-view.ts';
+import type { KindName } from '../views/model/refs.ts';
 import { didYouMean } from '../views/nearest.ts';
 
 export interface Kind {

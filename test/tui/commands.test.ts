@@ -1,8 +1,9 @@
 // What keys and commands do to the cluster, what they ask before, and command mode.
 
 import { describe, expect, test } from 'vitest';
-import { emptyMemory, parseMemory } from '../../src/views/model/memory.ts';
+import { emptyMemory } from '../../src/views/model/memory.ts';
 import { write } from '../../src/views/model/questions.ts';
+import { parseMemory } from '../../tui/memory-file.ts';
 import { demoStats } from './demo-cluster.ts';
 import { node } from './demo.ts';
 import { Driver, requestsOf } from './driver.ts';

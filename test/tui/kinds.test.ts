@@ -3,10 +3,9 @@
 import { expect, onTestFinished, test } from 'vitest';
 import { pluginView } from '../../src/features/plugins/view.ts';
 import type { KindAction } from '../../src/views/kinds/kind-view.ts';
-import { kindNames, kindView } from '../../src/views/kinds/list.ts';
+import { kindNames, kindView, shownKinds } from '../../src/views/kinds/list.ts';
 import { commonActions } from '../../src/views/model/actions.ts';
 import { ask, line, write } from '../../src/views/model/questions.ts';
-import { shownKinds } from '../../src/views/model/view-ids.ts';
 import type { ModelOptions } from '../../tui/model/state.ts';
 import { demoJobs, run } from './demo-jobs.ts';
 import { Driver, requestsOf } from './driver.ts';

@@ -95,11 +95,11 @@ export class Model {
         return this.#takePeer(input.event);
       case 'reset':
         world.reset(input.items, Number(input.resourceVersion));
-        this.#maybeSettle(world.plans.rebalance.onChange(world));
+        this.#maybeSettle(world.rebalance.onChange(world));
         return this.#loadRevisions(() => true);
       case 'changes':
         world.apply(input.changes, Number(input.resourceVersion));
-        this.#maybeSettle(world.plans.rebalance.onChange(world));
+        this.#maybeSettle(world.rebalance.onChange(world));
         return this.#loadRevisions((service) =>
           input.changes.some(({ object }) => object.kind === 'Service' && object.metadata.name === service),
         );
@@ -118,7 +118,7 @@ export class Model {
         return void world.plans.losses.set(input.node, input.response);
       case 'moves':
         world.plans.moves = input.response;
-        return this.#maybeSettle(world.plans.rebalance.onPlan(input.response));
+        return this.#maybeSettle(world.rebalance.onPlan(input.response));
       case 'live':
         return world.refreshLiveStatus(input.items, now.wallMs);
       case 'summaries':
@@ -134,10 +134,10 @@ export class Model {
         world.usage.node = input;
         return undefined;
       case 'written':
-        if (input.write.move !== undefined) world.plans.rebalance.onMoveAccepted(input.write.move);
+        if (input.write.move !== undefined) world.rebalance.onMoveAccepted(input.write.move);
         return state.say(`${input.write.what}: ${input.outcome}`, 'good');
       case 'failed':
-        if (input.write?.move !== undefined) world.plans.rebalance.stop();
+        if (input.write?.move !== undefined) world.rebalance.stop();
         return state.say(`${input.what}: ${input.error}`, 'bad');
       default:
         return unreachable(input);
@@ -264,7 +264,7 @@ export class Model {
   #note(): string | undefined {
     const { place, world } = this.#state;
     const { logs } = place;
-    if (logs === undefined) return world.plans.rebalance.note;
+    if (logs === undefined) return world.rebalance.note;
     const how = logs.following ? 'following' : 'paused';
     const end = logs.ended === undefined ? how : (logs.ended.error ?? 'ended');
     return `${logs.before === undefined ? '' : 'before its last start, '}${logs.lines.length} lines, ${end}${logs.wrapped ? ', wrapped' : ''}`;

@@ -129,7 +129,7 @@ export class State {
       case 'say':
         return this.say(outcome.text, outcome.tone);
       case 'halt':
-        this.world.plans.rebalance.stop();
+        this.world.rebalance.stop();
         return this.say('the rebalance stopped; the cluster completes the current move', 'warn');
       default:
         return unreachable(outcome);

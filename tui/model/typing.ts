@@ -117,7 +117,7 @@ function inQuestion(state: State, { question }: Of<'ask'>, key: string): void {
     if (writes.length === 0) return;
     state.mode = browse;
     for (const write of writes) {
-      if (write.move !== undefined) state.world.plans.rebalance.start();
+      if (write.move !== undefined) state.world.rebalance.start();
       state.effect({ kind: 'write', write });
     }
     state.place.list.marks.clear();

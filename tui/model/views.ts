@@ -1,7 +1,8 @@
 // The table of all views, used by keys, commands and the help.
 
 import { present } from '../../src/lib/assert.ts';
-import { shownKinds, type ViewId } from '../../src/views/model/view-ids.ts';
+import { shownKinds } from '../../src/views/kinds/list.ts';
+import type { ViewId } from '../../src/views/model/view-ids.ts';
 import type { View } from '../../src/views/model/view.ts';
 import { describeView } from '../../src/views/pages/describe.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';

@@ -1,9 +1,9 @@
 // The commands that the user's role allows on an object, for buttons, shortcuts and the palette. They come from the descriptor of its kind.
 
 import type { Role } from '../../src/model/security/roles.ts';
-import type { KindAction, Listed } from '../../src/views/kinds/kind-view.ts';
+import type { KindAction } from '../../src/views/kinds/kind-view.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
-import { itemOf, type Ref } from '../../src/views/model/refs.ts';
+import { itemOf, type Listed, type Ref } from '../../src/views/model/refs.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
 import { editCertificate, editProgram, editSecret, editSetting } from './forms.tsx';

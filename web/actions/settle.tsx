@@ -42,7 +42,7 @@ export function settle(outcome: Outcome | undefined): void {
       outcome.effects.forEach(perform);
       break;
     case 'halt':
-      store.world.plans.rebalance.stop();
+      store.world.rebalance.stop();
       break;
     case 'say':
       toast.set(outcome);
@@ -81,7 +81,7 @@ function Confirmation({ question }: { readonly question: Question }): VNode {
   const writes = writesOf(question, plans);
   const confirm = (): void => {
     closeDialog();
-    if (writes.some(({ move }) => move !== undefined)) plans.rebalance.start();
+    if (writes.some(({ move }) => move !== undefined)) rebalance.start();
     for (const write of writes) perform({ kind: 'write', write });
   };
   const onKeyDown = ({ key }: KeyboardEvent): void => {

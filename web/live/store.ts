@@ -83,7 +83,7 @@ class Store {
   }
 
   readonly #tick = (): void => {
-    if (document.hidden && !this.world.plans.rebalance.isRunning) this.#pause();
+    if (document.hidden && !this.world.rebalance.isRunning) this.#pause();
     else if (this.feed === undefined) this.#resume();
     else this.#invalidate(); // ages grow without any input
   };
@@ -129,11 +129,11 @@ class Store {
     switch (input.kind) {
       case 'reset':
         world.reset(input.items, Number(input.resourceVersion));
-        return plans.rebalance.onChange(world);
+        return rebalance.onChange(world);
       case 'changes':
         this.#changes += input.changes.length;
         world.apply(input.changes, Number(input.resourceVersion));
-        return plans.rebalance.onChange(world);
+        return rebalance.onChange(world);
       case 'peer':
         freshness.onPeer(input.event, performance.now());
         break;
@@ -157,12 +157,12 @@ class Store {
         break;
       case 'moves':
         plans.moves = input.response;
-        return plans.rebalance.onPlan(input.response);
+        return rebalance.onPlan(input.response);
       case 'written':
-        if (input.write.move !== undefined) plans.rebalance.onMoveAccepted(input.write.move);
+        if (input.write.move !== undefined) rebalance.onMoveAccepted(input.write.move);
         return say(`${input.write.what}: ${input.outcome}`, 'good');
       case 'failed':
-        if (input.write?.move !== undefined) plans.rebalance.stop();
+        if (input.write?.move !== undefined) rebalance.stop();
         return say(`${input.what}: ${input.error}`, 'bad');
       default: // views fetch logs, revisions and histories themselves
     }

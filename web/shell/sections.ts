@@ -2,9 +2,10 @@
 
 import { type FunctionComponent, h } from 'preact';
 import type { Role } from '../../src/model/security/roles.ts';
-import type { Area, KindName } from '../../src/views/kinds/kind-view.ts';
+import type { Area } from '../../src/views/kinds/kind-view.ts';
 import { kindNames, kindView } from '../../src/views/kinds/list.ts';
 import { rebalance } from '../../src/views/kinds/node-actions.ts';
+import type { KindName } from '../../src/views/model/refs.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import type { Command } from '../actions/commands.ts';
 import { addToken, editCertificate, editSecret, editSetting } from '../actions/forms.tsx';

@@ -42,7 +42,7 @@ export function Banners(): VNode {
   const nowMs = performance.now();
   const isLoading = world.stats === undefined && freshness.ageMs(nowMs) < loadingMs;
   const banner = isLoading ? undefined : freshness.banner(nowMs, peerName);
-  const { note } = world.plans.rebalance;
+  const { note } = world.rebalance;
   return (
     <>
       {banner && <p class={`notice banner ${banner.tone}`}>{printable(banner.text)}</p>}

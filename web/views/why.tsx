@@ -3,10 +3,10 @@
 import './why.css';
 import type { ComponentChildren, VNode } from 'preact';
 import { useMemo } from 'preact/hooks';
+import type { NodeVerdict } from '../../src/model/scheduling/fit.ts';
 import { isErrorLine } from '../../src/model/services/output.ts';
 import { logSubjectOf } from '../../src/protocol/agent/logs.ts';
 import { diagnoseIn, type Diagnosis as Findings, readable } from '../../src/views/explain/diagnosis.ts';
-import type { NodeVerdict } from '../../src/views/explain/why.ts';
 import { objectOf, type Ref } from '../../src/views/model/refs.ts';
 import { stateTones } from '../../src/views/model/states.ts';
 import { plural } from '../../src/views/model/wording.ts';

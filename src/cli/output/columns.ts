@@ -1,8 +1,9 @@
 // The table columns and row order of a kind, built from its descriptor.
 
-import type { KindName, Listed, Lookups } from '../../views/kinds/kind-view.ts';
+import type { Lookups } from '../../views/kinds/kind-view.ts';
 import { kindView } from '../../views/kinds/list.ts';
 import type { Tone as ViewTone } from '../../views/model/cells.ts';
+import type { KindName, Listed } from '../../views/model/refs.ts';
 import type { Tone } from './colour.ts';
 import type { Column } from './table.ts';
 

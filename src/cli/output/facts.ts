@@ -1,8 +1,9 @@
 // Renders the facts of one object or peer for `orion describe`.
 
 import { metadataFacts } from '../../views/kinds/facts.ts';
-import type { Fact, KindContext, KindName, Listed } from '../../views/kinds/kind-view.ts';
+import type { Fact, KindContext } from '../../views/kinds/kind-view.ts';
 import { kindView, nameOf } from '../../views/kinds/list.ts';
+import type { KindName, Listed } from '../../views/model/refs.ts';
 import { printable } from '../../views/text.ts';
 import { terminalTone } from './columns.ts';
 import type { TableStyle } from './table.ts';

@@ -2,9 +2,10 @@
 
 import type { Condition } from '../../model/metadata.ts';
 import type { Event } from '../../model/objects.ts';
+import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { diagnosisLines, placementLines } from '../../views/explain/diagnosis-lines.ts';
 import { type Diagnosis, type Placement, readable } from '../../views/explain/diagnosis.ts';
-import type { NodeVerdict, ReplicaState, Why } from '../../views/explain/why.ts';
+import type { ReplicaState, Why } from '../../views/explain/why.ts';
 import { type Line, span, wrapWords } from '../../views/model/cells.ts';
 import { stateTones } from '../../views/model/states.ts';
 import { ageOf, printable } from '../../views/text.ts';

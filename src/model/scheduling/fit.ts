@@ -252,6 +252,13 @@ export function takenPorts(spec: ServiceSpec, free: FreeCapacity): number[] {
   return fixedPorts(spec).filter((port) => free.ports.has(port));
 }
 
+/** Whether one more replica fits a node. */
+export interface NodeVerdict {
+  readonly node: string;
+  readonly fits: boolean;
+  readonly filters: readonly FitVerdict[];
+}
+
 export interface FitVerdict {
   readonly filter: string;
   readonly passed: boolean;
@@ -260,6 +267,7 @@ export interface FitVerdict {
   /** A hint for the user if the check failed and the fix is not obvious. */
   readonly remedy?: string;
 }
+
 /**
  * Assumes the maximum size of a replica, because its real size is known only once its settings are filled in.
  */

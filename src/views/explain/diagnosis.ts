@@ -4,6 +4,7 @@ import { groupBy } from '../../lib/group-by.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, byRunNumber, isActive, isFailure } from '../../model/jobs/jobs.ts';
 import type { Assignment, Job, Run, Service } from '../../model/objects.ts';
+import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { dependenciesOf } from '../../model/services/dependencies.ts';
 import { awaitingSwap } from '../../model/services/models.ts';
 import { progressingType } from '../../model/services/progress.ts';
@@ -19,7 +20,7 @@ import { failureLine, failureOf, parseFailure } from './failure.ts';
 import { stepAfter, stepInQueue, stepToFit } from './next-step.ts';
 import { stepAfterOutage, stepWithVolumes } from './volume-step.ts';
 import { type JobObjects, whyJob } from './why-job.ts';
-import { type NodeVerdict, type Why, whyAssignment, type WhyObjects, whyService } from './why.ts';
+import { type Why, whyAssignment, type WhyObjects, whyService } from './why.ts';
 
 export interface Diagnosis {
   readonly state: State;

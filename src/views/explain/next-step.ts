@@ -1,8 +1,8 @@
 // What a user should do about a failed replica, or one that fits no node.
 
+import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import type { ReplicaReason } from '../../model/services/replica.ts';
 import { type Failure, isExit } from './failure.ts';
-import type { NodeVerdict } from './why.ts';
 
 const byReason: Readonly<Partial<Record<ReplicaReason, string>>> = {
   OOM: 'Raise `resources.limits.memory`, or make the program use less.',

@@ -1,7 +1,7 @@
 // The part of an explanation (why.ts, why-job.ts) that concerns the app of a service or job.
 
 import { asService } from '../../model/jobs/jobs.ts';
-import type { Service } from '../../model/objects.ts';
+import type { Assignment, Job, Node, Service } from '../../model/objects.ts';
 import {
   type App,
   appOf,
@@ -13,12 +13,17 @@ import {
   pinsText,
   rivalsOf,
 } from '../../model/scheduling/app.ts';
-import { type FitVerdict, freeCapacityOf } from '../../model/scheduling/fit.ts';
+import { type FitVerdict, freeCapacityOf, type NodeVerdict } from '../../model/scheduling/fit.ts';
 import { returnHint, unbindHint } from '../../model/services/binding.ts';
 import { appText } from './app-text.ts';
-import type { NodeVerdict, WhyObjects } from './why.ts';
 
-type AppObjects = Pick<WhyObjects, 'services' | 'jobs' | 'nodes' | 'assignments'>;
+/** The objects that decide where an app can run. */
+export interface AppObjects {
+  readonly services: readonly Service[];
+  readonly jobs: readonly Job[];
+  readonly nodes: readonly Node[];
+  readonly assignments: readonly Assignment[];
+}
 
 function appWith({ spec }: Service, { services, jobs, assignments }: AppObjects): App | undefined {
   if (spec.app === undefined) return undefined;
@@ -51,7 +56,7 @@ export function withApp(verdicts: NodeVerdict[], service: Service, objects: AppO
 }
 
 function verdictOn(app: App, name: string, { nodes, assignments }: AppObjects): Omit<FitVerdict, 'filter'> {
-  const nodeNamed = (wanted: string): AppObjects['nodes'][number] | undefined =>
+  const nodeNamed = (wanted: string): Node | undefined =>
     nodes.find(({ metadata }) => metadata.name === wanted);
   const pin = pinsOf(app).find(({ node }) => node !== name);
   if (pin !== undefined) {

@@ -4,12 +4,13 @@ import { jobLimits } from '../../lib/limits.ts';
 import { blockagesOf } from '../../model/jobs/blocked.ts';
 import { asService, byRunNumber, isActive, isFailure, missedWords } from '../../model/jobs/jobs.ts';
 import type { Job, Run } from '../../model/objects.ts';
+import type { NodeVerdict } from '../../model/scheduling/fit.ts';
 import { bindingLines } from '../../model/services/binding.ts';
 import { isWaiting } from '../../model/services/replica.ts';
 import { plural } from '../model/wording.ts';
 import { appLines, withApp } from './why-app.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
-import { checkNodes, type NodeVerdict, type WhyObjects, withBinding } from './why.ts';
+import { checkNodes, type WhyObjects, withBinding } from './why.ts';
 
 export interface JobWhy {
   /** The most important fact, in one sentence. */

@@ -6,15 +6,15 @@
 
 import type { Condition } from '../../model/metadata.ts';
 import { namesProblemPrefix } from '../../model/network/service-address.ts';
-import type { Assignment, Event, Job, Node, Service, Volume } from '../../model/objects.ts';
+import type { Assignment, Event, Node, Service, Volume } from '../../model/objects.ts';
 import { avoidedNodes, failuresOfNodes } from '../../model/scheduling/avoidance.ts';
 import { indexesOf } from '../../model/scheduling/every-node.ts';
 import {
   type Asking,
-  type FitVerdict,
   checkFit,
   freeCapacityOf,
   freeWithout,
+  type NodeVerdict,
 } from '../../model/scheduling/fit.ts';
 import { diskProblem, proxyType } from '../../model/scheduling/node.ts';
 import { bindingLines, boundNode, returnHint, splitData, unbindHint } from '../../model/services/binding.ts';
@@ -26,19 +26,12 @@ import {
   type ShownState,
 } from '../../model/services/replica.ts';
 import { placeProblem } from '../../model/volumes/places.ts';
-import { appLines, withApp } from './why-app.ts';
+import { appLines, type AppObjects, withApp } from './why-app.ts';
 import { sourceWarnings } from './why-source.ts';
 import { volumeLines, volumesOf } from './why-volumes.ts';
 
 /** The reason of the event that a peer lacks uploaded files. */
 export const filesMissingReason = 'FilesMissing';
-
-/** Whether one more replica fits a node. */
-export interface NodeVerdict {
-  readonly node: string;
-  readonly fits: boolean;
-  readonly filters: readonly FitVerdict[];
-}
 
 export interface ReplicaState {
   readonly assignment: string;
@@ -75,13 +68,9 @@ export interface Why {
 }
 
 /** The input of an explanation. */
-export interface WhyObjects {
+export interface WhyObjects extends AppObjects {
   /** Milliseconds since 1970. */
   readonly wallMs: number;
-  readonly services: readonly Service[];
-  readonly jobs: readonly Job[];
-  readonly nodes: readonly Node[];
-  readonly assignments: readonly Assignment[];
   readonly events: readonly Event[];
   /** With their live status. Default: none. */
   readonly volumes?: readonly Volume[];

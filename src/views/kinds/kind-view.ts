@@ -1,9 +1,9 @@
 // The view descriptor of a kind. The CLI, the terminal UI and the dashboard all render it.
 
 import type { ObjectKind } from '../../model/kinds.ts';
-import type { Assignment, OrionObject } from '../../model/objects.ts';
+import type { Assignment } from '../../model/objects.ts';
 import type { Role } from '../../model/security/roles.ts';
-import type { ClusterView, PeerView } from '../../protocol/api/api.ts';
+import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Endpoints } from '../apps/endpoints.ts';
 import type { ServiceOf } from '../explain/route-state.ts';
 import type { Span, Line, Tone } from '../model/cells.ts';
@@ -14,8 +14,6 @@ import type { ViewId } from '../model/view-ids.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import type { World } from '../model/world.ts';
 
-export type KindName = ObjectKind | 'Peer';
-export type Listed = OrionObject | PeerView;
 export type Area = 'Overview' | 'Apps' | 'Jobs' | 'Network' | 'Data' | 'Machines' | 'Activity' | 'Settings';
 
 /** Data from other objects. The CLI reads it only for a kind with a column that `needs` it. */

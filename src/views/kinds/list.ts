@@ -14,12 +14,14 @@ import { backupView } from '../../features/state-backups/view.ts';
 import { upgradeView } from '../../features/upgrades/view.ts';
 import { backupTargetView } from '../../features/volume-backups/view.ts';
 import { volumeView } from '../../features/volumes/view.ts';
+import { type ObjectKind, objectKinds } from '../../model/kinds.ts';
 import type { ObjectOf } from '../../model/objects.ts';
 import type { PeerView } from '../../protocol/api/api.ts';
+import type { KindName, Listed } from '../model/refs.ts';
 import { assignmentView } from './assignment.ts';
 import { eventView } from './event.ts';
 import { jobView } from './job.ts';
-import type { KindView, KindName, Listed } from './kind-view.ts';
+import type { KindView } from './kind-view.ts';
 import { nodeView } from './node.ts';
 import { peerView } from './peer.ts';
 import { routeView } from './route.ts';
@@ -66,5 +68,10 @@ export const kindNames = Object.keys(kindViews) as readonly KindName[];
 
 /** The caller must pass the descriptor only items of `kind`. */
 export const kindView = (kind: KindName): KindView<Listed> => kindViews[kind] as KindView<Listed>;
+
+/** The kinds that the terminal UI watches: those that every role may read. */
+export const shownKinds: readonly ObjectKind[] = objectKinds.filter(
+  (kind) => kindView(kind).role === undefined,
+);
 
 export const nameOf = (item: Listed): string => ('metadata' in item ? item.metadata.name : item.id);

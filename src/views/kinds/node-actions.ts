@@ -7,7 +7,8 @@ import { activeBindings } from '../../model/services/binding.ts';
 import { isReserving } from '../../model/services/replica.ts';
 import { parseLabelChanges } from '../explain/label-changes.ts';
 import { volumesOf } from '../explain/why-volumes.ts';
-import { go, type Outcome, say, type Text } from '../model/outcome.ts';
+import type { Text } from '../model/cells.ts';
+import { go, type Outcome, say } from '../model/outcome.ts';
 import { lossText, movesText } from '../model/plans.ts';
 import { deleteAction, send, write } from '../model/questions.ts';
 import { moveWrite } from '../model/rebalance.ts';
@@ -165,7 +166,7 @@ function carriedFrom(world: World, node: string): ReadonlySet<string> {
 
 /** Shows the planned moves for confirmation. During a rebalance, stops it. */
 export function rebalance(world: World): Outcome {
-  if (world.plans.rebalance.isRunning) return { kind: 'halt' };
+  if (world.rebalance.isRunning) return { kind: 'halt' };
   return {
     kind: 'ask',
     question: {

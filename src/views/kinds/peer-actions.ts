@@ -1,7 +1,8 @@
 // The actions on peers. Each confirmation shows how many voters the cluster can lose before and after the change.
 
 import type { ClusterView, PeerView } from '../../protocol/api/api.ts';
-import { type Outcome, say, type Text } from '../model/outcome.ts';
+import type { Text } from '../model/cells.ts';
+import { type Outcome, say } from '../model/outcome.ts';
 import { ask, deleteKey, line, write } from '../model/questions.ts';
 import { plural } from '../model/wording.ts';
 import type { World } from '../model/world.ts';

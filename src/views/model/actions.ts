@@ -3,13 +3,13 @@
 // A row also has the actions of its owners, so `S` on a replica scales its service. Its own action wins if both use a key. Deletion is
 // never inherited.
 
-import type { KindAction, Listed, Names } from '../kinds/kind-view.ts';
+import type { KindAction, Names } from '../kinds/kind-view.ts';
 import { kindView } from '../kinds/list.ts';
 import { withOwners } from '../kinds/owners.ts';
 import { undoAction } from '../kinds/service-actions.ts';
 import { type Outcome, say } from './outcome.ts';
 import { deleteKey } from './questions.ts';
-import { itemOf, type Ref } from './refs.ts';
+import { itemOf, type Listed, type Ref } from './refs.ts';
 import type { World } from './world.ts';
 
 /** An action that applies to the current targets. */

@@ -20,6 +20,11 @@ export interface Span {
 
 export type Line = readonly Span[];
 
+export interface Text {
+  readonly text: string;
+  readonly tone: Tone;
+}
+
 export interface Cell {
   readonly text: string;
   readonly tone: Tone;

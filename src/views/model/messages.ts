@@ -12,7 +12,6 @@ import type { PeerEvent } from './freshness.ts';
 import type { Memory } from './memory.ts';
 import type { Fetched } from './response.ts';
 import type { UsageQuery } from './usage.ts';
-import type { Change } from './world.ts';
 
 /** A key name: `a`, `S`, `enter`, `escape`, `up`, `pagedown`, `ctrl-d`, `shift-left`, `space`. Pasted text arrives as many keys. */
 export type Key = string;
@@ -27,6 +26,11 @@ export interface Mouse {
 export interface Now {
   readonly wallMs: number;
   readonly monotonicMs: number;
+}
+
+export interface Change {
+  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
+  readonly object: OrionObject;
 }
 
 export type Input =

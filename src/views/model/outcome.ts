@@ -1,15 +1,10 @@
 // The result of a key or command, which each UI then carries out.
 
-import type { Tone } from './cells.ts';
+import type { Text, Tone } from './cells.ts';
 import type { Effect, Write } from './messages.ts';
 import type { Plans } from './plans.ts';
 import type { Ref } from './refs.ts';
 import type { ViewId } from './view-ids.ts';
-
-export interface Text {
-  readonly text: string;
-  readonly tone: Tone;
-}
 
 /** A confirmation that lists the targets and effects of an action. */
 export interface Question {

@@ -2,8 +2,7 @@
 
 import type { LossResponse } from '../../protocol/api/api.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import type { Text } from './outcome.ts';
-import { Rebalance } from './rebalance.ts';
+import type { Text } from './cells.ts';
 import type { Fetched } from './response.ts';
 import { moveText, plural } from './wording.ts';
 
@@ -14,7 +13,6 @@ export class Plans {
   /** By node. */
   readonly losses = new Map<string, Fetched<LossResponse>>();
   moves: Fetched<readonly PlannedMove[]>;
-  readonly rebalance = new Rebalance();
 }
 
 /** `1 replica fits no other node`, and for each why. `carried`: services that the plan is wrong about, since they move with a volume. */

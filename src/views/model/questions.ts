@@ -3,9 +3,9 @@
 import type { OrionClient } from '../../client/client.ts';
 import { collectionOf, type ObjectKind } from '../../model/kinds.ts';
 import type { KindAction } from '../kinds/kind-view.ts';
-import type { Tone } from './cells.ts';
+import type { Text, Tone } from './cells.ts';
 import type { Write } from './messages.ts';
-import type { Outcome, Text } from './outcome.ts';
+import type { Outcome } from './outcome.ts';
 import { plural } from './wording.ts';
 import type { World } from './world.ts';
 

@@ -5,23 +5,26 @@
 // B3. It runs only while the UI is open. The cluster completes the current move.
 
 import { messageOf } from '../../lib/errors.ts';
+import type { Assignment, Service } from '../../model/objects.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
 import { assertReplacement, hasAppMoved, isReplacement } from '../explain/move-progress.ts';
 import type { Write } from './messages.ts';
 import { type Outcome, say } from './outcome.ts';
-import { send, write } from './questions.ts';
 import type { Fetched } from './response.ts';
 import { moveText, plural } from './wording.ts';
-import type { World } from './world.ts';
 
 export const moveWrite = (move: PlannedMove): Write => ({
-  ...write(
-    `move ${moveText(move)}`,
-    (client) => client.move(move.service, move.index, move.to),
-    () => 'started',
-  ),
+  what: `move ${moveText(move)}`,
+  send: (client) => client.move(move.service, move.index, move.to).then(() => 'started'),
   move,
 });
+
+/** The objects that show the progress of a move. */
+interface Replicas {
+  readonly services: ReadonlyMap<string, Service>;
+  readonly assignments: ReadonlyMap<string, Assignment>;
+  assignmentsOfService(service: string): readonly Assignment[];
+}
 
 type Phase =
   | { readonly kind: 'idle' }
@@ -63,14 +66,14 @@ export class Rebalance {
     const [move] = response.value;
     if (move !== undefined) {
       this.#phase = { kind: 'sending' };
-      return send([moveWrite(move)]);
+      return { kind: 'do', effects: [{ kind: 'write', write: moveWrite(move) }] };
     }
     this.stop();
     return say(`nodes are balanced: ${plural(this.#done, 'replica')} moved`, 'good');
   }
 
   /** B2. */
-  onChange(world: World): Outcome | undefined {
+  onChange(world: Replicas): Outcome | undefined {
     if (this.#phase.kind !== 'moving') return undefined;
     const { move, hasReplacement } = this.#phase;
     const replacement = world.assignmentsOfService(move.service).find((one) => isReplacement(move, one));

@@ -1,9 +1,13 @@
 // A reference to the object, peer or revision that a row shows.
 
-import { isKind } from '../../model/kinds.ts';
+import { isKind, type ObjectKind } from '../../model/kinds.ts';
 import type { OrionObject } from '../../model/objects.ts';
-import type { KindName, Listed } from '../kinds/kind-view.ts';
+import type { PeerView } from '../../protocol/api/api.ts';
 import type { World } from './world.ts';
+
+export type KindName = ObjectKind | 'Peer';
+
+export type Listed = OrionObject | PeerView;
 
 export interface Ref {
   readonly kind: KindName | 'Revision';

@@ -9,14 +9,11 @@ import type { Assignment, ObjectOf, OrionObject, Repository, Run, Volume } from 
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
 import type { Summaries } from '../federation/summary-feed.ts';
+import type { Change } from './messages.ts';
 import { Plans } from './plans.ts';
+import { Rebalance } from './rebalance.ts';
 import { Ring } from './ring.ts';
 import { UsageStats } from './usage.ts';
-
-export interface Change {
-  readonly type: 'ADDED' | 'MODIFIED' | 'DELETED';
-  readonly object: OrionObject;
-}
 
 /** The utilisation of a node, from 0 to 1, sampled once a second. */
 export interface Load {
@@ -45,6 +42,7 @@ export class World {
   readonly #loads = new Map<string, Load>();
   readonly total: Load = { cpu: new Ring(loadsMax), memory: new Ring(loadsMax) };
   readonly plans = new Plans();
+  readonly rebalance = new Rebalance();
   readonly usage = new UsageStats();
   /** Of all clusters, while the terminal UI shows them. */
   summaries: Summaries;

@@ -1,10 +1,10 @@
 // The list of one kind in the UIs, built from its descriptor.
 
 import { endpointsIn } from '../apps/endpoints.ts';
-import type { KindContext, KindName, Listed, LiveContext, KindColumn } from '../kinds/kind-view.ts';
+import type { KindContext, LiveContext, KindColumn } from '../kinds/kind-view.ts';
 import { kindView, nameOf } from '../kinds/list.ts';
 import { span, type Line } from '../model/cells.ts';
-import { itemsOf } from '../model/refs.ts';
+import { itemsOf, type KindName, type Listed } from '../model/refs.ts';
 import { rowsOf, type Column } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
 import type { World } from '../model/world.ts';
