@@ -15,6 +15,11 @@ export interface Backend {
   readonly proxyProtocol?: readonly string[] | undefined;
 }
 
+/** A replica, and its ports by name. */
+export interface Replica extends Backend {
+  readonly ports: Readonly<Record<string, number>>;
+}
+
 export interface Wanted {
   readonly service: string;
   /** Name of a port; absent: the first. */

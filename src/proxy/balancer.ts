@@ -13,18 +13,13 @@ import type { Duplex } from 'node:stream';
 import type { Clock } from '../lib/clock.ts';
 import { proxyLimits } from '../lib/limits.ts';
 import type { Prng } from '../lib/prng.ts';
-import type { Backend, Backends, Wanted } from './backends.ts';
+import type { Backend, Backends, Replica, Wanted } from './backends.ts';
 import type { Datagrams, DatagramReader } from './datagrams.ts';
 import type { DemandTracker } from './demand.ts';
 import type { Dialler } from './dialler.ts';
 import type { Flow } from './flow.ts';
 import type { LocalNodes } from './local-nodes.ts';
 import type { NetworkTable } from './table.ts';
-
-/** A replica, and its ports by name. */
-export interface Replica extends Backend {
-  readonly ports: Readonly<Record<string, number>>;
-}
 
 export interface BalancerOptions {
   readonly table: NetworkTable;

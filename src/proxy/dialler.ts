@@ -13,7 +13,7 @@ import { proxyLimits } from '../lib/limits.ts';
 import { membersKey, type NetworkRowOf } from '../model/network/network-rows.ts';
 import { type DiallingSecurity, proxyRoles } from '../platform/pki/agent-dialling.ts';
 import { MemberConnections, noMember } from '../platform/pki/members.ts';
-import type { Replica } from './balancer.ts';
+import type { Replica } from './backends.ts';
 import { connectTo, within } from './connect.ts';
 import { type Datagrams, type DatagramReader, framedDatagrams } from './datagrams.ts';
 import type { Flow } from './flow.ts';

@@ -1,9 +1,9 @@
 // What the proxy on a replica's machine must know about the client of a connection (loopback.ts).
 
 import { isLoopback } from '../lib/address.ts';
+import { addressOfService, routedAddressOf } from '../model/network/service-address.ts';
 import type { Ends } from '../platform/net/proxy-protocol.ts';
 import { plainAddress } from './http/address-ranges.ts';
-import { isHopTo } from './http/trusted-proxies.ts';
 
 export interface Flow {
   /** `requests`: HTTP exchanges that end by themselves. `stream`: a WebSocket or an event stream. `opaque`: other TCP, or UDP. */
@@ -22,6 +22,16 @@ export function flowOf(kind: Flow['kind'], service: string | undefined, client: 
   const ends = { remoteAddress, remotePort, localAddress, localPort };
   if (service !== undefined && isHopTo(service, ends)) return { kind, origin: 'cluster', ends };
   return { kind, origin: isLoopback(plainAddress(remoteAddress)) ? 'machine' : 'outside', ends };
+}
+
+/**
+ * Whether a connection comes from within the cluster (T3 of http/trusted-proxies.ts). The routed address accepts only local
+ * clients (P6 of ports.ts).
+ */
+function isHopTo(service: string, { localAddress = '', remoteAddress = '' }: Ends): boolean {
+  const destination = plainAddress(localAddress);
+  if (destination === routedAddressOf(service)) return true;
+  return destination === addressOfService(service) && isLoopback(plainAddress(remoteAddress));
 }
 
 /** Reads the flow that another machine's proxy has sent. Those of release 0.2.0 send none. */

@@ -9,7 +9,7 @@
 import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { proxyHeaderOf } from '../platform/net/proxy-protocol.ts';
-import type { Replica } from './balancer.ts';
+import type { Replica } from './backends.ts';
 import { openPlain, openPooled } from './connect.ts';
 import { type DatagramReader, type Datagrams, openDatagrams } from './datagrams.ts';
 import type { Flow } from './flow.ts';

@@ -3,10 +3,9 @@
 // E1. Each exchange is reported to the observer once, when its response has ended or its client is gone.
 
 import type { Duplex, Readable } from 'node:stream';
+import type { RequestTrace } from '../../protocol/agent/otel.ts';
 import type { Observer } from '../observer.ts';
 import type { ClientConnection } from './client-connection.ts';
-import type { TraceContext } from './trace-context.ts';
-import type { Requester } from './trusted-proxies.ts';
 
 export interface RequestLine {
   readonly method: string;
@@ -14,6 +13,25 @@ export interface RequestLine {
   readonly host: string;
   /** Path with query, or `*`. */
   readonly target: string;
+}
+
+export interface Requester {
+  /** An IP address, or `unknown`. */
+  readonly address: string;
+  /** Whether it used HTTPS. */
+  readonly isSecure: boolean;
+  /** Absent if it connected directly. */
+  readonly via?: 'proxy' | 'hop';
+}
+
+export type Header = readonly [name: string, value: string];
+
+/** Headers that replace the client's and the proxy's, by the keys of request-head.ts. An empty value only removes its header. */
+export type HeadChanges = ReadonlyMap<string, Header>;
+
+export interface TraceContext {
+  readonly trace: RequestTrace;
+  readonly headChanges?: HeadChanges;
 }
 
 /** Receives the body of a response. It may call `release`, once, when it no longer needs the memory of `data`. */

@@ -11,14 +11,13 @@ import { splice } from '../splice.ts';
 import type { BodySink, Exchange } from './exchange.ts';
 import type { Watched } from './in-flight.ts';
 import { httpLimits } from './limits.ts';
-import type { OutgoingResponse } from './middleware/middleware.ts';
 import { bodyTooLarge } from './pages.ts';
-import { type Destination, Passage, type Traffic } from './passage.ts';
+import { Passage, type Traffic } from './passage.ts';
 import type { Receiver, ReplicaConnection } from './replica-connection.ts';
 import type { ReplicaPool } from './replica-pool.ts';
 import { requestHead } from './request-head.ts';
 import type { ResponseHead } from './response-head.ts';
-import type { Route } from './route.ts';
+import type { Destination, OutgoingResponse, Route } from './route.ts';
 
 const safeMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 

@@ -12,8 +12,9 @@ import { Exchange2 } from './exchange-2.ts';
 import type { Exchange } from './exchange.ts';
 import type { GrpcSessions } from './grpc-sessions.ts';
 import { collected } from './headers-2.ts';
-import { type Destination, Passage, type Traffic } from './passage.ts';
+import { Passage, type Traffic } from './passage.ts';
 import { passedHeaders, passedHost } from './request-head.ts';
+import type { Destination } from './route.ts';
 
 /** Other requests over HTTP/2 go to services over HTTP/1.1, which all of them speak. */
 export const isGrpc = (exchange: Exchange): exchange is Exchange2 =>

@@ -9,25 +9,8 @@ import type { Backend, Backends } from '../backends.ts';
 import type { Exchange } from './exchange.ts';
 import type { InFlight } from './in-flight.ts';
 import { refuse } from './pages.ts';
-import type { HeadChanges } from './request-head.ts';
-import type { Route } from './route.ts';
+import type { Destination } from './route.ts';
 import type { WaitingRoom } from './waiting-room.ts';
-
-/** Where a request goes, and how. Middleware sets the optional fields. */
-export interface Destination {
-  readonly route: Route;
-  service: string;
-  /** The path and query that the service receives. */
-  target: string;
-  /** The id of the replica to try first. */
-  preferred?: string | undefined;
-  /** Set-Cookie headers for the response, as alternating names and values. */
-  cookies?: readonly string[];
-  /** The values of Set-Cookie with which an authentication server renews its session. */
-  authCookies?: readonly string[];
-  headChanges?: HeadChanges;
-  bodyBytesMax?: number;
-}
 
 /** What all requests share. */
 export interface Traffic {

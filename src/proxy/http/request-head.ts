@@ -1,7 +1,7 @@
 // Builds the request head for a replica from parsed values, so that a client can neither smuggle a second request nor forge the
 // proxy's headers (RFC 9112, section 11.2).
 
-import type { Exchange } from './exchange.ts';
+import type { Exchange, HeadChanges, Header } from './exchange.ts';
 
 /** Hop-by-hop headers, and those that the proxy sets. */
 const ownHeaders: ReadonlySet<string> = new Set([
@@ -32,11 +32,6 @@ function keyOf(name: string): string {
   const lower = name.toLowerCase();
   return lower.includes('_') ? lower.replaceAll('_', '-') : lower;
 }
-
-export type Header = readonly [name: string, value: string];
-
-/** Headers that replace the client's and the proxy's, by {@link keyOf}. An empty value only removes its header. */
-export type HeadChanges = ReadonlyMap<string, Header>;
 
 export const headChangesOf = (headers: readonly Header[]): HeadChanges =>
   new Map(headers.map((header) => [keyOf(header[0]), header]));

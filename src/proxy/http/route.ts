@@ -1,12 +1,8 @@
-// Compiles a route: keeps the middleware that it uses, and chains their request hooks in front of `forward`.
+// A route as router.ts has compiled it, its hooks, and the requests and responses that they edit.
 
-import { type RouteSpec, routeTimeoutSeconds } from '../../model/network/route-schema.ts';
-import { gatewayLimits } from '../llm/limits.ts';
-import { middleware } from './middleware/list.ts';
-import type { Handler, Hooks, MiddlewareContext } from './middleware/middleware.ts';
-import { refuse } from './pages.ts';
-import { parsePath } from './paths.ts';
-import { ExternalServer } from './upstreams/external-server.ts';
+import type { BodySink, Exchange, HeadChanges } from './exchange.ts';
+import type { RequestPath } from './paths.ts';
+import type { ResponseHead } from './response-head.ts';
 import type { Upstream } from './upstreams/upstream.ts';
 
 export interface Route {
@@ -26,39 +22,46 @@ export interface Route {
   readonly switchHooks: readonly NonNullable<Hooks['onSwitch']>[];
 }
 
-export interface RouteContext extends MiddlewareContext {
-  readonly peers: Upstream;
+/** Where a request goes, and how. Middleware sets the optional fields. */
+export interface Destination {
+  readonly route: Route;
+  service: string;
+  /** The path and query that the service receives. */
+  target: string;
+  /** The id of the replica to try first. */
+  preferred?: string | undefined;
+  /** Set-Cookie headers for the response, as alternating names and values. */
+  cookies?: readonly string[];
+  /** The values of Set-Cookie with which an authentication server renews its session. */
+  authCookies?: readonly string[];
+  headChanges?: HeadChanges;
+  bodyBytesMax?: number;
 }
 
-const refuseWithoutService: Handler = (exchange) =>
-  refuse(exchange, { status: 404, text: 'This route has no service.' });
-
-export function compileRoute(name: string | undefined, spec: RouteSpec, context: RouteContext): Route {
-  const used = middleware.flatMap((compile) => compile(spec, context) ?? []);
-  const upstream = upstreamOf(spec, context);
-  // A published port stands in for the service's own, and peers have health checks.
-  const mayBeSilent = (name === undefined && spec.models === undefined) || spec.dashboard === true;
-  const defaultSeconds = spec.models === undefined ? routeTimeoutSeconds : gatewayLimits.timeoutSeconds;
-  return {
-    name,
-    path: parsePath(spec.path)?.compared ?? spec.path,
-    service: spec.service,
-    port: spec.port,
-    upstream,
-    timeoutMs: mayBeSilent ? Infinity : (spec.timeoutSeconds ?? defaultSeconds) * 1_000,
-    errorPage: spec.errorPage,
-    handle: used
-      .flatMap(({ onRequest }) => onRequest ?? [])
-      .reduceRight<Handler>(
-        (next, onRequest) => (exchange, request) => onRequest(exchange, request, next),
-        (spec.service ?? upstream) === undefined ? refuseWithoutService : context.forward,
-      ),
-    responseHooks: used.flatMap(({ onResponse }) => onResponse ?? []),
-    switchHooks: used.flatMap(({ onSwitch }) => onSwitch ?? []),
-  };
+export interface Hooks {
+  /** Either responds, or calls `next` once. Runs for HTTP/1, HTTP/2 and gRPC. */
+  readonly onRequest?: (exchange: Exchange, request: RoutedRequest, next: Handler) => void;
+  /** Edits a replica's response. Does not run for gRPC, protocol switches or the proxy's own responses. */
+  readonly onResponse?: (exchange: Exchange, response: OutgoingResponse, to: Destination) => void;
+  /** Returns the headers for a 101 response. */
+  readonly onSwitch?: (headers: readonly string[]) => readonly string[];
 }
 
-function upstreamOf(spec: RouteSpec, { peers }: RouteContext): Upstream | undefined {
-  if (spec.url !== undefined) return new ExternalServer('The server of this route', spec.url, spec);
-  return spec.dashboard === true ? peers : undefined;
+export type Handler = (exchange: Exchange, request: RoutedRequest) => void;
+
+/** A request that matched a route. Middleware edits its destination in place. */
+interface RoutedRequest extends Destination {
+  /** Lower case, without the port. */
+  readonly hostName: string;
+  readonly path: RequestPath;
+}
+
+export interface OutgoingResponse {
+  readonly head: ResponseHead;
+  /** The id of the replica that responded. */
+  readonly replica: string;
+  /** Alternating names and values. */
+  headers: string[];
+  /** Receives the body in place of the exchange. */
+  sink: BodySink | undefined;
 }

@@ -1,10 +1,18 @@
-// Finds the route of a request, by the rules of src/model/network/route-choice.ts.
+// Compiles the routes, and finds that of a request by the rules of src/model/network/route-choice.ts.
 
 import { hostNamesFor, isBelow } from '../../model/network/route-choice.ts';
+import { type RouteSpec, routeTimeoutSeconds } from '../../model/network/route-schema.ts';
+import { gatewayLimits } from '../llm/limits.ts';
 import type { NetworkTable } from '../table.ts';
 import type { PublishedTarget } from './client-connection.ts';
 import { httpLimits } from './limits.ts';
-import { compileRoute, type Route, type RouteContext } from './route.ts';
+import { middleware } from './middleware/list.ts';
+import type { MiddlewareContext } from './middleware/middleware.ts';
+import { refuse } from './pages.ts';
+import { parsePath } from './paths.ts';
+import type { Handler, Route } from './route.ts';
+import { ExternalServer } from './upstreams/external-server.ts';
+import type { Upstream } from './upstreams/upstream.ts';
 
 /** The routes of one Host header. */
 export interface Host {
@@ -106,4 +114,42 @@ const challengePath = '/.well-known/acme-challenge/';
 function hostName(written: string): string | undefined {
   const parts = /^(\[[\da-f:.]+\]|[\w.~%!$&'()*+,=-]*)(?::\d*)?$/i.exec(written);
   return parts?.[1]?.toLowerCase().replace(/\.$/, '');
+}
+
+export interface RouteContext extends MiddlewareContext {
+  readonly peers: Upstream;
+}
+
+const refuseWithoutService: Handler = (exchange) =>
+  refuse(exchange, { status: 404, text: 'This route has no service.' });
+
+/** Keeps the middleware that the route uses, and chains their request hooks in front of `forward`. */
+export function compileRoute(name: string | undefined, spec: RouteSpec, context: RouteContext): Route {
+  const used = middleware.flatMap((compile) => compile(spec, context) ?? []);
+  const upstream = upstreamOf(spec, context);
+  // A published port stands in for the service's own, and peers have health checks.
+  const mayBeSilent = (name === undefined && spec.models === undefined) || spec.dashboard === true;
+  const defaultSeconds = spec.models === undefined ? routeTimeoutSeconds : gatewayLimits.timeoutSeconds;
+  return {
+    name,
+    path: parsePath(spec.path)?.compared ?? spec.path,
+    service: spec.service,
+    port: spec.port,
+    upstream,
+    timeoutMs: mayBeSilent ? Infinity : (spec.timeoutSeconds ?? defaultSeconds) * 1_000,
+    errorPage: spec.errorPage,
+    handle: used
+      .flatMap(({ onRequest }) => onRequest ?? [])
+      .reduceRight<Handler>(
+        (next, onRequest) => (exchange, request) => onRequest(exchange, request, next),
+        (spec.service ?? upstream) === undefined ? refuseWithoutService : context.forward,
+      ),
+    responseHooks: used.flatMap(({ onResponse }) => onResponse ?? []),
+    switchHooks: used.flatMap(({ onSwitch }) => onSwitch ?? []),
+  };
+}
+
+function upstreamOf(spec: RouteSpec, { peers }: RouteContext): Upstream | undefined {
+  if (spec.url !== undefined) return new ExternalServer('The server of this route', spec.url, spec);
+  return spec.dashboard === true ? peers : undefined;
 }

@@ -2,8 +2,8 @@
 
 import type { Exchange } from './exchange.ts';
 import { refuse } from './pages.ts';
-import type { Destination } from './passage.ts';
 import { parsePath } from './paths.ts';
+import type { Destination } from './route.ts';
 import type { Router } from './router.ts';
 
 export function routeRequest(

@@ -5,8 +5,8 @@
 
 import { randomId } from '../../lib/hash.ts';
 import type { RequestTrace } from '../../protocol/agent/otel.ts';
-import type { Exchange } from './exchange.ts';
-import { type HeadChanges, headChangesOf } from './request-head.ts';
+import type { Exchange, TraceContext } from './exchange.ts';
+import { headChangesOf } from './request-head.ts';
 
 /** A longer `tracestate` is forwarded, but not exported. */
 const stateCharsMax = 512;
@@ -19,11 +19,6 @@ function parseParent(header = ''): RequestTrace | undefined {
   const [, version, traceId, spanId = '', flags = '', more] = parentPattern.exec(header) ?? [];
   if (traceId === undefined || (version === '00' && more !== undefined)) return undefined;
   return { traceId, spanId, isSampled: (Number.parseInt(flags, 16) & 1) === 1 };
-}
-
-export interface TraceContext {
-  readonly trace: RequestTrace;
-  readonly headChanges?: HeadChanges;
 }
 
 /** At 0 percent the headers stay unchanged, so that services keep their own sampling. The client's ids still reach the access log. */

@@ -7,20 +7,9 @@
 
 import { isIP } from 'node:net';
 import { isLoopback } from '../../lib/address.ts';
-import { addressOfService, routedAddressOf } from '../../model/network/service-address.ts';
-import type { Ends } from '../../platform/net/proxy-protocol.ts';
 import type { NetworkTable } from '../table.ts';
 import { addressMatcher, plainAddress } from './address-ranges.ts';
-import type { Exchange } from './exchange.ts';
-
-export interface Requester {
-  /** An IP address, or `unknown`. */
-  readonly address: string;
-  /** Whether it used HTTPS. */
-  readonly isSecure: boolean;
-  /** Absent if it connected directly. */
-  readonly via?: 'proxy' | 'hop';
-}
+import type { Exchange, Requester } from './exchange.ts';
 
 export class TrustedProxies {
   #isListed = addressMatcher([]);
@@ -56,11 +45,4 @@ const chainMax = 32;
 function addressIn(entry: string): string {
   const address = plainAddress(entry.trim().replace(/^\[(.*)\](?::\d+)?$|^([\d.]+):\d+$/, '$1$2'));
   return isIP(address) === 0 ? 'unknown' : address.replace(/%.*/, '');
-}
-
-/** T3. The routed address accepts only local clients (P6 of ports.ts). */
-export function isHopTo(service: string, { localAddress = '', remoteAddress = '' }: Ends): boolean {
-  const destination = plainAddress(localAddress);
-  if (destination === routedAddressOf(service)) return true;
-  return destination === addressOfService(service) && isLoopback(plainAddress(remoteAddress));
 }

@@ -7,10 +7,9 @@
 import type { Duplex } from 'node:stream';
 import type { Exchange } from '../http/exchange.ts';
 import { httpLimits } from '../http/limits.ts';
-import type { OutgoingResponse } from '../http/middleware/middleware.ts';
-import type { Destination } from '../http/passage.ts';
 import { type Receiver, ReplicaConnection } from '../http/replica-connection.ts';
 import type { ResponseHead } from '../http/response-head.ts';
+import type { Destination, OutgoingResponse } from '../http/route.ts';
 import type { Meter } from './admission.ts';
 import { ModelError } from './errors.ts';
 import { gatewayLimits } from './limits.ts';

@@ -1,8 +1,9 @@
 // Takes an admitted request to the replicas of its model, and then to its fallbacks, until the client has a first byte.
 
 import { messageOf } from '../../lib/errors.ts';
+import type { Header } from '../http/exchange.ts';
 import { httpLimits } from '../http/limits.ts';
-import { type Header, headChangesOf, passedHeaders, passedHost } from '../http/request-head.ts';
+import { headChangesOf, passedHeaders, passedHost } from '../http/request-head.ts';
 import { tlsOptions } from '../http/upstreams/external-server.ts';
 import { dial } from '../http/upstreams/upstream.ts';
 import type { ProxySecrets } from '../secrets.ts';

@@ -9,7 +9,7 @@ import type { Balancer } from '../balancer.ts';
 import type { DemandTracker } from '../demand.ts';
 import type { Exchange } from '../http/exchange.ts';
 import { httpLimits } from '../http/limits.ts';
-import type { Destination } from '../http/passage.ts';
+import type { Destination } from '../http/route.ts';
 import type { LocalNodes } from '../local-nodes.ts';
 import type { Loopback } from '../loopback.ts';
 import type { ProxySecrets } from '../secrets.ts';

@@ -2,7 +2,8 @@
 
 import { expect, test } from 'vitest';
 import type { RouteSpec } from '../../../src/model/network/route-schema.ts';
-import { compileRoute, type Route, type RouteContext } from '../../../src/proxy/http/route.ts';
+import type { Route } from '../../../src/proxy/http/route.ts';
+import { compileRoute, type RouteContext } from '../../../src/proxy/http/router.ts';
 import { Peers } from '../../../src/proxy/http/upstreams/peers.ts';
 import { NetworkTable } from '../../../src/proxy/table.ts';
 import { startRig } from './rig.ts';

@@ -7,8 +7,9 @@
 // F3. The client's values for `copyHeaders` are removed, also if the server sends none.
 
 import type { RouteSpec } from '../../../model/network/route-schema.ts';
-import type { Destination } from '../passage.ts';
-import { changeHead, type Header, headChangesOf } from '../request-head.ts';
+import type { Header } from '../exchange.ts';
+import { changeHead, headChangesOf } from '../request-head.ts';
+import type { Destination } from '../route.ts';
 import { ExternalServer } from '../upstreams/external-server.ts';
 import { AuthExchange } from './auth-exchange.ts';
 import type { Middleware } from './middleware.ts';
