@@ -1,20 +1,35 @@
 // Brings the base images of a build to the engine, and verifies their ONBUILD triggers (R3 of recipe.ts).
 
 import { text } from 'node:stream/consumers';
+import type { ArchiveClient } from '../../src/client/archives.ts';
 import { pushedImageName } from '../../src/model/services/image-name.ts';
 import { engineNameOf } from '../../src/model/services/stored-image.ts';
+import type { Engine } from '../../src/platform/engine/engine.ts';
 import { isPullable, referencesOf } from '../../src/platform/engine/image-references.ts';
 import { SavedImage } from '../../src/platform/engine/saved-image.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { BuildStart } from '../../src/protocol/agent/builds.ts';
 import { nameImage } from '../images/fetch-image.ts';
 import { Images, notServed, type Waiting } from '../runtimes/containers/images.ts';
-import type { ImageBuild } from './image-build.ts';
+import type { SecretOpening } from '../secrets/opening.ts';
 import { invalid } from './instructions.ts';
+import type { LayerCache } from './layer-cache.ts';
 import { buildLimits } from './limits.ts';
 import { type Base, isSafeDockerTrigger, isSafeTrigger } from './recipe.ts';
 
+/** A build, as far as its base images need it. */
+export interface BaseOptions extends BuildStart {
+  readonly directory: string;
+  readonly engine: Engine;
+  readonly archives: Pick<ArchiveClient, 'read'>;
+  readonly secrets: SecretOpening;
+  readonly cache: LayerCache;
+  readonly onLine: (line: string) => void;
+  readonly signal: AbortSignal;
+}
+
 /** As for the `image` of a service, a pushed image comes first, then a local build, then a registry. */
-export async function obtainBase(name: string, build: ImageBuild): Promise<Base> {
+export async function obtainBase(name: string, build: BaseOptions): Promise<Base> {
   const { engine, archives, secrets, cache } = build;
   const images = new Images(engine, secrets, cache.owned, archives);
   const base =
@@ -31,12 +46,12 @@ export async function obtainBase(name: string, build: ImageBuild): Promise<Base>
 }
 
 /** Those that no earlier build has verified. Docker would pull an image that a trigger names, also one at `localhost`. */
-async function triggersOf({ id }: Base, images: Images, build: ImageBuild): Promise<readonly string[]> {
+async function triggersOf({ id }: Base, images: Images, build: BaseOptions): Promise<readonly string[]> {
   if (!(await build.engine.isPodman())) return (await images.find(id))?.Config?.OnBuild ?? [];
   return build.cache.isVerified(id) ? [] : triggersIn(await configOf(id, build));
 }
 
-async function fetchPushed(image: string, images: Images, build: ImageBuild): Promise<Base | undefined> {
+async function fetchPushed(image: string, images: Images, build: BaseOptions): Promise<Base | undefined> {
   const storedImage = build.pushed.find(({ reference }) => reference === pushedImageName(image))?.image;
   if (storedImage === undefined) return undefined;
   const assigned = { ...build.assigned, storedImage, workload: { ...build.assigned.workload, image } };
@@ -57,7 +72,7 @@ async function findLocal(image: string, images: Images): Promise<Base | undefine
 }
 
 /** The credentials name no registry, so only one that refuses an anonymous pull gets them. */
-async function pullBase(image: string, images: Images, build: ImageBuild): Promise<Base> {
+async function pullBase(image: string, images: Images, build: BaseOptions): Promise<Base> {
   const { assigned } = build;
   const { credentials, pull } = assigned.workload.container ?? {};
   let isRefused = false;
@@ -78,7 +93,7 @@ async function pullBase(image: string, images: Images, build: ImageBuild): Promi
   return { id: found.facts.Id, name: found.reference };
 }
 
-const waitingAs = (assigned: Assigned, { signal, onLine }: ImageBuild): Waiting => ({
+const waitingAs = (assigned: Assigned, { signal, onLine }: BaseOptions): Waiting => ({
   assigned,
   isWanted: () => !signal.aborted,
   note: (message) => onLine(`[orion] ${message}`),
@@ -86,7 +101,7 @@ const waitingAs = (assigned: Assigned, { signal, onLine }: ImageBuild): Waiting 
 });
 
 /** Podman shows the triggers only in an export. */
-async function configOf(id: string, { engine, directory, signal }: ImageBuild): Promise<string> {
+async function configOf(id: string, { engine, directory, signal }: BaseOptions): Promise<string> {
   const saved = await SavedImage.open(directory);
   try {
     const tar = await engine.open({ path: `/images/${id}/get`, timeoutMs: buildLimits.buildMs, signal });

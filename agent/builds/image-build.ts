@@ -9,17 +9,16 @@ import { mayUseLayerCache } from '../../src/model/security/privileges.ts';
 import { engineNameOf, type StoredImage } from '../../src/model/services/stored-image.ts';
 import type { Engine } from '../../src/platform/engine/engine.ts';
 import { storeImage } from '../../src/platform/engine/store-image.ts';
-import type { BuildStart } from '../../src/protocol/agent/builds.ts';
 import { nameImage } from '../images/fetch-image.ts';
 import { ownUlimits } from '../runtimes/containers/containers.ts';
 import { markOf } from '../runtimes/process/process-table.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
 import { fetchArchive } from '../sources/fetching.ts';
-import { obtainBase } from './base-images.ts';
+import { type BaseOptions, obtainBase } from './base-images.ts';
 import { runBuildProcess } from './build-process.ts';
 import { BuildContext } from './context.ts';
 import { invalid } from './instructions.ts';
-import { type LayerCache, shortId } from './layer-cache.ts';
+import { shortId } from './layer-cache.ts';
 import { type Base, recipeOf } from './recipe.ts';
 
 export interface BuildTools {
@@ -31,11 +30,7 @@ export interface BuildTools {
   readonly secrets: SecretOpening;
 }
 
-export interface ImageBuild extends BuildTools, BuildStart {
-  readonly cache: LayerCache;
-  readonly onLine: (line: string) => void;
-  readonly signal: AbortSignal;
-}
+type ImageBuild = BuildTools & BaseOptions;
 
 /** A node runs one build at a time. No replica has this id. */
 const assignmentId = 'build';

@@ -4,31 +4,7 @@
 // I2. It ends with `stop`, and at the latest when the next agent starts. The supervisor, the proxy and the cluster never see it.
 // I3. If the node cannot isolate it, it does not start.
 
-import type { Check } from '../../src/model/services/health.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
-import type { BesideEnd } from './runtime.ts';
-
-export interface IsolateOptions {
-  /** From {@link forIsolation}, without the paths of its volumes. */
-  readonly assigned: Assigned;
-  /** Takes the place of the agent's directory: it has `volumes/NAME/data` for each volume. */
-  readonly directory: string;
-  readonly ports: Readonly<Record<string, number>>;
-  readonly signal: AbortSignal;
-}
-
-export interface Isolated {
-  /** A process in its network namespace. */
-  readonly pid: number;
-  /** The HEALTHCHECK of its image. */
-  readonly check: Check | undefined;
-  /** Like `Runtime.runBeside`. */
-  run(argv: readonly string[], onEnd: (end: BesideEnd) => void): () => void;
-  /** Undefined while its program runs. */
-  endOf(): Promise<BesideEnd | undefined>;
-  /** Resolves when nothing of it is left. */
-  stop(): Promise<void>;
-}
 
 /** A node runs one at a time, so the next agent knows the name of its files. No assignment has a dot in its id. */
 const isolatedId = 'restore.test';

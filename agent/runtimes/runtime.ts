@@ -28,7 +28,6 @@ import type { Machine } from '../fingerprint/machine.ts';
 import type { Answer } from '../hooks/command.ts';
 import type { ServiceNames } from '../network/names/service-names.ts';
 import type { SecretOpening } from '../secrets/opening.ts';
-import type { Isolated, IsolateOptions } from './isolated.ts';
 import type { Cgroups } from './process/cgroups.ts';
 import type { EventLoops } from './process/event-loops.ts';
 
@@ -172,6 +171,28 @@ export interface HookCommand extends BesideOptions {
   readonly logFile: string;
   /** Called once it runs, with the mark of its processes (process-table.ts). */
   readonly onStarted?: (mark: number) => void;
+}
+
+export interface IsolateOptions {
+  /** From `forIsolation` (isolated.ts), without the paths of its volumes. */
+  readonly assigned: Assigned;
+  /** Takes the place of the agent's directory: it has `volumes/NAME/data` for each volume. */
+  readonly directory: string;
+  readonly ports: Readonly<Record<string, number>>;
+  readonly signal: AbortSignal;
+}
+
+export interface Isolated {
+  /** A process in its network namespace. */
+  readonly pid: number;
+  /** The HEALTHCHECK of its image. */
+  readonly check: Check | undefined;
+  /** Like `Runtime.runBeside`. */
+  run(argv: readonly string[], onEnd: (end: BesideEnd) => void): () => void;
+  /** Undefined while its program runs. */
+  endOf(): Promise<BesideEnd | undefined>;
+  /** Resolves when nothing of it is left. */
+  stop(): Promise<void>;
 }
 
 export interface Runtime {

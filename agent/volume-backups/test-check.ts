@@ -8,9 +8,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Check, startSecondsDefault } from '../../src/model/services/health.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
-import type { Isolated, IsolateOptions } from '../runtimes/isolated.ts';
 import { runProgram } from '../runtimes/process/program.ts';
-import type { BesideEnd } from '../runtimes/runtime.ts';
+import type { BesideEnd, Isolated, IsolateOptions } from '../runtimes/runtime.ts';
 
 export interface PortCheck {
   readonly port: number;

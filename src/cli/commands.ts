@@ -621,11 +621,6 @@ export const commands: readonly CommandEntry[] = [
     isHidden: true,
   },
   {
-    path: '__complete',
-    load: async () => (await import('./complete.ts')).CompleteCommand,
-    isHidden: true,
-  },
-  {
     path: 'dev',
     load: async () => (await import('./dev/command.ts')).DevCommand,
   },

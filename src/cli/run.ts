@@ -10,6 +10,12 @@ import type { Context } from './context.ts';
 import { exitOk, exitUsage } from './exit.ts';
 import { firstHelp } from './first-help.ts';
 
+/** Like help, this command reads the table of commands, so it is not in it. */
+const completion: CommandEntry = {
+  path: '__complete',
+  load: async () => (await import('./complete.ts')).CompleteCommand,
+};
+
 /** Runs `args` (without node and the file) and resolves with the exit code. Never rejects. */
 export async function run(args: readonly string[], context: Context): Promise<number> {
   const [first, second] = args;
@@ -17,7 +23,7 @@ export async function run(args: readonly string[], context: Context): Promise<nu
   if (isVersion(first)) return print(context, `${version}\n`);
   if (isHelp(first) && args.length <= 1) return print(context, await fullHelp());
   if (first === 'help') return run([...args.slice(1), '--help'], context);
-  const entry = findCommand(args);
+  const entry = first === completion.path ? completion : findCommand(args);
   if (entry !== undefined) return runCommand(entry, args, context);
   const group = commandsOf(first);
   const isOption = second?.startsWith('-') === true && !isHelp(second);

@@ -7,7 +7,6 @@ import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
 import { retryDelaySeconds } from '../model/jobs/queue-records.ts';
 import { passingCodes } from './failures.ts';
 import { pause } from './pause.ts';
-import type { QueueClient } from './queue.ts';
 
 export type Handler = (message: Delivery) => void | Promise<void>;
 
@@ -22,6 +21,18 @@ export interface ConsumeOptions {
   readonly onError?: (error: unknown) => void;
 }
 
+/** The requests of a queue that the loop sends (queue.ts). */
+interface Source {
+  next(options: {
+    waitSeconds: number;
+    hideSeconds: number | undefined;
+    signal: AbortSignal;
+  }): Promise<Delivery | undefined>;
+  extend(message: Delivery, hideSeconds: number): Promise<boolean>;
+  release(message: Delivery, options: { delaySeconds: number; reason: string }): Promise<boolean>;
+  ack(id: string): Promise<boolean>;
+}
+
 const waitSeconds = 20;
 /** After a request that no peer served. */
 const outagePauseMs = 1_000;
@@ -29,7 +40,7 @@ const outagePauseMs = 1_000;
 const renewalsPerTimeout = 3;
 
 /** Throws the errors that waiting does not cure, such as a revoked token. */
-export async function consume(queue: QueueClient, handler: Handler, options: ConsumeOptions): Promise<void> {
+export async function consume(queue: Source, handler: Handler, options: ConsumeOptions): Promise<void> {
   const { concurrency = 1, hideSeconds, onError = () => {} } = options;
   if (!Number.isInteger(concurrency) || concurrency < 1) {
     throw new OrionError('USAGE', `concurrency must be an integer of 1 or more, not ${concurrency}.`);
@@ -55,7 +66,7 @@ export async function consume(queue: QueueClient, handler: Handler, options: Con
 }
 
 async function handle(
-  queue: QueueClient,
+  queue: Source,
   message: Delivery,
   { handler, onError }: { readonly handler: Handler; readonly onError: (error: unknown) => void },
 ): Promise<void> {

@@ -1,7 +1,8 @@
 // What a restore test starts, and how it decides.
 
 import { expect, test } from 'vitest';
-import { forIsolation, type Isolated } from '../../agent/runtimes/isolated.ts';
+import { forIsolation } from '../../agent/runtimes/isolated.ts';
+import type { Isolated } from '../../agent/runtimes/runtime.ts';
 import { checkService } from '../../agent/volume-backups/test-check.ts';
 import type { Workload } from '../../src/model/objects.ts';
 import type { Health } from '../../src/model/services/health.ts';

@@ -13,6 +13,7 @@ import { tmpfsOf } from '../../../src/model/services/container-options.ts';
 import { agentLimits } from '../../limits.ts';
 import { pathInContainer } from '../../llm/paths.ts';
 import { expand } from '../placeholders.ts';
+import type { Mounted } from './body-part.ts';
 import { devicesPart } from './container-devices.ts';
 import { type NetworkOptions, networkPart } from './container-network.ts';
 import { securityPart } from './container-security.ts';
@@ -22,13 +23,6 @@ export interface ContainerBody {
   readonly Env: readonly string[];
   readonly Labels: Readonly<Record<string, string>>;
   readonly [field: string]: unknown;
-}
-
-/** Fields of the request and of its `HostConfig`, and warnings for the user about them. */
-export interface BodyPart {
-  readonly config?: object | undefined;
-  readonly host?: object | undefined;
-  readonly warnings?: readonly string[] | undefined;
 }
 
 /** Labels that identify an agent's containers. */
@@ -52,15 +46,6 @@ export interface Ulimit {
   readonly Name: string;
   readonly Soft: number;
   readonly Hard: number;
-}
-
-/** A file or directory on the node. */
-export interface Mounted {
-  readonly source: string;
-  readonly target: string;
-  readonly readOnly?: boolean | undefined;
-  /** The agent created it, so the engine may change its SELinux label. */
-  readonly isOwn?: boolean | undefined;
 }
 
 /** Names of volumes by their path in the container. */

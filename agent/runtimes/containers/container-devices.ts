@@ -8,7 +8,7 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { findDevices } from '../../fingerprint/devices.ts';
 import { isNvidia } from '../../fingerprint/gpus.ts';
 import { jetsonId } from '../../fingerprint/jetson.ts';
-import type { BodyPart, Mounted } from './container-body.ts';
+import type { BodyPart, Mounted } from './body-part.ts';
 
 export interface DevicesPart extends BodyPart {
   readonly mounts: readonly Mounted[];

@@ -8,7 +8,8 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { createOutput, hasOutput } from '../../replicas/output.ts';
 import { takeDirectory } from '../../users/ownership.ts';
 import type { SystemUser } from '../../users/users.ts';
-import { placeInContainer, type Mounted } from './container-body.ts';
+import type { Mounted } from './body-part.ts';
+import { placeInContainer } from './container-body.ts';
 
 export const outputInContainer = '/orion/output';
 

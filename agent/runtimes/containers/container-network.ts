@@ -9,7 +9,7 @@ import type { Workload } from '../../../src/model/objects.ts';
 import { joinedServiceOf } from '../../../src/model/services/container-options.ts';
 import { type EngineKind, isPodmanBefore } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { BodyPart } from './container-body.ts';
+import type { BodyPart } from './body-part.ts';
 
 type Ports = Readonly<Record<string, number>>;
 

@@ -25,7 +25,6 @@ import { isErrno } from '../../files.ts';
 import { type Answer, failed } from '../../hooks/command.ts';
 import { createDirectory } from '../../mounts/directories.ts';
 import { withVolumePaths } from '../../volumes/paths.ts';
-import type { Isolated, IsolateOptions } from '../isolated.ts';
 import { endGuard, startGuard } from '../process/lease-guard.ts';
 import { bootId, findStarted, hasProc, isAlive, markOf } from '../process/process-table.ts';
 import { usageOf } from '../process/process-usage.ts';
@@ -38,6 +37,8 @@ import {
   type Handle,
   type HookCommand,
   type ImageCheck,
+  type Isolated,
+  type IsolateOptions,
   isSameHandle,
   type Measured,
   type Repeated,

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import type { EngineKind } from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { BodyPart } from './container-body.ts';
+import type { BodyPart } from './body-part.ts';
 
 /** Throws if a seccomp profile cannot be read. */
 export function securityPart(

@@ -26,12 +26,12 @@ import {
   readImageUse,
   writeImageUse,
 } from './container-run.ts';
-import { imageCheckOf, stopSignalOf } from './image-defaults.ts';
+import { imageCheckOf, type ImageFacts, stopSignalOf } from './image-defaults.ts';
 import { copyImagePath, type ImageCopy } from './image-files.ts';
 import { idOf } from './image-pins.ts';
 import { resolveUser } from './image-user.ts';
 import { hasAdopted, type ImageVolumes } from './image-volumes.ts';
-import type { ImageFacts, Images } from './images.ts';
+import type { Images } from './images.ts';
 import type { ContainerState } from './live-container.ts';
 import { LogPositionFile } from './log-position.ts';
 import { memoryKills } from './memory-kills.ts';

@@ -1,11 +1,35 @@
-// The STOPSIGNAL and HEALTHCHECK of an image, in the agent's terms. They apply to revisions of level 3 and later.
+// The engine's description of an image, and its STOPSIGNAL and HEALTHCHECK in the agent's terms. These two apply to revisions of level 3 and later.
 
 import { constants } from 'node:os';
 import type { Workload } from '../../../src/model/objects.ts';
 import type { Check } from '../../../src/model/services/health.ts';
 import { usesImageSignal } from '../../../src/model/services/stop-signal.ts';
 import type { ImageCheck } from '../runtime.ts';
-import type { ImageFacts } from './images.ts';
+
+export interface ImageFacts {
+  readonly Id: string;
+  readonly RepoTags?: readonly string[] | null;
+  readonly RepoDigests?: readonly string[] | null;
+  readonly Architecture?: string;
+  readonly Config?: {
+    readonly WorkingDir?: string;
+    readonly User?: string;
+    readonly Volumes?: Readonly<Record<string, unknown>> | null;
+    readonly StopSignal?: string;
+    readonly OnBuild?: readonly string[] | null;
+    readonly Shell?: readonly string[] | null;
+    readonly Healthcheck?: Healthcheck | null;
+  } | null;
+}
+
+/** Durations are in nanoseconds. */
+export interface Healthcheck {
+  readonly Test?: readonly string[] | null;
+  readonly Interval?: number;
+  readonly Timeout?: number;
+  readonly StartPeriod?: number;
+  readonly Retries?: number;
+}
 
 /** Real-time signals as Docker and glibc number them. */
 const realTime = { RTMIN: 34, RTMAX: 64 };

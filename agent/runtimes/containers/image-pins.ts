@@ -3,7 +3,7 @@
 import { imageDigestsMax, type ImageId, type ReplicaPin } from '../../../src/model/services/image-pin.ts';
 import { haveSameRepository, isPullable } from '../../../src/platform/engine/image-references.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { ImageFacts } from './images.ts';
+import type { ImageFacts } from './image-defaults.ts';
 
 /** Undefined: it runs its tag. `last`: the image of its last container, which takes precedence over the pin of its revision. */
 export function pinOf({ workload, pin }: Assigned, last: ImageId | undefined): ReplicaPin | undefined {

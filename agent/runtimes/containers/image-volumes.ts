@@ -16,7 +16,7 @@ import { makeDirectory, readWhole, writeWhole } from '../../files.ts';
 import { isAttempt } from '../../replicas/attempt.ts';
 import type { RuntimeOptions } from '../runtime.ts';
 import { labelNames, type VolumeNames } from './container-body.ts';
-import type { ImageFacts } from './images.ts';
+import type { ImageFacts } from './image-defaults.ts';
 import type { ContainerState } from './live-container.ts';
 
 type Options = Pick<RuntimeOptions, 'directory' | 'clusterId' | 'nodeId'>;

@@ -21,41 +21,16 @@ import { formatBytes } from '../../../src/views/text.ts';
 import type { FetchOptions } from '../../images/fetch-image.ts';
 import { agentLimits } from '../../limits.ts';
 import type { SecretOpening } from '../../secrets/opening.ts';
+import type { Healthcheck, ImageFacts } from './image-defaults.ts';
 import { idOf, isNative, pinOf } from './image-pins.ts';
 import { followPull } from './pull-progress.ts';
 import type { PulledImages } from './pulled-images.ts';
 import { callWithSecrets } from './secret-call.ts';
 
-/** The engine's description of an image. */
-export interface ImageFacts {
-  readonly Id: string;
-  readonly RepoTags?: readonly string[] | null;
-  readonly RepoDigests?: readonly string[] | null;
-  readonly Architecture?: string;
-  readonly Config?: {
-    readonly WorkingDir?: string;
-    readonly User?: string;
-    readonly Volumes?: Readonly<Record<string, unknown>> | null;
-    readonly StopSignal?: string;
-    readonly OnBuild?: readonly string[] | null;
-    readonly Shell?: readonly string[] | null;
-    readonly Healthcheck?: Healthcheck | null;
-  } | null;
-}
-
 /** Podman 4 has these only in its own API. */
 interface PodmanFacts {
   readonly Healthcheck?: Healthcheck;
   readonly NamesHistory?: readonly string[] | null;
-}
-
-/** Durations are in nanoseconds. */
-interface Healthcheck {
-  readonly Test?: readonly string[] | null;
-  readonly Interval?: number;
-  readonly Timeout?: number;
-  readonly StartPeriod?: number;
-  readonly Retries?: number;
 }
 
 /** A replica that waits for its image. */

@@ -19,7 +19,6 @@ import { performAs, resultAs } from '../../users/user-files.ts';
 import type { SystemUser } from '../../users/users.ts';
 import { dataName, volumesDirectoryOf, withVolumePaths } from '../../volumes/paths.ts';
 import { type Entries, programs } from '../entries.ts';
-import type { Isolated, IsolateOptions } from '../isolated.ts';
 import { expand } from '../placeholders.ts';
 import type {
   AttachOptions,
@@ -28,6 +27,8 @@ import type {
   BesideOptions,
   Found,
   Handle,
+  Isolated,
+  IsolateOptions,
   Measured,
   Repeated,
   RunEnd,

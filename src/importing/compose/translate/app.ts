@@ -5,8 +5,8 @@ import type { ClusterFacts, StoredValue } from '../../../model/commit-plan.ts';
 import type { Findings, ServiceDraft } from '../../draft.ts';
 import { costOfSearch } from '../load/budget.ts';
 import type { Field } from '../load/field.ts';
-import type { Project } from '../load/project.ts';
-import type { UnsetVariables } from './coolify.ts';
+import type { Scope } from '../load/interpolation.ts';
+import type { LoadOptions, Project } from '../load/project.ts';
 import type { Names } from './names.ts';
 
 /** What `orion start` knows about the cluster. `orion import` only prints, and knows none of it. */
@@ -64,10 +64,20 @@ export interface Member {
   readonly ports: Port[];
 }
 
+/** Supplies the variables that have no value (coolify.ts). */
+export interface Unset {
+  readonly given: LoadOptions['variables'];
+  readonly textFor: Scope['whenUnset'];
+  generated(name: string, valueOf: Scope['valueOf']): string | undefined;
+  withReferences(text: string, app: App): string;
+  inShell(command: readonly string[]): readonly string[];
+  checkText(text: string, app: App): void;
+}
+
 export interface App {
   readonly project: Project;
   readonly cluster: Cluster | undefined;
-  readonly unset: UnsetVariables;
+  readonly unset: Unset;
   /** By title. */
   readonly members: ReadonlyMap<string, Member>;
   readonly volumeNames: Names;

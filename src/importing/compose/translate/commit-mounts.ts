@@ -7,8 +7,7 @@ import { utf8Bytes } from '../../../lib/utf8.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
-import type { File } from './files.ts';
-import { type Mount, type Place, storedFile } from './host-paths.ts';
+import { type File, type Mount, type Place, storedFile } from './host-paths.ts';
 
 /** Of one mounted directory. Each becomes a secret or setting. */
 const filesMax = 32;

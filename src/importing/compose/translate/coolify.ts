@@ -8,7 +8,7 @@
 import { type RandomRecipe, randomSecret } from '../../../lib/random-secret.ts';
 import type { Scope } from '../load/interpolation.ts';
 import type { LoadOptions } from '../load/project.ts';
-import type { App, Member } from './app.ts';
+import type { App, Member, Unset } from './app.ts';
 import { validName } from './names.ts';
 import { addRoute } from './routes.ts';
 
@@ -38,7 +38,7 @@ function urlOf(id: string, valueOf: Scope['valueOf']): URL {
 const isScript = (words: readonly string[]): boolean =>
   words.some((word, at) => /^-\w*c$/.test(word) && /(?:^|\/)(?:ba|a)?sh$/.test(words[at - 1] ?? ''));
 
-export class UnsetVariables {
+export class UnsetVariables implements Unset {
   /** Those that became empty. */
   readonly #empty = new Set<string>();
   /** The hosts of addresses, by the part of their name after `SERVICE_FQDN_`. */

@@ -8,14 +8,8 @@ import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { committedFile } from './commit-mounts.ts';
-import { hostMount, isCommitPath, type Mount, storedFile } from './host-paths.ts';
+import { type File, hostMount, isCommitPath, type Mount, storedFile } from './host-paths.ts';
 import { validName } from './names.ts';
-
-export interface File {
-  readonly secret?: string;
-  readonly setting?: string;
-  readonly path: string;
-}
 
 export const filesOf = (member: Member, app: App): readonly (Mount | File)[] =>
   (['secrets', 'configs'] as const).flatMap((section) =>

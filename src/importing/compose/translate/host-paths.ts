@@ -7,7 +7,6 @@ import { isWithin } from '../../../model/security/privileges.ts';
 import { showsPassword } from '../../variable-values.ts';
 import type { Field } from '../load/field.ts';
 import type { App, Member } from './app.ts';
-import type { File } from './files.ts';
 
 export interface Mount {
   readonly source?: string;
@@ -16,6 +15,12 @@ export interface Mount {
   readonly readOnly?: boolean;
   readonly shared?: true;
   readonly subPath?: string;
+}
+
+export interface File {
+  readonly secret?: string;
+  readonly setting?: string;
+  readonly path: string;
 }
 
 const engineSocket = /\/(?:docker|podman)\.sock$/;

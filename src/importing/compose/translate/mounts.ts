@@ -5,8 +5,8 @@ import { nameFrom } from '../../../model/names.ts';
 import type { Field } from '../load/field.ts';
 import { type App, definitionOf, externalNameOf, type Member } from './app.ts';
 import { commitMounts } from './commit-mounts.ts';
-import { type File, filesOf } from './files.ts';
-import { hostMount, isCommitPath, type Mount, type Place } from './host-paths.ts';
+import { filesOf } from './files.ts';
+import { type File, hostMount, isCommitPath, type Mount, type Place } from './host-paths.ts';
 import { parseBytes } from './units.ts';
 
 export function setMounts(member: Member, app: App): void {
