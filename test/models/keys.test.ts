@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import type { OpenAI, APIError } from 'openai';
 import { afterAll, beforeAll, expect } from 'vitest';
 import { proxyLogOf, proxySocket } from '../../agent/network/proxy-socket.ts';
-import type { ModelUsage, UsageCounts } from '../../src/features/model-usage/schema.ts';
+import type { ModelUsage, UsageCounts } from '../../src/features/llm/schema.ts';
 import { objectSchemas } from '../../src/model/objects.ts';
 import { dayOf } from '../../src/model/services/usage-counts.ts';
 import { orion } from '../cli/terminal.ts';

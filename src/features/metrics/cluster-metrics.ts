@@ -6,7 +6,7 @@ import type { FeatureHost } from '../../server/feature.ts';
 import type { ControlPlane } from '../../server/peer/control-plane.ts';
 import { proxyMetrics } from '../../server/proxy-metrics.ts';
 import type { View } from '../../server/state/view.ts';
-import { modelMetrics } from '../model-usage/metrics.ts';
+import { modelMetrics } from '../llm/metrics.ts';
 import { exportMetrics } from '../otel/metrics.ts';
 import { backupMetrics } from '../volume-backups/metrics.ts';
 import { volumeMetrics } from '../volumes/metrics.ts';

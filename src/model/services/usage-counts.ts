@@ -1,6 +1,6 @@
 // Arithmetic on the usage of models, shared by the proxy, apply and the views.
 
-import type { ModelUsage, UsageCounts } from '../../features/model-usage/schema.ts';
+import type { ModelUsage, UsageCounts } from '../../features/llm/schema.ts';
 
 export const noUsage: UsageCounts = { requests: 0, limited: 0, inputTokens: 0, outputTokens: 0 };
 

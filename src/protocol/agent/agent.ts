@@ -6,7 +6,7 @@
 // A3. Any message may be lost with its connection. After reconnecting, the agent reports everything again.
 
 import { z } from 'zod';
-import { usageReportSchema } from '../../features/model-usage/schema.ts';
+import { usageReportSchema } from '../../features/llm/schema.ts';
 import { jobLimits } from '../../lib/limits.ts';
 import { labelsSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';

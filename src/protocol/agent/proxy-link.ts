@@ -15,7 +15,7 @@
 // if another proxy is listening there.
 
 import { z } from 'zod';
-import { usageReportSchema } from '../../features/model-usage/schema.ts';
+import { usageReportSchema } from '../../features/llm/schema.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
 import { setVersionSchema } from './agent.ts';

@@ -2,7 +2,7 @@
 // P1. The newest report wins. One that the state already has is not written again.
 // P2. At most one command per node within `proxyReportMs`, however often a proxy changes.
 
-import type { UsageReport } from '../../features/model-usage/schema.ts';
+import type { UsageReport } from '../../features/llm/schema.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';

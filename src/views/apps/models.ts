@@ -1,6 +1,6 @@
 // The models of a cluster, one for each name that clients may request. They derive from the services.
 
-import type { UsageCounts } from '../../features/model-usage/schema.ts';
+import type { UsageCounts } from '../../features/llm/schema.ts';
 import { isReady } from '../../model/services/replica.ts';
 import { addUsage, dayOf, noUsage, tokensIn, usageOn } from '../../model/services/usage-counts.ts';
 import type { Tone } from '../model/cells.ts';

@@ -7,7 +7,7 @@ import { channelView } from '../../features/channels/view.ts';
 import { clusterView, hubView } from '../../features/federation/view.ts';
 import { repositoryView } from '../../features/git/view.ts';
 import { imageView } from '../../features/images/view.ts';
-import { modelUsageView } from '../../features/model-usage/view.ts';
+import { modelUsageView } from '../../features/llm/view.ts';
 import { pluginView } from '../../features/plugins/view.ts';
 import { releaseView } from '../../features/releases/view.ts';
 import { backupView } from '../../features/state-backups/view.ts';

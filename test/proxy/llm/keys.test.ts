@@ -2,8 +2,8 @@
 
 import { generateKeyPairSync } from 'node:crypto';
 import { expect, test } from 'vitest';
-import { modelUsageLimits } from '../../../src/features/model-usage/limits.ts';
-import type { UsageReport } from '../../../src/features/model-usage/schema.ts';
+import { modelUsageLimits } from '../../../src/features/llm/limits.ts';
+import type { UsageReport } from '../../../src/features/llm/schema.ts';
 import { routeSpecSchema } from '../../../src/model/network/route-schema.ts';
 import type { KeyLimits } from '../../../src/model/security/key-limits.ts';
 import { levelOf } from '../../../src/model/spec-level.ts';

@@ -4,8 +4,8 @@
 //     exactly once, even if the agent or the leader fails.
 // U2. A key's usage is that row plus what is still here, so daily limits also hold without a leader.
 
-import { modelUsageLimits } from '../../../features/model-usage/limits.ts';
-import type { UsageCounts, UsageEntry, UsageReport } from '../../../features/model-usage/schema.ts';
+import { modelUsageLimits } from '../../../features/llm/limits.ts';
+import type { UsageCounts, UsageEntry, UsageReport } from '../../../features/llm/schema.ts';
 import type { Clock } from '../../../lib/clock.ts';
 import { randomHex } from '../../../lib/hash.ts';
 import { addUsage, dayOf, noUsage, tokensIn } from '../../../model/services/usage-counts.ts';

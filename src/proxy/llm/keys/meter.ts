@@ -1,7 +1,7 @@
 // Counts the tokens of one request from the `usage` in its response, without buffering or parsing the body.
 // Without a usage, as after an abort, it estimates the prompt from its size, and counts one token for each streamed event.
 
-import type { UsageCounts } from '../../../features/model-usage/schema.ts';
+import type { UsageCounts } from '../../../features/llm/schema.ts';
 import type { AdmittedRequest, Meter } from '../admission.ts';
 import { keyLimits } from './limits.ts';
 

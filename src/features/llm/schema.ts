@@ -1,4 +1,5 @@
-// The kind ModelUsage: what one key has used of one model. It is separate from the token, which only admins may read.
+// The state of language models: the named files of nodes, such as weights, and the kind ModelUsage. That is what one key has used
+// of one model. It is separate from the token, which only admins may read.
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
@@ -52,9 +53,12 @@ export type UsageReport = z.infer<typeof usageReportSchema>;
 export type UsageEntry = UsageReport['entries'][number];
 export type ModelUsage = z.infer<typeof modelUsageSchema>;
 
-export type ModelUsageCommand = Fenced & { readonly kind: 'model.usage'; readonly report: UsageReport };
+export type LlmCommand =
+  | (Fenced & { readonly kind: 'model.usage'; readonly report: UsageReport })
+  /** Records the digests of the named files that a node has, in sorted order. */
+  | (Fenced & { readonly kind: 'node.files'; readonly node: string; readonly files: readonly string[] });
 
-export const modelUsageModel = {
-  commands: commandSet<ModelUsageCommand>({ 'model.usage': 3 }),
+export const llmModel = {
+  commands: commandSet<LlmCommand>({ 'model.usage': 3, 'node.files': 3 }),
   objects: { ModelUsage: modelUsageSchema },
 } satisfies FeatureModel;

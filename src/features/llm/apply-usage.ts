@@ -4,16 +4,11 @@ import { hash128 } from '../../lib/hash.ts';
 import type { CommandResult } from '../../model/command.ts';
 import { addUsage, noUsage, usageOn } from '../../model/services/usage-counts.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
-import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { modelUsageLimits } from './limits.ts';
-import type { ModelUsage, ModelUsageCommand } from './schema.ts';
+import type { ModelUsage } from './schema.ts';
 
-export const modelUsageState = {
-  appliers: { 'model.usage': recordUsage },
-} satisfies FeatureState<ModelUsageCommand>;
-
-function recordUsage(overlay: Overlay, { report }: CommandOf<'model.usage'>): CommandResult {
+export function recordUsage(overlay: Overlay, { report }: CommandOf<'model.usage'>): CommandResult {
   const { reporter, sequence, entries } = report;
   const today = overlay.time.slice(0, 10);
   for (const { day, counts, ...spec } of entries) {

@@ -1,14 +1,15 @@
-// Records the named files of a node, for the scheduler and for users.
+// Records the usage of models, and the named files of a node, which the scheduler and users read.
 
 import type { CommandResult } from '../../model/command.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import type { NamedFileCommand } from './schema.ts';
+import type { LlmCommand } from './schema.ts';
+import { recordUsage } from './apply-usage.ts';
 
-export const namedFileState = {
-  appliers: { 'node.files': recordFiles },
-} satisfies FeatureState<NamedFileCommand>;
+export const llmState = {
+  appliers: { 'model.usage': recordUsage, 'node.files': recordFiles },
+} satisfies FeatureState<LlmCommand>;
 
 function recordFiles(overlay: Overlay, { node: name, files }: CommandOf<'node.files'>): CommandResult {
   const node = overlay.get('node', name);
