@@ -3,7 +3,8 @@
 import type { Role } from '../../src/model/security/roles.ts';
 import type { KindAction } from '../../src/views/kinds/kind-view.ts';
 import { kindView } from '../../src/views/kinds/list.ts';
-import { itemOf, type Listed, type Ref } from '../../src/views/model/refs.ts';
+import type { Listed, Ref } from '../../src/views/model/refs.ts';
+import { itemOf } from '../../src/views/model/world.ts';
 import { store } from '../live/store.ts';
 import { may } from '../session/session.ts';
 import { editCertificate, editProgram, editSecret, editSetting } from './forms.tsx';

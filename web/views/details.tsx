@@ -4,8 +4,8 @@
 import type { VNode } from 'preact';
 import type { Condition } from '../../src/model/metadata.ts';
 import type { Line } from '../../src/views/model/cells.ts';
-import { objectOf } from '../../src/views/model/refs.ts';
 import { textOf } from '../../src/views/model/table.ts';
+import { objectOf } from '../../src/views/model/world.ts';
 import { describeLines } from '../../src/views/pages/describe.ts';
 import { printable } from '../../src/views/text.ts';
 import { useCurrentUsage } from '../live/responses.ts';

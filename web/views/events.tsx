@@ -3,7 +3,8 @@
 import type { VNode } from 'preact';
 import type { Event } from '../../src/model/objects.ts';
 import { closest } from '../../src/views/kinds/owners.ts';
-import { objectOf, type Ref, refOf, refText } from '../../src/views/model/refs.ts';
+import { type Ref, refOf, refText } from '../../src/views/model/refs.ts';
+import { objectOf } from '../../src/views/model/world.ts';
 import { eventsOf, latestFirst, regardingText } from '../../src/views/pages/events.ts';
 import { listView } from '../../src/views/pages/kind-list.ts';
 import { printable } from '../../src/views/text.ts';

@@ -1,7 +1,7 @@
 // Resolves what a row belongs to, such as the service of a replica, through the `owner` of each descriptor.
 
-import { objectOf, type Ref } from '../model/refs.ts';
-import type { World } from '../model/world.ts';
+import type { Ref } from '../model/refs.ts';
+import { objectOf, type World } from '../model/world.ts';
 import { kindView } from './list.ts';
 
 /** `ref` itself, then its owner, then the owner of that. */

@@ -9,8 +9,8 @@ import { withOwners } from '../kinds/owners.ts';
 import { undoAction } from '../kinds/service-actions.ts';
 import { type Outcome, say } from './outcome.ts';
 import { deleteKey } from './questions.ts';
-import { itemOf, type Listed, type Ref } from './refs.ts';
-import type { World } from './world.ts';
+import type { Listed, Ref } from './refs.ts';
+import { itemOf, type World } from './world.ts';
 
 /** An action that applies to the current targets. */
 export interface Offer extends Pick<KindAction<Listed>, 'key' | 'hint' | 'role'> {

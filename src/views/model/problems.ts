@@ -2,8 +2,8 @@
 
 import type { Trouble } from '../kinds/kind-view.ts';
 import { kindNames, kindView, nameOf } from '../kinds/list.ts';
-import { itemsOf, type Ref } from './refs.ts';
-import type { World } from './world.ts';
+import type { Ref } from './refs.ts';
+import { itemsOf, type World } from './world.ts';
 
 export interface Problem extends Trouble {
   readonly ref: Ref;

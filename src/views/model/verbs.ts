@@ -9,9 +9,9 @@ import { restart, rollout, scale, start, stop, undo } from '../kinds/service-act
 import { offerFor } from './actions.ts';
 import { openLogs, type Outcome, say } from './outcome.ts';
 import { deleteKey } from './questions.ts';
-import { itemsOf, type Ref, refText } from './refs.ts';
+import { type Ref, refText } from './refs.ts';
 import type { View } from './view.ts';
-import type { World } from './world.ts';
+import { itemsOf, type World } from './world.ts';
 
 type Word =
   | 'service'

@@ -4,7 +4,7 @@
 // W2. Stats are kept in rings, so memory grows only with the cluster, not with time.
 // W3. The live status of a volume or repository comes from polls. It outlasts changes from the watch, but not a volume's epoch.
 
-import { type ObjectKind, objectKinds } from '../../model/kinds.ts';
+import { isKind, type ObjectKind, objectKinds } from '../../model/kinds.ts';
 import type { Assignment, ObjectOf, OrionObject, Repository, Run, Volume } from '../../model/objects.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
 import type { Stats } from '../../protocol/api/watch.ts';
@@ -12,6 +12,7 @@ import type { Summaries } from '../federation/summary-feed.ts';
 import type { Change } from './messages.ts';
 import { Plans } from './plans.ts';
 import { Rebalance } from './rebalance.ts';
+import type { KindName, Listed, Ref } from './refs.ts';
 import { Ring } from './ring.ts';
 import { UsageStats } from './usage.ts';
 
@@ -173,6 +174,18 @@ export class World {
     removeFrom(this.#ofNode, object.spec.node, name);
   }
 }
+
+/** Undefined for a deleted object, a peer or a revision. */
+export function objectOf(world: World, ref: Ref): OrionObject | undefined {
+  return isKind(ref.kind) ? world.objects[ref.kind].get(ref.name) : undefined;
+}
+
+/** Like {@link objectOf}, but also finds peers. */
+export const itemOf = (world: World, ref: Ref): Listed | undefined =>
+  ref.kind === 'Peer' ? world.cluster?.peers.find(({ id }) => id === ref.name) : objectOf(world, ref);
+
+export const itemsOf = (world: World, kind: KindName): readonly Listed[] =>
+  kind === 'Peer' ? (world.cluster?.peers ?? []) : [...world.objects[kind].values()];
 
 /** The name that users know: `hello/0`. */
 export const replicaName = ({ spec }: Assignment): string => `${spec.service}/${spec.index}`;

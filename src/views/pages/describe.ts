@@ -5,9 +5,10 @@ import { field, heading, metadataFacts } from '../kinds/facts.ts';
 import type { Fact, LiveContext } from '../kinds/kind-view.ts';
 import { kindView } from '../kinds/list.ts';
 import { span, type Line } from '../model/cells.ts';
-import { type Ref, refText, itemOf, objectOf } from '../model/refs.ts';
+import { type Ref, refText } from '../model/refs.ts';
 import type { View } from '../model/view.ts';
 import { age } from '../model/wording.ts';
+import { itemOf, objectOf } from '../model/world.ts';
 import { eventsOf, latestFirst } from './events.ts';
 import { kindContext } from './kind-list.ts';
 

@@ -4,10 +4,10 @@ import { endpointsIn } from '../apps/endpoints.ts';
 import type { KindContext, LiveContext, KindColumn } from '../kinds/kind-view.ts';
 import { kindView, nameOf } from '../kinds/list.ts';
 import { span, type Line } from '../model/cells.ts';
-import { itemsOf, type KindName, type Listed } from '../model/refs.ts';
+import type { KindName, Listed } from '../model/refs.ts';
 import { rowsOf, type Column } from '../model/table.ts';
 import type { View, ViewContext } from '../model/view.ts';
-import type { World } from '../model/world.ts';
+import { itemsOf, type World } from '../model/world.ts';
 
 export function listView(kind: KindName): View {
   const view = kindView(kind);

@@ -3,8 +3,9 @@
 import { diagnosisLines, placementLines } from '../../../src/views/explain/diagnosis-lines.ts';
 import { diagnoseIn } from '../../../src/views/explain/diagnosis.ts';
 import { type Line, span } from '../../../src/views/model/cells.ts';
-import { itemOf, type Ref, refText } from '../../../src/views/model/refs.ts';
+import { type Ref, refText } from '../../../src/views/model/refs.ts';
 import type { View, ViewContext } from '../../../src/views/model/view.ts';
+import { itemOf } from '../../../src/views/model/world.ts';
 
 export const whyView: View = {
   id: 'why',

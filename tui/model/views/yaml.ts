@@ -1,8 +1,9 @@
 // YAML: an object exactly as the API returns it.
 
 import { span } from '../../../src/views/model/cells.ts';
-import { itemOf, refText } from '../../../src/views/model/refs.ts';
+import { refText } from '../../../src/views/model/refs.ts';
 import type { View } from '../../../src/views/model/view.ts';
+import { itemOf } from '../../../src/views/model/world.ts';
 import { yamlLines } from '../../../src/views/model/yaml-text.ts';
 
 export const yamlView: View = {
