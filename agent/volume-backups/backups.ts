@@ -22,8 +22,8 @@ import type {
   Staging,
   VolumeExtension,
   VolumeHost,
-  Work,
 } from '../volumes/orders/extension.ts';
+import type { Work } from '../volumes/replication/jobs.ts';
 import { applyRetention } from './removal.ts';
 import {
   type Listed,

@@ -11,8 +11,9 @@ import type { Runtimes } from '../runtimes/runtimes.ts';
 import type { Masking } from '../secrets/masking.ts';
 import type { Sources } from '../sources/sources.ts';
 import { placed } from '../sources/versions.ts';
-import type { VolumeHost, Work } from '../volumes/orders/extension.ts';
+import type { VolumeHost } from '../volumes/orders/extension.ts';
 import { dataName, volumesDirectoryOf } from '../volumes/paths.ts';
+import type { Work } from '../volumes/replication/jobs.ts';
 import { openRepository, restoreSnapshot } from './repository.ts';
 import { checkService } from './test-check.ts';
 

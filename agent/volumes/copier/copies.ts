@@ -9,7 +9,7 @@ import { dirname, join } from 'node:path';
 import type { Duplex } from 'node:stream';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
-import type { Generation, KeptCause } from '../../../src/model/volumes/status-schema.ts';
+import type { KeptCause } from '../../../src/model/volumes/status-schema.ts';
 import { syncDirectory } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import { Access } from './access.ts';
@@ -17,7 +17,7 @@ import { Channel, type Purpose } from './channel.ts';
 import { CopyStore } from './copy-store.ts';
 import { type Host, receiveGroup } from './receiver.ts';
 import { recheck } from './recheck.ts';
-import { filesOf, type Sealed } from './records.ts';
+import { filesOf, type OpenCopy, type WholeCopy } from './records.ts';
 import type { Sender } from './sender.ts';
 import type { Predecessor } from './succession.ts';
 import { syncFileSystem } from './tools.ts';
@@ -25,8 +25,6 @@ import { verifyCopy } from './verify.ts';
 import { type CopyOptions, Work } from './work.ts';
 
 export type StoredCopy = VolumeId & { readonly epoch: number };
-export type WholeCopy = VolumeId & { readonly generation: Generation; readonly uptimeMs?: number };
-export type OpenCopy = WholeCopy & { readonly data: string; readonly index: Sealed };
 
 export interface CopiesOptions {
   /** Private, and on the file system of the volumes. */

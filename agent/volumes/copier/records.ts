@@ -6,8 +6,8 @@
 
 import { join } from 'node:path';
 import { z } from 'zod';
-import { volumeEpochSchema } from '../../../src/model/services/volume-schema.ts';
-import { generationSchema } from '../../../src/model/volumes/status-schema.ts';
+import { volumeEpochSchema, type VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { type Generation, generationSchema } from '../../../src/model/volumes/status-schema.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { dataName } from '../paths.ts';
 
@@ -47,3 +47,7 @@ export const readRecord = (directory: string, uid: string): CopyRecord | undefin
 
 export const writeRecord = (directory: string, record: CopyRecord): void =>
   writeWhole(filesOf(directory, record.uid).record, record);
+
+export type WholeCopy = VolumeId & { readonly generation: Generation; readonly uptimeMs?: number };
+
+export type OpenCopy = WholeCopy & { readonly data: string; readonly index: Sealed };

@@ -7,16 +7,23 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Access } from './access.ts';
 import { isRoot } from './applier.ts';
 import { hashAt, Hasher } from './blocks.ts';
-import type { CopyStore } from './copy-store.ts';
 import { type Entry, namesOf, shown } from './entry.ts';
 import { IndexReader, summarize } from './index-file.ts';
 import { copierLimits } from './limits.ts';
-import { filesOf, type Sealed } from './records.ts';
+import { type CopyRecord, filesOf, type Sealed } from './records.ts';
 import { Tree } from './tree.ts';
 import { isDamage, rateLimit, Work } from './work.ts';
 
+/** The part of `CopyStore` that a verification uses. */
+interface VerifiedStore {
+  readonly directory: string;
+  readonly records: ReadonlyMap<string, CopyRecord>;
+  settle(uids: readonly string[]): Promise<void>;
+  markDamaged(uid: string): void;
+}
+
 export interface VerifyOptions {
-  readonly store: CopyStore;
+  readonly store: VerifiedStore;
   readonly access: Access;
   readonly signal: AbortSignal;
   readonly bytesPerSecond: number;

@@ -5,7 +5,8 @@ import { once } from 'node:events';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { FrameSocket } from '../../../src/platform/tunnels/frame-socket.ts';
 import { isErrno } from '../../files.ts';
-import type { VolumeHost, Work } from '../orders/extension.ts';
+import type { VolumeHost } from '../orders/extension.ts';
+import type { Work } from '../replication/jobs.ts';
 
 const tarOptions = [
   '--format=posix',

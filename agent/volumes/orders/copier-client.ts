@@ -12,8 +12,9 @@ import { VolumeLayout } from '../layout.ts';
 import type { Pausing } from '../pausing/pausing.ts';
 import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierState } from '../replication/calls.ts';
+import type { Work } from '../replication/jobs.ts';
 import { CopierProcess } from './copier-process.ts';
-import type { HeldGeneration, Work } from './extension.ts';
+import type { HeldGeneration } from './extension.ts';
 
 export interface CopierClientOptions {
   /** The agent's directory. */

@@ -16,8 +16,8 @@ import { readLock } from '../../lock.ts';
 import { identify, isAlive } from '../../runtimes/process/process-table.ts';
 import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierCalls, CopierConfig } from '../replication/calls.ts';
+import type { Work } from '../replication/jobs.ts';
 import { type InputOf, Link, type LinkMessage, type OutputOf } from '../replication/link.ts';
-import type { Work } from './extension.ts';
 
 const idleMs = 10_000;
 const restartBackoff = { baseMs: 200, maxMs: 30_000 };

@@ -1,16 +1,10 @@
 // How restores, imports, backups and the like use the volumes of a node. agent/components.ts lists the extensions.
 
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
-import type { DataSource, Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
+import type { DataSource, Generation } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeOrders, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { VolumeLayout } from '../layout.ts';
-import type { JobInput, JobName, JobOutput } from '../replication/jobs.ts';
-
-export interface Work {
-  /** Aborted when the work is not wanted any more, or the agent stops. */
-  readonly signal: AbortSignal;
-  readonly onProgress: (progress: Omit<Progress, 'id'>) => void;
-}
+import type { JobInput, JobName, JobOutput, Work } from '../replication/jobs.ts';
 
 /** One volume at one point in time. */
 export interface HeldGeneration extends VolumeId {

@@ -8,7 +8,7 @@ import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { Progress, VolumeOperation } from '../../../src/model/volumes/status-schema.ts';
 import type { VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Generations } from '../replication/calls.ts';
-import type { Work } from './extension.ts';
+import type { Work } from '../replication/jobs.ts';
 
 export interface Task {
   readonly id: string;

@@ -7,6 +7,7 @@ import { randomHex } from '../../../src/lib/hash.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 import { syncDirectory } from '../directories.ts';
 import { type DiskFailure, failureOf, isDiskError, isShortage } from './disk-errors.ts';
+import type { PlaceGuard } from './guard.ts';
 
 const identitySchema = z.object({ format: z.literal(1), id: z.string().min(1).max(64) });
 
@@ -36,4 +37,17 @@ export function findIdentity(root: string): Found {
 export function createIdentity(root: string): void {
   if (fs.mkdirSync(root, { recursive: true, mode: 0o700 }) !== undefined) syncDirectory(dirname(root));
   writeWhole(identityFileOf(root), { format: 1, id: randomHex(8) });
+}
+
+/**
+ * For the copier, whose memory describes the directory that it was started on. `stamp`: see `Found`; an agent before 0.4.0 passes none.
+ * `onChanged` must end the process.
+ */
+export function guardOfCopier(root: string, stamp: string | undefined, onChanged: () => never): PlaceGuard {
+  const use = (): undefined => {
+    if (stamp === undefined) return;
+    const found = findIdentity(root);
+    if (found.kind !== 'identified' || found.stamp !== stamp) onChanged();
+  };
+  return { obstacle: use, use };
 }

@@ -11,8 +11,8 @@ import type {
   Witness,
 } from '../../../src/protocol/agent/volume-orders.ts';
 import type { Pause } from '../copier/writers.ts';
-import type { HeldGeneration, Work } from '../orders/extension.ts';
-import type { JobName } from './jobs.ts';
+import type { HeldGeneration } from '../orders/extension.ts';
+import type { JobName, Work } from './jobs.ts';
 
 export interface CopierConfig {
   /** The groups of this node whose directories all have their epoch. */

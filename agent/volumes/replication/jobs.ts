@@ -1,10 +1,15 @@
 // The work that the agent hands to the copier process, because it needs much CPU time or blocks. Inputs and outputs are JSON.
 
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
-import type { Generation } from '../../../src/model/volumes/status-schema.ts';
+import type { Generation, Progress } from '../../../src/model/volumes/status-schema.ts';
 import { copyTree } from '../copier/local-copy.ts';
 import { findDamageIn } from '../copier/seals.ts';
-import type { Work } from '../orders/extension.ts';
+
+export interface Work {
+  /** Aborted when the work is not wanted any more, or the agent stops. */
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: Omit<Progress, 'id'>) => void;
+}
 
 export interface JobContext extends Work {
   /**

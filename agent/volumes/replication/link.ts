@@ -5,7 +5,7 @@
 // K2. When the link closes, the signal of every running handler is aborted.
 
 import { type ErrorCode, isOrionError, messageOf, OrionError } from '../../../src/lib/errors.ts';
-import type { Work } from '../orders/extension.ts';
+import type { Work } from './jobs.ts';
 
 /** Inputs and results are JSON. */
 export type Calls<Table> = { readonly [Name in keyof Table]: (input: never, work: Work) => unknown };

@@ -11,7 +11,7 @@ import { VolumeLayout } from '../layout.ts';
 import type { HeldGeneration } from '../orders/extension.ts';
 import { volumesDirectoryOf } from '../paths.ts';
 import { isDiskError } from '../places/disk-errors.ts';
-import { guardOfCopier } from '../places/guard.ts';
+import { guardOfCopier } from '../places/identity.ts';
 import { memoryDirectoryOf } from '../places/memory.ts';
 import { Senders } from '../places/spare.ts';
 import type { AgentCalls, CopierCalls, CopierConfig, CopierState, Loan } from './calls.ts';

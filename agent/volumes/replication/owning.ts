@@ -15,17 +15,17 @@ import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
-import type { OpenCopy } from '../copier/copies.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
+import type { OpenCopy } from '../copier/records.ts';
 import type { Push, Pushed, Sender } from '../copier/sender.ts';
 import type { VolumeDirectories } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
-import type { Work } from '../orders/extension.ts';
 import { dataName } from '../paths.ts';
 import type { Senders } from '../places/spare.ts';
 import type { CopierConfig, CopierState, CopyRequest, Generations } from './calls.ts';
 import type { Descents } from './descents.ts';
 import { Figures } from './figures.ts';
+import type { Work } from './jobs.ts';
 import {
   type Attempt,
   costMsOf,

@@ -11,7 +11,7 @@ import type { GroupOrder, VolumeNotice } from '../../../src/protocol/agent/volum
 import { namesOf } from '../copier/entry.ts';
 import type { Sender, SentVolume } from '../copier/sender.ts';
 import type { Writers } from '../copier/writers.ts';
-import type { Work } from '../orders/extension.ts';
+import type { Work } from './jobs.ts';
 
 /** N1. The services have just started, and need the disk. */
 const bytesPerSecond = 50_000_000;

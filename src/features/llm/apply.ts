@@ -4,8 +4,8 @@ import type { CommandResult } from '../../model/command.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import type { LlmCommand } from './schema.ts';
 import { recordUsage } from './apply-usage.ts';
+import type { LlmCommand } from './schema.ts';
 
 export const llmState = {
   appliers: { 'model.usage': recordUsage, 'node.files': recordFiles },

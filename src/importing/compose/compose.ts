@@ -66,7 +66,7 @@ export function convertCompose(
     randomSecrets: new Map(),
     routes: [],
   };
-  const listedVolumes = translate(app);
+  const listedVolumes = translate(app, unset);
   // C3.
   return validated({
     name: validName(project.name),
@@ -84,8 +84,8 @@ export function convertCompose(
 }
 
 /** Returns the entries of `spec.volumes`. */
-function translate(app: App): readonly object[] {
-  const { project, unset, findings } = app;
+function translate(app: App, unset: UnsetVariables): readonly object[] {
+  const { project, findings } = app;
   const members = [...app.members.values()];
   const steps = oneShotStepsOf(app);
   for (const member of members) {

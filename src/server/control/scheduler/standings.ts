@@ -148,6 +148,6 @@ export function useOf({ status: { capacity } }: Node, free: FreeCapacity, replic
 export interface Claim {
   readonly service: Service;
   readonly node: string;
-  /** Present in the claim of an app (D12): `service` is the sum of this many replicas. */
+  /** Present in the claim of an app (D12 of scheduler.ts): `service` is the sum of this many replicas. */
   readonly appReplicas?: number;
 }
