@@ -5,6 +5,7 @@ import { readFileSync, readdirSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { dirname, join, relative, resolve } from 'node:path';
 import { expect, test } from 'vitest';
+import { findImported, findShortestCycle, type ImportGraph } from './import-graph.ts';
 import { importProblem, ruledAs } from './layers.ts';
 
 const root = resolve(import.meta.dirname, '..');
@@ -79,21 +80,47 @@ test('every form of import is found', () => {
   ]);
 });
 
-/** `file` and all that it imports, types included, each with the file that imports it. */
-function importedBy(file: string): ReadonlyMap<string, string> {
-  const importers = new Map([[file, '']]);
-  for (const importer of importers.keys()) {
-    for (const { specifier } of importsOf(textOf(importer))) {
-      if (!specifier.startsWith('.')) continue;
-      const target = relative(root, resolve(root, dirname(importer), specifier));
-      if (!importers.has(target)) importers.set(target, importer);
-    }
-  }
-  return importers;
-}
+const graph: ImportGraph = new Map(
+  files
+    .filter((file) => !file.startsWith('test/'))
+    .map((file) => [
+      file,
+      importsOf(textOf(file))
+        .filter(({ specifier }) => specifier.startsWith('.'))
+        .map(({ specifier }) => join(dirname(file), specifier)),
+    ]),
+);
+
+/** One file of each cycle that is still to be removed. */
+const knownCycles = [
+  'agent/main.ts',
+  'src/server/api/context.ts',
+  'src/server/api/watch/feed.ts',
+  'src/server/dispatcher/session.ts',
+  'src/server/features.ts',
+];
+
+test('no files import each other in a cycle', () => {
+  const known = new Set(
+    knownCycles.flatMap((one) =>
+      [...findImported(graph, one).keys()].filter((file) => findImported(graph, file).has(one)),
+    ),
+  );
+  const cycle = findShortestCycle(new Map([...graph].filter(([file]) => !known.has(file))));
+  expect(cycle, `${cycle}. Move a type to its owner, declare a port, or pass the value in`).toBeUndefined();
+});
+
+test.each<[Record<string, string[]>, string | undefined]>([
+  [{ a: ['b', 'c'], b: ['d'], c: ['d'] }, undefined],
+  [{ a: ['a'] }, 'a → a'],
+  [{ a: ['b'], b: ['c'], c: ['d'], d: ['b'] }, 'b → c → d → b'],
+  [{ a: ['b'], b: ['c'], c: ['a', 'd'], d: ['c'] }, 'c → d → c'],
+])('the shortest cycle of %j is %s', (imports, cycle) => {
+  expect(findShortestCycle(new Map(Object.entries(imports)))).toBe(cycle);
+});
 
 test('the core of the client needs nothing of Node, however far it imports', () => {
-  const core = importedBy('src/client/client.ts');
+  const core = new Map([['src/client/client.ts', ''], ...findImported(graph, 'src/client/client.ts')]);
   const forNode = new Set(['src/client/index.ts', 'src/client/assistant.ts']);
   const own = filesUnder('src/client').filter((file) => !forNode.has(file));
   expect(own.filter((file) => !core.has(file))).toEqual([]);
@@ -105,7 +132,7 @@ test('the core of the client needs nothing of Node, however far it imports', () 
   expect(found).toEqual([]);
   const nodeGlobal = /\bBuffer\b|\bNodeJS\.|\bprocess\.\w|\bsetImmediate\b/;
   expect([...core.keys()].filter((file) => nodeGlobal.test(textOf(file)))).toEqual([]);
-  expect([...importedBy('src/client/index.ts').keys()]).toContain('src/platform/net/node-http.ts');
+  expect([...findImported(graph, 'src/client/index.ts').keys()]).toContain('src/platform/net/node-http.ts');
 });
 
 interface Ban {
