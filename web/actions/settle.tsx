@@ -77,7 +77,7 @@ function perform(effect: Effect): void {
 
 /** The focus starts on Back, so that a stray Enter destroys nothing. */
 function Confirmation({ question }: { readonly question: Question }): VNode {
-  const { plans } = store.world;
+  const { plans, rebalance } = store.world;
   const writes = writesOf(question, plans);
   const confirm = (): void => {
     closeDialog();

@@ -125,7 +125,7 @@ class Store {
 
   #take(input: Input): Outcome | undefined {
     const { world, freshness } = this;
-    const { plans } = world;
+    const { plans, rebalance } = world;
     switch (input.kind) {
       case 'reset':
         world.reset(input.items, Number(input.resourceVersion));
