@@ -8,7 +8,7 @@
 
 import { readFile } from 'node:fs/promises';
 import { addressOfHex } from '../../src/platform/net/interfaces.ts';
-import { runTool } from '../network/tools.ts';
+import { ip, loadRules } from '../network/tools.ts';
 import type { Link } from './link.ts';
 
 const tableOf = (family: 'netdev' | 'arp', address: string): string =>
@@ -16,11 +16,7 @@ const tableOf = (family: 'netdev' | 'arp', address: string): string =>
 
 /** Without `body`, only deletes it. */
 const replaceTable = (table: string, body?: string): Promise<void> =>
-  runTool(
-    'nft',
-    ['-f', '-'],
-    `add ${table}\ndelete ${table}\n${body === undefined ? '' : `${table} {\n${body}\n}\n`}`,
-  );
+  loadRules(`add ${table}\ndelete ${table}\n${body === undefined ? '' : `${table} {\n${body}\n}\n`}`);
 
 /** On the new holder, before it adds the address to `device`. If the set is full, new connections go to `previous`, too. */
 export function startForwarding(
@@ -51,11 +47,11 @@ export async function startFinishing(link: Link, address: string): Promise<void>
        arp saddr ip ${address} arp saddr ip set ${link.address}
      }`,
   );
-  await runTool('ip', ['route', 'append', 'local', address, 'dev', 'lo']);
+  await ip('route', 'append', 'local', address, 'dev', 'lo');
 }
 
 export async function stopFinishing(address: string): Promise<void> {
-  await runTool('ip', ['route', 'delete', 'local', address, 'dev', 'lo']).catch(() => {});
+  await ip('route', 'delete', 'local', address, 'dev', 'lo').catch(() => {});
   await replaceTable(tableOf('arp', address)).catch(() => {});
 }
 

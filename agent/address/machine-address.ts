@@ -8,7 +8,7 @@ import type { Log } from '../../src/lib/log.ts';
 import type { AddressSpec } from '../../src/model/network/address-schema.ts';
 import { defaultRoutes, isSharedHere, sharedLabel } from '../../src/platform/net/interfaces.ts';
 import { hasCapability } from '../network/capabilities.ts';
-import { runTool } from '../network/tools.ts';
+import { ip } from '../network/tools.ts';
 import { Arp } from './arp.ts';
 import {
   hasConnections,
@@ -43,7 +43,7 @@ export class MachineAddress {
     if (process.getuid?.() !== 0 || !hasCapability('NET_ADMIN'))
       throw new Error('the agent must run on Linux, as root with CAP_NET_ADMIN');
     const link = linkFor(spec);
-    const [arp] = await Promise.all([Arp.find(), runTool('ip', ['-Version'])]);
+    const [arp] = await Promise.all([Arp.find(), ip('-Version')]);
     return new MachineAddress(spec, link, arp, log);
   }
 
@@ -126,6 +126,6 @@ export class MachineAddress {
 
   #change(verb: 'replace' | 'delete', ...more: readonly string[]): Promise<void> {
     const place = [`${this.#spec.address}/32`, 'dev', this.#device, 'label', sharedLabel(this.#device)]; // M2
-    return runTool('ip', ['address', verb, ...place, ...more]);
+    return ip('address', verb, ...place, ...more);
   }
 }

@@ -1,7 +1,7 @@
 // A macvlan device with the same MAC address on every holder, for routers that tie an IP address to one MAC address.
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { runTool } from '../network/tools.ts';
+import { ip } from '../network/tools.ts';
 
 /** Names that begin with "orion" are those of container bridges (../names/rules.ts). */
 export const macvlan = 'vip-orion';
@@ -11,12 +11,12 @@ const macOf = (address: string): string =>
   ['02', '6f', ...address.split('.').map((byte) => Number(byte).toString(16).padStart(2, '0'))].join(':');
 
 /** It need not exist. */
-export const removeMacvlan = (): Promise<void> => runTool('ip', ['link', 'delete', macvlan]).catch(() => {});
+export const removeMacvlan = (): Promise<void> => ip('link', 'delete', macvlan).catch(() => {});
 
 /** Returns a function that restores the settings of `parent`. */
 export async function addMacvlan(parent: string, address: string): Promise<() => void> {
   await removeMacvlan();
-  await runTool('ip', [
+  await ip(
     'link',
     'add',
     macvlan,
@@ -28,11 +28,11 @@ export async function addMacvlan(parent: string, address: string): Promise<() =>
     'macvlan',
     'mode',
     'bridge',
-  ]);
+  );
   set(`ipv6/conf/${macvlan}/disable_ipv6`, '1');
   set(`ipv4/conf/${macvlan}/arp_ignore`, '1');
   set(`ipv4/conf/${macvlan}/rp_filter`, '2'); // Responses leave through the parent.
-  await runTool('ip', ['link', 'set', macvlan, 'up']);
+  await ip('link', 'set', macvlan, 'up');
   // By default, Linux uses any of its addresses in the ARP packets of any interface.
   const undos = [set(`ipv4/conf/${parent}/arp_ignore`, '1'), set(`ipv4/conf/${parent}/arp_announce`, '2')];
   return () => undos.forEach((undo) => undo());

@@ -3,14 +3,13 @@
 // G1. Order and ids are stable while the hardware is unchanged, because replicas are assigned GPUs by them.
 // G2. If nvidia-smi fails once, its previous result is used.
 
-import { execFile } from 'node:child_process';
-import { isErrno } from '../files.ts';
+import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import { findJetson, jetsonId } from './jetson.ts';
 import { type MeasuredGpu, usageOf } from './measured-gpu.ts';
 import { findRenderers } from './renderers.ts';
 
 /** A sleeping driver takes seconds to wake up. */
-const answerMs = 20_000;
+const timeoutMs = 20_000;
 const mebibyte = 2 ** 20;
 
 const query = ['uuid', 'name', 'memory.total', 'utilization.gpu', 'memory.used', 'temperature.gpu'];
@@ -21,7 +20,7 @@ export class Gpus {
   #others: readonly MeasuredGpu[] = [];
   #look: Promise<void> | undefined;
 
-  /** `root`: where /sys is. */
+  /** `root` is the directory that contains /sys. */
   constructor(root = '/') {
     this.#root = root;
   }
@@ -38,7 +37,7 @@ export class Gpus {
   async #scanAll(): Promise<void> {
     const root = this.#root;
     const [cards, jetson, others] = await Promise.all([
-      this.#askDriver(),
+      this.#queryDriver(),
       findJetson(root),
       findRenderers(root),
     ]);
@@ -46,19 +45,16 @@ export class Gpus {
     this.#others = cards.length > 0 ? others : [...jetson, ...others];
   }
 
-  #askDriver(): Promise<readonly MeasuredGpu[]> {
+  async #queryDriver(): Promise<readonly MeasuredGpu[]> {
     const options = [`--query-gpu=${query.join(',')}`, '--format=csv,noheader,nounits'];
-    return new Promise((settle) => {
-      execFile('nvidia-smi', options, { timeout: answerMs }, (error, output) => {
-        if (error === null) settle(output.split('\n').flatMap(gpuOf));
-        else settle(isErrno(error, 'ENOENT') ? [] : this.#nvidia); // G2
-      });
-    });
+    const { stdout, error } = await tryRun(['nvidia-smi', ...options], { ...quickTool, timeoutMs });
+    if (error === undefined) return stdout.split('\n').flatMap(parseGpu);
+    return error.kind === 'missing' ? [] : this.#nvidia; // G2
   }
 }
 
 /** Parses a line such as `GPU-5f2…, NVIDIA A100, 40960, 12, 300, 41`. Unknown values are `[N/A]`. */
-function gpuOf(line: string): readonly MeasuredGpu[] {
+function parseGpu(line: string): readonly MeasuredGpu[] {
   const [id = '', model = '', ...stats] = line.split(', ').map((text) => text.trim());
   if (!id.startsWith('GPU-')) return [];
   const [total = 0, load, used, celsius] = stats.map((text) =>

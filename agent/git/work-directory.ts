@@ -2,12 +2,12 @@
 //
 // Why du(1) and rm(1): they follow no link even while the tree changes, and handle trees of any depth.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { OrionError } from '../../src/lib/errors.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
+import { bulkTool, tryRun } from '../../src/platform/process/run.ts';
 import { withinFreeSpace } from '../sources/disk-space.ts';
 import { gitLimits } from './limits.ts';
 import type { CallContext } from './remote.ts';
@@ -16,7 +16,7 @@ const parentIn = (directory: string): string => join(directory, 'git');
 
 /** Removes those that a killed agent has left in its `directory`. */
 export async function removeWorkDirectories(directory: string): Promise<void> {
-  if (fs.existsSync(parentIn(directory))) await outputOf('rm', '-rf', parentIn(directory));
+  if (fs.existsSync(parentIn(directory))) await tryRun(['rm', '-rf', parentIn(directory)], bulkTool);
 }
 
 /** Aborts `use` when the directory is too large (`TOO_LARGE`) or the disk is full, and removes the directory afterwards. */
@@ -42,7 +42,7 @@ export async function withWorkDirectory<T>(
   } finally {
     size.abort();
     await watching;
-    await outputOf('rm', '-rf', work);
+    await tryRun(['rm', '-rf', work], bulkTool);
   }
 }
 
@@ -50,13 +50,9 @@ async function watchSize(work: string, signal: AbortSignal): Promise<never> {
   const { sizePollMs, workBytesMax } = gitLimits;
   for (;;) {
     await sleep(sizePollMs, undefined, { signal });
-    if (Number.parseInt(await outputOf('du', '-sk', work), 10) * 1_024 > workBytesMax)
+    // du fails if a file vanishes meanwhile, and still prints the sum.
+    const { stdout } = await tryRun(['du', '-sk', work], { ...bulkTool, signal });
+    if (Number.parseInt(stdout, 10) * 1_024 > workBytesMax)
       throw new OrionError('TOO_LARGE', `the commit needs more than ${mebibytes(workBytesMax)} on disk`);
   }
 }
-
-/** Also after a failure: du fails if a file disappears. */
-const outputOf = (program: string, ...args: readonly string[]): Promise<string> =>
-  new Promise((resolve) => {
-    execFile(program, args, (_error, stdout) => resolve(stdout));
-  });

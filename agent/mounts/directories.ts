@@ -1,12 +1,11 @@
 // The sources of a replica's mounts: created at its first start, required at every later one. A directory that has vanished, such as on a
 // disk that is not mounted, must not be replaced by an empty one.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Mount } from '../../src/model/services/container-schema.ts';
+import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isErrno } from '../files.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
@@ -59,10 +58,8 @@ const isCreatable = ({ source, readOnly, shared }: Mount): boolean =>
 /** For a program that runs as `user`. Root helps only in directories for data: elsewhere a new directory may give control of the machine. */
 export async function createDirectoryAs(user: SystemUser | undefined, path: string): Promise<void> {
   if (user === undefined || /^\/(srv|mnt|media)\//.test(path)) return createDirectory(path, user);
-  const [program = '', ...args] = commandAs(user, ['mkdir', '-p', '--', path]);
-  await promisify(execFile)(program, args).catch(({ stderr }: { readonly stderr: string }) => {
-    throw new Error(`as the user ${user.name}, ${stderr.trim()}`);
-  });
+  const { error } = await tryRun(commandAs(user, ['mkdir', '-p', '--', path]), quickTool);
+  if (error !== undefined) throw new Error(`as the user ${user.name}, ${error.reason}`);
 }
 
 /** Only root can give it to an `owner`. */

@@ -8,20 +8,20 @@
 // G4. The mount of a volume must resolve within that volume. A service could redirect it if it has a `subPath`, in any cluster, or
 //     if the volumes are in a directory that developers may mount.
 
-import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join, resolve } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { isWithin, mountsSetting } from '../../src/model/security/privileges.ts';
 import type { Mount, MountRules } from '../../src/model/services/container-schema.ts';
+import { quickTool, runSync } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { realDataOf } from '../volumes/paths.ts';
 
 /** Linux's O_PATH, which Node lacks: opens any kind of file without side effects. */
 const pathOnly = 0o1000_0000;
-/** As in the kernel. */
+/** The kernel follows this many links in one path. */
 const linksMax = 40;
-const commandMs = 10_000;
+const mountTool = { ...quickTool, timeoutMs: 10_000 };
 
 export class MountGuard {
   readonly #directory: string;
@@ -58,8 +58,8 @@ export class MountGuard {
     for (const name of fs.readdirSync(directory)) {
       const pin = join(directory, name);
       if (isPinned(pin, name)) {
-        run('mount', ['--make-rprivate', pin]); // Or the unmount would spread to mounts below the source.
-        run('umount', ['--lazy', pin]);
+        runSync(['mount', '--make-rprivate', pin], mountTool); // Or the unmount would spread to mounts below the source.
+        runSync(['umount', '--lazy', pin], mountTool);
       }
       if (fs.lstatSync(pin).isDirectory()) fs.rmdirSync(pin);
       else fs.unlinkSync(pin);
@@ -75,7 +75,8 @@ export class MountGuard {
     if (isPinned(pin, inodeOf(stats))) return pin;
     fs.mkdirSync(stats.isDirectory() ? pin : directory, { recursive: true, mode: 0o700 });
     if (!stats.isDirectory()) fs.closeSync(fs.openSync(pin, 'a', 0o600));
-    run('mount', ['--no-canonicalize', '--rbind', '--make-rslave', '/proc/self/fd/3', pin], file);
+    const bind = ['mount', '--no-canonicalize', '--rbind', '--make-rslave', '/proc/self/fd/3', pin];
+    runSync(bind, { ...mountTool, descriptors: [file] });
     return pin;
   }
 }
@@ -161,9 +162,4 @@ const inodeOf = ({ dev, ino }: fs.BigIntStats): string => `${dev}-${ino}`;
 function isPinned(pin: string, inode: string): boolean {
   const stats = fs.statSync(pin, { bigint: true, throwIfNoEntry: false });
   return stats !== undefined && inodeOf(stats) === inode;
-}
-
-/** `file` becomes descriptor 3. Throws with the program's error output. */
-function run(program: string, args: readonly string[], file?: number): void {
-  execFileSync(program, args, { stdio: ['ignore', 'ignore', 'pipe', file ?? 'ignore'], timeout: commandMs });
 }

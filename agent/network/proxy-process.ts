@@ -1,9 +1,10 @@
 // Starts the process of a proxy, as the agent's user or that of `--proxy-as`.
 
-import { execFile, spawn } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import * as fs from 'node:fs';
 import type { Socket } from 'node:net';
 import { messageOf } from '../../src/lib/errors.ts';
+import { quickTool, run } from '../../src/platform/process/run.ts';
 import { watchdogVariable } from '../../src/platform/process/watchdog.ts';
 import { adopterWord, proxyNodeFlags, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { commandAs, type SystemUser } from '../users/users.ts';
@@ -35,7 +36,7 @@ export function spawnProxy(command: ProxyCommand, path: string, adoption?: Adopt
   const lastLine = (): string => lastLineOf(logFile, begin);
   let failure: string | undefined;
   try {
-    const { file, args, env } = invocationOf(command, adoption ? [path, adopterWord] : [path]);
+    const { file, args, env } = buildInvocation(command, adoption ? [path, adopterWord] : [path]);
     const child = spawn(file, args, {
       cwd: '/',
       env: adoption ? { ...env, NODE_CHANNEL_FD: '3' } : env,
@@ -56,14 +57,12 @@ export function spawnProxy(command: ProxyCommand, path: string, adoption?: Adopt
 }
 
 /** Runs the program without a socket, to test that it loads. Rejects if it does not. */
-export function tryProxy(command: ProxyCommand, timeout: number): Promise<void> {
-  const { file, args, env } = invocationOf(command, []);
-  return new Promise((resolve, reject) => {
-    execFile(file, args, { cwd: '/', env, timeout }, (error) => (error === null ? resolve() : reject(error)));
-  });
+export async function tryProxy(command: ProxyCommand, timeoutMs: number): Promise<void> {
+  const { file, args, env } = buildInvocation(command, []);
+  await run([file, ...args], { ...quickTool, cwd: '/', env, timeoutMs });
 }
 
-function invocationOf(
+function buildInvocation(
   { program, user }: ProxyCommand,
   words: readonly string[],
 ): { file: string; args: string[]; env: NodeJS.ProcessEnv } {

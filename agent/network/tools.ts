@@ -1,32 +1,27 @@
 // Runs the programs that change the addresses, the routes and the firewall of the machine.
 
-import { execFile, type ExecFileOptionsWithStringEncoding } from 'node:child_process';
-import { isErrno } from '../files.ts';
+import { type RunOptions, quickTool, tryRun } from '../../src/platform/process/run.ts';
 import { agentLimits } from '../limits.ts';
 
 const packages = { ip: 'iproute2', nft: 'nftables' } as const;
 
-export const toolOptions = (): ExecFileOptionsWithStringEncoding => ({
+export const toolOptions = (): RunOptions => ({
+  ...quickTool,
   env: { PATH: `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin` },
-  encoding: 'utf8',
-  timeout: agentLimits.namesCommandMs,
-  killSignal: 'SIGKILL',
+  timeoutMs: agentLimits.namesCommandMs,
+  graceMs: 0,
 });
 
+export const ip = (...args: readonly string[]): Promise<void> => configure('ip', args);
+export const nft = (...args: readonly string[]): Promise<void> => configure('nft', args);
+
+/** Runs an nftables script as one transaction. */
+export const loadRules = (script: string): Promise<void> => configure('nft', ['-f', '-'], script);
+
 /** Rejects with a message for the user. */
-export function runTool(
-  program: keyof typeof packages,
-  args: readonly string[],
-  input?: string,
-): Promise<void> {
-  return new Promise((done, fail) => {
-    const child = execFile(program, args, toolOptions(), (error, _stdout, stderr) => {
-      if (error === null) return done();
-      const problem = isErrno(error, 'ENOENT')
-        ? `${program} is missing: install the package ${packages[program]}`
-        : `${program} failed: ${stderr.split('\n')[0] || error.message}`;
-      fail(new Error(problem));
-    });
-    child.stdin?.on('error', () => {}).end(input);
-  });
+async function configure(program: keyof typeof packages, args: readonly string[], input = ''): Promise<void> {
+  const { error } = await tryRun([program, ...args], { ...toolOptions(), input });
+  if (error?.kind === 'missing')
+    throw new Error(`${program} is missing: install the package ${packages[program]}`);
+  if (error !== undefined) throw new Error(`${program} failed: ${error.reason.split('\n')[0]}`);
 }

@@ -6,13 +6,13 @@
 // I3. A program is asked for its version only when its file is new. In a version manager's directory, the path gives the version.
 // I4. Shims of version managers pick a version by directory, so they serve only workloads that request none.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, delimiter, dirname, join } from 'node:path';
 import type { Workload } from '../../src/model/objects.ts';
 import type { RuntimeVersion } from '../../src/model/scheduling/machine-facts.ts';
 import { compareVersions, isVersion } from '../../src/model/services/runtime-versions.ts';
+import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import { commandAs, type SystemUser } from '../users/users.ts';
 
 const names = ['node', 'bun', 'deno'] as const;
@@ -24,7 +24,7 @@ export interface Interpreter extends RuntimeVersion {
 }
 
 interface Found extends Interpreter {
-  /** I4. */
+  /** A shim serves only workloads that request no version (I4). */
   readonly isShim: boolean;
 }
 
@@ -117,7 +117,7 @@ export class Interpreters {
     return directory;
   }
 
-  /** I2. */
+  /** Looks for installations again (I2). */
   async search(): Promise<void> {
     this.#search ??= this.#searchEverywhere().finally(() => (this.#search = undefined));
     return this.#search;
@@ -140,7 +140,7 @@ export class Interpreters {
     this.#found = found;
   }
 
-  // I3
+  /** Runs the program only if neither its path nor an earlier search gives the version (I3). */
   async #versionOf(
     name: InterpreterName,
     program: string,
@@ -152,7 +152,7 @@ export class Interpreters {
     const told = /\/v?(\d+\.\d+\.\d+)\/(installation\/)?(bin\/)?\w+$/.exec(program)?.[1];
     // Another user may be unable to run what the agent finds, so only a run proves the version.
     const known = (this.#user === undefined ? told : undefined) ?? this.#versions.get(key);
-    const version = known ?? (await askVersion(program, this.#user));
+    const version = known ?? (await queryVersion(program, this.#user));
     if (version !== undefined) versions.set(key, version);
     return version;
   }
@@ -224,7 +224,6 @@ function nameOf(file: string): InterpreterName | undefined {
   return names.find((one) => one === name);
 }
 
-/** I4. */
 const isShim = (program: string, file: string): boolean =>
   basename(dirname(program)) === 'shims' || basename(file) === 'volta-shim';
 
@@ -240,11 +239,9 @@ const namesIn = async (directory: string): Promise<readonly string[]> =>
   fs.promises.readdir(directory).catch(() => []);
 
 /** The version becomes part of a directory's name, so it has no slash. */
-const askVersion = (program: string, user: SystemUser | undefined): Promise<string | undefined> =>
-  new Promise((settle) => {
-    const [file = '', ...args] = commandAs(user, [program, '--version']);
-    const env = user === undefined ? process.env : { PATH: process.env['PATH'], HOME: user.home };
-    execFile(file, args, { cwd: '/', env, timeout: probeMs, killSignal: 'SIGKILL' }, (error, output) =>
-      settle(error === null ? /\d+\.\d+\.\d+[\w.+-]*/.exec(output)?.[0].slice(0, 64) : undefined),
-    );
-  });
+async function queryVersion(program: string, user: SystemUser | undefined): Promise<string | undefined> {
+  const env = user === undefined ? process.env : { PATH: process.env['PATH'], HOME: user.home };
+  const options = { ...quickTool, cwd: '/', env, timeoutMs: probeMs, graceMs: 0 };
+  const { stdout, error } = await tryRun(commandAs(user, [program, '--version']), options);
+  return error === undefined ? /\d+\.\d+\.\d+[\w.+-]*/.exec(stdout)?.[0].slice(0, 64) : undefined;
+}

@@ -10,11 +10,9 @@
 // D3. A replica's path is fixed when it is assigned, whether or not the directory exists yet. An agent with another Node may
 //     choose another path, which applies from the replica's next start.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { rm, rmdir } from 'node:fs/promises';
 import { join, relative } from 'node:path';
-import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
 import type { Log } from '../../src/lib/log.ts';
@@ -22,6 +20,7 @@ import { pathWithin } from '../../src/model/manifest/workload-rules.ts';
 import { releaseInfoFile } from '../../src/model/release.ts';
 import type { Source } from '../../src/model/services/source-schema.ts';
 import { builtPath } from '../../src/platform/helper-programs.ts';
+import { bulkTool, run } from '../../src/platform/process/run.ts';
 import { sourceRecordSchema, type SourceRecord } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { makeDirectory, readWhole, writeWhole } from '../files.ts';
@@ -66,8 +65,6 @@ export function placed(agentDirectory: string, assigned: Assigned): Assigned {
   const path = join(directoryOf(agentDirectory), keyOf(assigned, workload.source), pathWithin(workload.path));
   return { ...assigned, workload: { ...workload, path } };
 }
-
-const run = promisify(execFile);
 
 const recordSuffix = '.json';
 const archiveSuffix = '.tar';
@@ -180,15 +177,15 @@ export class Versions {
     for (const { key } of this.kept) if (this.#read(key)?.isSynced === false) void this.#settle(key);
   }
 
-  /** D2. Also measures the version's size. */
+  /** Syncs the files of a version (D2), and measures their size. */
   async #settle(key: string): Promise<void> {
     const directory = this.directoryOf({ key });
     try {
-      const { stdout } = await run('du', ['-sk', directory]);
-      await run('sync', ['-f', directory]);
+      const usage = await run(['du', '-sk', directory], bulkTool);
+      await run(['sync', '-f', directory], bulkTool);
       const record = this.#read(key);
       if (record === undefined || !isValid(record)) return;
-      const bytes = (Number.parseInt(stdout, 10) || 0) * 1024;
+      const bytes = (Number.parseInt(usage, 10) || 0) * 1024;
       writeWhole(this.#recordOf(key), { ...record, bytes, isSynced: true });
     } catch (error) {
       if (!this.isComplete({ key })) return; // It was removed meanwhile.
@@ -209,7 +206,7 @@ export class Versions {
   }
 }
 
-// D2
+/** A record survives a reboot only if its files were synced (D2). */
 const isValid = ({ isSynced, boot }: SourceRecord): boolean => isSynced || boot === bootId;
 
 const removeAll = (path: string): Promise<void> => rm(path, { recursive: true, force: true });
@@ -220,12 +217,8 @@ async function removeAsOwner(path: string): Promise<void> {
   if (entry?.isDirectory() !== true || entry.uid === 0) return removeAll(path);
   // Go and others make their directories read-only.
   const script = 'chmod -R u+rwX .; find . -mindepth 1 -delete';
-  const [program = '', ...args] = commandAs({ uid: entry.uid, gid: entry.gid, groups: [] }, [
-    '/bin/sh',
-    '-c',
-    script,
-  ]);
+  const command = commandAs({ uid: entry.uid, gid: entry.gid, groups: [] }, ['/bin/sh', '-c', script]);
   fs.chmodSync(path, 0o700);
-  await run(program, args, { cwd: path, env: { PATH: process.env['PATH'] } });
+  await run(command, { ...bulkTool, cwd: path, env: { PATH: process.env['PATH'] } });
   await rmdir(path);
 }

@@ -8,6 +8,7 @@ import { present } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { switchMs } from '../../src/model/upgrade.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
+import { quickTool, runSync } from '../../src/platform/process/run.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { confirmationFile, switchFile, switchSchema } from './record.ts';
 
@@ -17,10 +18,10 @@ const directory = present(process.argv[2], "the agent's directory is the argumen
 const record = present(readWhole(switchFile(directory), switchSchema), 'the agent has written the record');
 
 /** systemd stays in this state for the two seconds before it starts a daemon again. */
-const hasCrashed = (unit: string): boolean =>
-  execFileSync('systemctl', ['show', '--value', '--property=SubState', unit], {
-    encoding: 'utf8',
-  }).startsWith('auto-restart');
+function hasCrashed(unit: string): boolean {
+  const state = runSync(['systemctl', 'show', '--value', '--property=SubState', unit], quickTool);
+  return state.startsWith('auto-restart');
+}
 
 async function switchOver(): Promise<void> {
   const deadlineMs = performance.now() + switchMs;

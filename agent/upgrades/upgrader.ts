@@ -3,10 +3,8 @@
 // U1. Nothing of a tarball is unpacked or run before it matches the digest in the order, which comes from the committed request.
 // U2. The record is durable before the switch starts, so no agent switches twice for one order.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { type UpgradeOrder, type UpgradeReport, upgradeTextChars } from '../../src/model/upgrade.ts';
@@ -16,6 +14,7 @@ import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { InstalledReleases, programIn, releaseInfoIn } from '../../src/platform/fs/installed-releases.ts';
 import { builtPath, helperPath } from '../../src/platform/helper-programs.ts';
 import { readOr } from '../../src/platform/process/proc-files.ts';
+import { quickTool, run } from '../../src/platform/process/run.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { fetchArchive } from '../sources/fetching.ts';
 import { confirmationFile, switchFile, type SwitchRecord, switchSchema } from './record.ts';
@@ -30,14 +29,11 @@ type Target = SwitchRecord['to'];
 
 const switchUnit = 'orion-upgrade.service';
 const downloadMs = 600_000;
-const commandMs = 300_000;
+const commandLimits = { ...quickTool, timeoutMs: 300_000 };
 /** For the unpacked release, and so that the peer's log keeps room on the same disk. */
 const freeBytesMin = 1024 ** 3;
 
 const own: Target = { build: buildOf(version), node: process.execPath, mainFile: builtPath('src/main.js') };
-
-const run = (program: string, ...args: readonly string[]): Promise<unknown> =>
-  promisify(execFile)(program, args, { timeout: commandMs });
 
 /** systemd removes the file when the unit has ended. */
 const isSwitching = (): boolean => fs.existsSync(`/run/systemd/transient/${switchUnit}`);
@@ -112,7 +108,7 @@ export class Upgrader {
       archive === undefined && last?.from.build === build ? last.from : { build, ...programIn(path) };
     if (!fs.existsSync(target.mainFile))
       throw new Error(`${build} is no longer on its disk: upgrade with its tarball`);
-    await run(target.node, target.mainFile, '--version');
+    await run([target.node, target.mainFile, '--version'], commandLimits);
     return target;
   }
 
@@ -127,7 +123,7 @@ export class Upgrader {
       archives: this.#options.archives,
       signal: AbortSignal.timeout(downloadMs),
     }); // U1
-    await run('tar', '-xzf', file, '-C', staged, '--strip-components=1', '--no-same-owner');
+    await run(['tar', '-xzf', file, '-C', staged, '--strip-components=1', '--no-same-owner'], commandLimits);
     if (releaseInfoIn(staged)?.build !== build) throw new Error(`the tarball does not contain ${build}`);
   }
 
@@ -135,12 +131,8 @@ export class Upgrader {
     const { directory } = this.#options;
     writeWhole(switchFile(directory), { id, from: own, to } satisfies SwitchRecord); // U2
     await run(
-      'systemd-run',
-      `--unit=${switchUnit}`,
-      '--collect',
-      own.node,
-      helperPath('releaseSwitch'),
-      directory,
+      ['systemd-run', `--unit=${switchUnit}`, '--collect', own.node, helperPath('releaseSwitch'), directory],
+      commandLimits,
     );
     return to;
   }

@@ -7,8 +7,8 @@
 //     the server is down, and would delay every start and every check.
 // D4. Each mount delays a start by some milliseconds. So those of containers are skipped, which are in directories that only root can enter.
 
-import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
+import { quickTool, tryRunSync } from '../../src/platform/process/run.ts';
 
 /** sed prints the type, options and path of each mount, with escapes in the form of printf. A mount may be gone, or hidden by another. */
 const script = String.raw`mounts=$(LC_ALL=C sed -nE 's/\\/\\0/g; s/^([^ ]+ ){4}([^ ]+) ([^ ]+) .*- ([^ ]+) [^ ]* [^ ]+$/\4 \3 \2/p' /proc/self/mountinfo) || exit 126
@@ -28,8 +28,8 @@ export const devicesLack = 'mounts with nodev: process services can open device 
 export function noDevicesPrefix(): readonly string[] | undefined {
   const unshare = ['/usr/bin/unshare', '/bin/unshare'].find((path) => existsSync(path));
   if (unshare === undefined) return undefined;
-  const args = ['--mount', '--propagation=slave', '/bin/sh', '-c', script, 'orion'];
-  return spawnSync(unshare, [...args, 'true'], { stdio: 'ignore' }).status === 0
-    ? [unshare, ...args]
-    : undefined;
+  const prefix = [unshare, '--mount', '--propagation=slave', '/bin/sh', '-c', script, 'orion'];
+  const { error } = tryRunSync([...prefix, 'true'], quickTool);
+  if (error?.kind === 'timedOut') throw error; // A slow machine must not lose the protection.
+  return error === undefined ? prefix : undefined;
 }

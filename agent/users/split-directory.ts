@@ -8,12 +8,12 @@
 //   files/            root 0710; the user can read a named file whose digest it knows
 //   home/             the user's, if it cannot write its own home directory
 
-import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { OrionError } from '../../src/lib/errors.ts';
+import { quickTool, tryRunSync } from '../../src/platform/process/run.ts';
 import { makeDirectory } from '../files.ts';
 import { filesDirectoryOf } from '../llm/paths.ts';
 import { shareOutputDirectory } from '../replicas/output.ts';
@@ -93,7 +93,7 @@ export function withEnvironment(user: SystemUser, dataDirectory: string): System
   const entries = (process.env['PATH'] ?? '').split(':').filter((entry) => entry.startsWith('/'));
   const path = runShell(user, searchableScript, entries).output.replaceAll('\n', ':');
   const canWrite = (directory: string): boolean =>
-    runShell(user, '[ -d "$1" ] && [ -w "$1" ]', [directory]).status === 0;
+    runShell(user, '[ -d "$1" ] && [ -w "$1" ]', [directory]).hasPassed;
   const home = canWrite(user.home) ? user.home : join(dataDirectory, 'home');
   if (home !== user.home) giveDirectory(home, user, 0o700);
   const variables = { ...(path !== '' && { PATH: path }), ...(!canWrite(tmpdir()) && { TMPDIR: '/tmp' }) };
@@ -107,8 +107,8 @@ done`;
 
 /** The user must reach these paths, and must not be able to replace them. */
 function verifyAccess(user: SystemUser, paths: readonly string[]): void {
-  const { status, output } = runShell(user, accessScript, paths.flatMap(fromRoot));
-  if (status === 0) return;
+  const { hasPassed, output } = runShell(user, accessScript, paths.flatMap(fromRoot));
+  if (hasPassed) return;
   throw invalid(
     `--run-as: the user ${user.name} ${output.startsWith('can') ? '' : 'cannot run programs: '}${output}; ` +
       'Node, orion and the parents of the data directory must be readable but not writable for it, as in /opt and /var/lib',
@@ -122,11 +122,16 @@ function runShell(
   user: SystemUser,
   script: string,
   args: readonly string[],
-): { readonly status: number | null; readonly output: string } {
-  const [program = '', ...rest] = commandAs(user, ['/bin/sh', '-c', script, 'orion', ...args]);
-  const options = { cwd: '/', env: {}, encoding: 'utf8', timeout: 30_000, killSignal: 'SIGKILL' } as const;
-  const { status, stdout, stderr, error } = spawnSync(program, rest, options);
-  return { status, output: error?.message ?? `${stdout}${stderr}`.trim() };
+): { readonly hasPassed: boolean; readonly output: string } {
+  const command = commandAs(user, ['/bin/sh', '-c', script, 'orion', ...args]);
+  const { stdout, stderr, error } = tryRunSync(command, {
+    ...quickTool,
+    cwd: '/',
+    env: {},
+    timeoutMs: 30_000,
+  });
+  const hasExited = error === undefined || error.kind === 'exited';
+  return { hasPassed: error === undefined, output: hasExited ? `${stdout}${stderr}`.trim() : error.message };
 }
 
 /** Removes a hard link that `owner` made to another user's file. True if it was one. */

@@ -2,11 +2,11 @@
 //
 // Why setpriv(1) and not the `uid` option of `spawn`: that option clears the supplementary groups, and cannot grant a capability.
 
-import { spawnSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { engineSocket } from '../../src/platform/engine/engine-socket.ts';
+import { quickTool, tryRunSync } from '../../src/platform/process/run.ts';
 import { noDevicesPrefix } from './no-devices.ts';
 
 export interface SystemUser {
@@ -141,7 +141,12 @@ function passwdEntry(user: string): readonly string[] | undefined {
   return entry === '' ? undefined : entry.split(':');
 }
 
-/** The output, also after a failure: getent exits with status 2 if any of its keys is missing. */
-function query(program: string, ...args: readonly string[]): string {
-  return (spawnSync(program, args, { encoding: 'utf8' }).stdout ?? '').trim();
+/**
+ * Returns the output with any exit status, which is 2 if getent misses one of its keys. Throws if the program was cut off: a part of the
+ * groups would let a privileged one pass.
+ */
+function query(...command: readonly string[]): string {
+  const { stdout, error } = tryRunSync(command, quickTool);
+  if (error?.hasStarted === true && error.kind !== 'exited') throw error;
+  return stdout.trim();
 }

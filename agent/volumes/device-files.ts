@@ -1,10 +1,9 @@
 // Keeps device files out of data that another program has unpacked as root. They would give processes the disks of the node.
 
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { bulkTool, run } from '../../src/platform/process/run.ts';
 
 /** No service may be able to reach `directory`. */
 export async function removeDeviceFiles(directory: string): Promise<void> {
   if (process.getuid?.() !== 0) return;
-  await promisify(execFile)('find', [directory, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete']);
+  await run(['find', directory, '(', '-type', 'b', '-o', '-type', 'c', ')', '-delete'], bulkTool);
 }

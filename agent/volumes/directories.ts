@@ -10,11 +10,10 @@
 // D3. Directories are 0700, until a program that is not root needs the path.
 // D4. While the place is missing, it has no volumes, and nothing is created or removed there (places/place.ts).
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
+import { bulkTool, run, tryRun } from '../../src/platform/process/run.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { isErrno, readWhole, writeWhole } from '../files.ts';
 import { dataName, volumesDirectoryOf } from './paths.ts';
@@ -22,8 +21,6 @@ import { writeEvenIfFull } from './places/disk-errors.ts';
 import type { PlaceGuard } from './places/guard.ts';
 
 export const markerName = 'volume.json';
-
-const run = promisify(execFile);
 
 export class VolumeDirectories {
   readonly #root: string;
@@ -87,7 +84,7 @@ export class VolumeDirectories {
         fs.rmSync(join(this.pathOf(name), entry), { recursive: true });
   }
 
-  /** D3. */
+  /** Lets a program that is not root reach the data (D3). */
   openPath(name: string): void {
     fs.chmodSync(this.pathOf(name), 0o711);
   }
@@ -168,8 +165,8 @@ export function isEmpty(path: string): boolean {
 export async function removeAll(path: string): Promise<void> {
   if (!fs.existsSync(path)) return;
   // Only root can empty a read-only directory. If this fails, rm reports why.
-  if (process.getuid?.() !== 0) await run('chmod', ['-R', 'u+rwX', path]).catch(() => {});
-  await run('rm', ['-rf', '--', path]);
+  if (process.getuid?.() !== 0) await tryRun(['chmod', '-R', 'u+rwX', path], bulkTool);
+  await run(['rm', '-rf', '--', path], bulkTool);
 }
 
 export function syncDirectory(path: string): void {

@@ -6,11 +6,10 @@
 // S3. Services that share a volume start in any order. So while it is empty, the image of each gets one chance to fill it, as with
 //     Docker. The copy is complete and durable before its first file moves in, and the next start finishes an interrupted move.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
+import { bulkTool, run } from '../../src/platform/process/run.ts';
 import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Runtime } from '../runtimes/runtime.ts';
@@ -19,8 +18,6 @@ import { createDataDirectory, isOnBtrfs } from './copier/subvolumes.ts';
 import { removeDeviceFiles } from './device-files.ts';
 import { isDirectory, isEmpty, removeAll, syncDirectory, type VolumeDirectories } from './directories.ts';
 import { dataName } from './paths.ts';
-
-const run = promisify(execFile);
 
 const isRoot = (): boolean => process.getuid?.() === 0;
 
@@ -67,7 +64,7 @@ async function copyImage({ assigned, mount, runtime }: Seeder, staged: string): 
   if (runtime.mountsAsRoot?.() !== true) fs.chmodSync(staged, 0o711);
   if ((await runtime.copyFromImage?.(assigned, { path: mount.target, directory })) !== true) return false;
   await removeDeviceFiles(directory);
-  await run('sync', ['-f', staged]);
+  await run(['sync', '-f', staged], bulkTool);
   return true;
 }
 

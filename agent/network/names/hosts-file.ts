@@ -5,10 +5,9 @@
 //     system call.
 // H3. A container can write anything into its file, so the time to parse it must be linear in its size.
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { isRoutedAddress } from '../../../src/model/network/service-address.ts';
+import { quickTool, tryRun } from '../../../src/platform/process/run.ts';
 
 /** Addresses by host name. */
 export type Hosts = ReadonlyMap<string, string>;
@@ -55,8 +54,7 @@ export async function updateSharedHosts(path: string, hosts: Hosts, mark: string
   const file = fs.openSync(path, 'r+');
   try {
     // Node has no flock(2). The lock belongs to the open file, so it lasts until that is closed here.
-    const locker = spawn('flock', ['-w', String(lockSeconds), '0'], { stdio: [file, 'ignore', 'ignore'] });
-    await once(locker, 'exit').catch(() => {});
+    await tryRun(['flock', '-w', String(lockSeconds), '3'], { ...quickTool, descriptors: [file] });
     writeHosts(file, hosts, mark);
     return true;
   } finally {

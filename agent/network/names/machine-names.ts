@@ -6,7 +6,7 @@
 import { resolve } from 'node:path';
 import { fnv1a } from '../../../src/lib/fnv.ts';
 import { routedRange } from '../../../src/model/network/service-address.ts';
-import { runTool } from '../tools.ts';
+import { ip, loadRules, nft } from '../tools.ts';
 import { type Hosts, updateSharedHosts } from './hosts-file.ts';
 
 export class MachineNames {
@@ -27,14 +27,11 @@ export class MachineNames {
 
   /** Also restores what another program has removed. */
   async route(rules: string): Promise<void> {
-    if (
-      rules !== this.#rules ||
-      !(await succeeds(runTool('nft', ['list', 'chain', 'ip', this.#mark, 'guard'])))
-    ) {
+    if (rules !== this.#rules || !(await succeeds(nft('list', 'chain', 'ip', this.#mark, 'guard')))) {
       await this.#replaceTable(`table ip ${this.#mark} {${rules}}`);
       this.#rules = rules;
     }
-    await runTool('ip', ['route', 'replace', ...this.#route]);
+    await ip('route', 'replace', ...this.#route);
   }
 
   async writeHosts(hosts: Hosts): Promise<void> {
@@ -47,13 +44,13 @@ export class MachineNames {
     if (!hadHosts && this.#rules === undefined) return;
     this.#rules = undefined;
     // Neither survives a reboot.
-    await succeeds(runTool('ip', ['route', 'delete', ...this.#route]));
+    await succeeds(ip('route', 'delete', ...this.#route));
     await succeeds(this.#replaceTable(''));
   }
 
   /** In one transaction. Declaring the table first lets its deletion succeed. */
   #replaceTable(table: string): Promise<void> {
-    return runTool('nft', ['-f', '-'], `table ip ${this.#mark}\ndelete table ip ${this.#mark}\n${table}\n`);
+    return loadRules(`table ip ${this.#mark}\ndelete table ip ${this.#mark}\n${table}\n`);
   }
 }
 

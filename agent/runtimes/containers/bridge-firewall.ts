@@ -4,7 +4,7 @@
 // Docker before 28 does so for ports that are published on loopback. The proxy is not affected: its connections are not forwarded.
 
 import { messageOf } from '../../../src/lib/errors.ts';
-import { runTool } from '../../network/tools.ts';
+import { loadRules } from '../../network/tools.ts';
 
 /** Idempotent. Returns a warning for the user if it fails. */
 export async function closeBridges(bridges: readonly string[]): Promise<string | undefined> {
@@ -30,7 +30,7 @@ table inet ${bridge} {
 /** Declaring the table first lets its deletion succeed. */
 const deletionOf = (table: string): string => `table inet ${table}\ndelete table inet ${table}`;
 
-/** Runs the script as one transaction. Only root can change the firewall; the networks of a rootless engine have no route. */
+/** Only root can change the firewall; the networks of a rootless engine have no route. */
 async function nft(script: string): Promise<void> {
-  if (script !== '' && process.getuid?.() === 0) await runTool('nft', ['-f', '-'], `${script}\n`);
+  if (script !== '' && process.getuid?.() === 0) await loadRules(`${script}\n`);
 }

@@ -5,13 +5,12 @@
 // G2. It gives that engine up if the environment names another one, or if it was uninstalled and holds no volume of a replica.
 // G3. Podman has no daemon, and distributions leave its socket unit disabled. A root agent starts it.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { basename, delimiter, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { podmanSocket } from '../../../src/platform/engine/engine-socket.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
+import { quickTool, tryRun } from '../../../src/platform/process/run.ts';
 import { engineRecordSchema } from '../../../src/protocol/agent/agent-directory.ts';
 import { isErrno, readWhole, writeWhole } from '../../files.ts';
 import { listContainers } from './container-list.ts';
@@ -25,7 +24,7 @@ export interface EngineChoiceOptions {
   readonly agentId: string;
   /** Paths at which an engine may listen, in order of preference. */
   readonly sockets: () => readonly string[];
-  /** G2. */
+  /** Whether the engine holds a volume of a replica (G2). */
   readonly hasVolumes: () => boolean;
 }
 
@@ -61,7 +60,7 @@ export class EngineChoice {
     return this.#kept ?? this.#responding ?? this.#candidates.find((path) => fs.existsSync(path));
   }
 
-  /** G1. Durable when it returns. */
+  /** Records the engine durably (G1). */
   keep(socket: string): void {
     if (socket === this.#recorded) return;
     writeWhole(this.#path, { format: 1, socket });
@@ -88,14 +87,14 @@ export class EngineChoice {
     return [...new Set(this.#options.sockets().map(realPath))];
   }
 
-  /** G2. */
+  /** The recorded engine, unless the agent has given it up (G2). */
   get #kept(): string | undefined {
     const socket = this.#recorded;
     if (socket === undefined || !this.#candidates.includes(socket)) return undefined;
     return isInstalled(socket) || this.#options.hasVolumes() ? socket : undefined;
   }
 
-  /** G1. */
+  /** Records the first of these engines that has containers of this agent (G1). */
   async #keepHolder(sockets: readonly string[]): Promise<void> {
     for (const socket of sockets.filter((one) => !this.#searched.has(one))) {
       const containers = await listContainers(new Engine(() => socket), this.#options.agentId);
@@ -145,11 +144,12 @@ async function problemOf(socket: string): Promise<string | undefined> {
   }
 }
 
-/** G3. */
+/** Starts Podman's socket unit, and returns whether that worked (G3). */
 async function startPodman(): Promise<boolean> {
   if (process.getuid?.() !== 0 || !fs.existsSync('/run/systemd/system')) return false;
-  return promisify(execFile)('systemctl', ['start', 'podman.socket'], { timeout: probeMs }).then(
-    () => true,
-    () => false,
-  );
+  const { error } = await tryRun(['systemctl', 'start', 'podman.socket'], {
+    ...quickTool,
+    timeoutMs: probeMs,
+  });
+  return error === undefined;
 }

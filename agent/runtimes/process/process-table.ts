@@ -12,9 +12,9 @@
 // T5. A process that writes to the replica's output also belongs to it, even if it lost its mark (`su` may reset limits).
 // T6. Without /proc, only the process group is known.
 
-import { execFileSync } from 'node:child_process';
 import * as fs from 'node:fs';
 import { digest128 } from '../../../src/lib/hash.ts';
+import { quickTool, tryRunSync } from '../../../src/platform/process/run.ts';
 import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
 
 /** Set for every process that an agent starts, and inherited by its descendants. */
@@ -52,7 +52,7 @@ export function markOf(agentId: string, assignmentId: string): number {
 
 /** The process that has this pid now (it may be a zombie); undefined if there is none. */
 export function identify(pid: number): ProcessIdentity | undefined {
-  const startTime = hasProc ? readStat(pid)?.startTime : startTimeFromPs(pid);
+  const startTime = hasProc ? readStat(pid)?.startTime : queryPs(pid, 'lstart');
   return startTime === undefined ? undefined : { pid, startTime, bootId };
 }
 
@@ -67,7 +67,7 @@ export function identityOf(stat: string, boot: string): ProcessIdentity | undefi
 /** True while exactly this process lives. */
 export function isAlive(process: ProcessIdentity): boolean {
   if (process.bootId !== bootId) return false;
-  if (!hasProc) return startTimeFromPs(process.pid) === process.startTime;
+  if (!hasProc) return queryPs(process.pid, 'lstart') === process.startTime;
   const stat = readStat(process.pid);
   return stat !== undefined && stat.startTime === process.startTime && !stat.isZombie;
 }
@@ -177,7 +177,7 @@ function hasVariables(pid: number, { agentId, assignmentId }: Family): boolean {
   );
 }
 
-// T1
+/** Signals the process, unless its pid was reused (T1). */
 function signalOne({ pid, startTime }: Listed, signal: NodeJS.Signals): void {
   try {
     if (readStat(pid)?.startTime === startTime) process.kill(pid, signal);
@@ -186,14 +186,14 @@ function signalOne({ pid, startTime }: Listed, signal: NodeJS.Signals): void {
   }
 }
 
-// T6
+/** Without /proc, the process group stands for the family (T6). */
 function signalGroup(leader: ProcessIdentity, signal: NodeJS.Signals): boolean {
   if (!isAlive(leader)) return false;
   try {
-    const group = execFileSync('ps', ['-o', 'pgid=', '-p', String(leader.pid)], { encoding: 'utf8' });
-    process.kill(-Number(group), signal);
+    const group = queryPs(leader.pid, 'pgid');
+    if (group !== undefined) process.kill(-Number(group), signal);
   } catch {
-    // Gone in the meantime.
+    // It has exited meanwhile.
   }
   return true;
 }
@@ -243,7 +243,7 @@ function readProcesses(): Listed[] {
   });
 }
 
-/** T3. */
+/** Reads the mark of a process, if it has one (T3). */
 export const readMark = (pid: number): string | undefined =>
   /^Max file locks +(\d+)/m.exec(readOr(`/proc/${pid}/limits`))?.[1];
 
@@ -263,13 +263,11 @@ function parseStat(text: string): Stat | undefined {
   };
 }
 
-function startTimeFromPs(pid: number): string | undefined {
-  try {
-    const text = execFileSync('ps', ['-o', 'lstart=', '-p', String(pid)], { encoding: 'utf8' }).trim();
-    return text === '' ? undefined : text;
-  } catch {
-    return undefined;
-  }
+/** Undefined if there is no such process. Throws if ps hangs, because that proves nothing about the process. */
+function queryPs(pid: number, field: 'lstart' | 'pgid'): string | undefined {
+  const { stdout, error } = tryRunSync(['ps', '-o', `${field}=`, '-p', String(pid)], quickTool);
+  if (error?.kind === 'timedOut') throw error;
+  return (error === undefined && stdout.trim()) || undefined;
 }
 
 export function namesIn(directory: string): string[] {

@@ -12,7 +12,7 @@ import { type Change, spaceOf } from './changes.ts';
 import { type Entry, isBelow, parentOf, separator, shown } from './entry.ts';
 import { syncFile, writeAll } from './frames.ts';
 import { copierLimits } from './limits.ts';
-import { requireTool, syncFileSystem, toolHandlePath } from './tools.ts';
+import { batchTool, requireTool, syncFileSystem, toolHandlePath } from './tools.ts';
 import { Tree } from './tree.ts';
 import { Damage, type Work } from './work.ts';
 
@@ -90,7 +90,7 @@ class Applier {
   async finish(root: string): Promise<void> {
     await this.#finishUpTo('');
     await writeAttributes(this.#tree, this.#withoutAttributes, this.#work);
-    if (this.#unsynced.length > copierLimits.fileSyncsMax) await syncFileSystem(root);
+    if (this.#unsynced.length > copierLimits.fileSyncsMax) await syncFileSystem(root, this.#work.signal);
     else for (const path of this.#unsynced) await syncFile(this.#tree.at(path));
   }
 
@@ -160,7 +160,10 @@ class Applier {
     const temporary = parentOf(path) + separator + fifoName;
     try {
       await this.#remove(temporary);
-      await requireTool('mkfifo', [`${toolHandlePath(0)}/${fifoName}`], { handles: [directory] });
+      await requireTool(['mkfifo', `${toolHandlePath(0)}/${fifoName}`], {
+        ...batchTool,
+        descriptors: [directory],
+      });
       fs.renameSync(this.#tree.at(temporary), this.#tree.at(path));
     } finally {
       fs.closeSync(directory);

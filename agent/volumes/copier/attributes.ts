@@ -3,9 +3,10 @@
 // The attributes of an entry are sorted lines of NAME=0xVALUE. Security labels are left out, since they belong to their machine.
 
 import * as fs from 'node:fs';
+import type { RunOptions } from '../../../src/platform/process/run.ts';
 import { type Entry, shown } from './entry.ts';
 import { copierLimits } from './limits.ts';
-import { runTool, toolHandlePath } from './tools.ts';
+import { batchTool, toolHandlePath, tryTool } from './tools.ts';
 import type { Tree } from './tree.ts';
 import type { Work } from './work.ts';
 
@@ -54,13 +55,22 @@ const nameIn = (line: string): string => line.replace(/=.*/s, '');
 const escaped = (name: string): string =>
   name.replaceAll(/[\x80-\xff]/g, (byte) => `\\${byte.charCodeAt(0).toString(8)}`);
 
+const toolOptions = (files: readonly Opened[], { signal }: Work): RunOptions => ({
+  ...batchTool,
+  signal,
+  descriptors: files.map(({ handle }) => handle),
+});
+
 async function set(files: readonly Opened[], args: string[], input: string, work: Work): Promise<void> {
   if (files.length === 0) return;
-  const result = await runTool('setfattr', args, { handles: files.map(({ handle }) => handle), input });
-  const error = result === undefined ? 'install setfattr (package attr)' : result.error;
+  const { error } = await tryTool(['setfattr', ...args], {
+    ...toolOptions(files, work),
+    input: Buffer.from(input, 'latin1'),
+  });
   if (error === undefined) return;
-  if (error.includes('No space left')) throw Object.assign(new Error(error), { code: 'ENOSPC' });
-  const [, handle = '3', reason = error] = /\/fd\/(\d+): (.*)/.exec(error) ?? [];
+  const problem = error.kind === 'missing' ? 'install setfattr (package attr)' : error.reason;
+  if (problem.includes('No space left')) throw Object.assign(new Error(problem), { code: 'ENOSPC' });
+  const [, handle = '3', reason = problem] = /\/fd\/(\d+): (.*)/.exec(problem) ?? [];
   const path = files[Number(handle) - 3]?.entry.path ?? '';
   work.warn(`cannot copy the extended attributes or ACL of ${shown(path)}: ${reason}`);
 }
@@ -79,7 +89,7 @@ async function inspect(
         const handle = open(entry);
         if (handle !== undefined) files.push({ entry, handle, lines: [] });
       }
-      if (files.length > 0) await use(files, await query(files));
+      if (files.length > 0) await use(files, await query(files, work));
     } finally {
       for (const { handle } of files) fs.closeSync(handle);
     }
@@ -88,14 +98,13 @@ async function inspect(
 }
 
 /** Fills `lines`. False without getfattr. */
-async function query(files: readonly Opened[]): Promise<boolean> {
+async function query(files: readonly Opened[], work: Work): Promise<boolean> {
   const options = ['--absolute-names', '--dump', '--encoding=hex', `--match=${copiedNames}`];
-  const result = await runTool('getfattr', [...options, ...files.map((_, at) => toolHandlePath(at))], {
-    handles: files.map(({ handle }) => handle),
-  });
-  if (result === undefined) return false;
+  const paths = files.map((_, at) => toolHandlePath(at));
+  const { stdout, error } = await tryTool(['getfattr', ...options, ...paths], toolOptions(files, work));
+  if (error?.kind === 'missing') return false;
   // Errors mean that an attribute has vanished meanwhile, or that the file system has none.
-  for (const section of result.output.split('\n\n')) {
+  for (const section of stdout.split('\n\n')) {
     const [title = '', ...lines] = section.split('\n');
     files[Number(/\d+$/.exec(title)?.[0]) - 3]?.lines.push(
       ...lines.filter((line) => !aclAlias.test(line)).sort(),

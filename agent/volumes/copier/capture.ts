@@ -199,7 +199,7 @@ class Capture {
   async #pause(method: CaptureMethod, pausing: NonNullable<CaptureOptions['pausing']>): Promise<Moment> {
     const work = this.#work;
     // Snapshots and reflinks wait for cached data to be written. Most of it can be written before the pause.
-    if (method !== 'pause') await syncFileSystem(this.#options.scratch);
+    if (method !== 'pause') await syncFileSystem(this.#options.scratch, work.signal);
     const outset = await this.#outset();
     const givenUp = new OrionError(
       'TIMEOUT',

@@ -97,7 +97,7 @@ export class Incoming {
   async #indexFiles(): Promise<void> {
     const { journal, work } = this.#transfer;
     // An interrupted transfer has left unwritten data, and a pass syncs only what it changes.
-    if (this.whole === undefined && !isEmpty(this.#data)) await syncFileSystem(this.#data);
+    if (this.whole === undefined && !isEmpty(this.#data)) await syncFileSystem(this.#data, work.signal);
     journal.create();
     this.#index = journal.indexFile(this.offer.uid);
     const outset = { timeMs: 0, mapped: new Set<bigint>() };

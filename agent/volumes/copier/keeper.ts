@@ -142,7 +142,7 @@ export class Keeper {
         writeKeptRecord(directory, record);
         if (record.cause === 'collapse') first ??= { ...peak, file: join(this.#keptDirectory, id, 'index') };
       }
-      if (salvage.hasSaved || keeps.length > 0) await syncFileSystem(newest.era);
+      if (salvage.hasSaved || keeps.length > 0) await syncFileSystem(newest.era, work.signal);
     });
     return first;
   }

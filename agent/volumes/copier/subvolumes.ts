@@ -2,7 +2,8 @@
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
-import { requireTool, runTool } from './tools.ts';
+import { bulkTool } from '../../../src/platform/process/run.ts';
+import { requireTool, tryTool } from './tools.ts';
 
 const btrfsType = 0x9123683e;
 const subvolumeInode = 256;
@@ -16,16 +17,16 @@ export const isSubvolume = (path: string): boolean =>
 /** Creates the directory for the files of a volume. */
 export async function createDataDirectory(path: string): Promise<void> {
   const created = isOnBtrfs(dirname(path))
-    ? await runTool('btrfs', ['subvolume', 'create', path])
+    ? await tryTool(['btrfs', 'subvolume', 'create', path], bulkTool)
     : undefined;
   if (created === undefined || created.error !== undefined) fs.mkdirSync(path, 0o755);
 }
 
 /** It is writable, so that rm can remove one that a crash has left. */
 export const createSnapshot = (from: string, to: string): Promise<void> =>
-  requireTool('btrfs', ['subvolume', 'snapshot', from, to]);
+  requireTool(['btrfs', 'subvolume', 'snapshot', from, to], bulkTool);
 
 /** Much faster than rm, which does the work if this fails. */
 export async function dropSnapshot(path: string): Promise<void> {
-  if (fs.existsSync(path)) await runTool('btrfs', ['subvolume', 'delete', path]);
+  if (fs.existsSync(path)) await tryTool(['btrfs', 'subvolume', 'delete', path], bulkTool);
 }

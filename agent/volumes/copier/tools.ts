@@ -1,45 +1,29 @@
 // Runs the programs that do what Node cannot.
 
-import { spawn } from 'node:child_process';
-import { isErrno } from '../../files.ts';
+import { MiB } from '../../../src/lib/limits.ts';
+import { bulkTool, type Outcome, type RunOptions, tryRun } from '../../../src/platform/process/run.ts';
 
-export interface ToolResult {
-  readonly output: string;
-  /** Absent: it succeeded. */
-  readonly error?: string;
-}
+/** The limits of a tool that handles one batch of files, on a disk that may be very busy. The output has their attributes in hex. */
+export const batchTool = { timeoutMs: 3_600_000, outputBytesMax: 256 * MiB } as const;
 
-/** The name by which a tool finds the handle at `position`. */
+/** The name by which a tool finds the descriptor at `position`. */
 export const toolHandlePath = (position: number): string => `/proc/self/fd/${position + 3}`;
 
-/** Undefined if `command` is not installed. Texts have one character for each byte. */
-export function runTool(
-  command: string,
-  args: readonly string[],
-  { handles = [], input = '' }: { readonly handles?: readonly number[]; readonly input?: string } = {},
-): Promise<ToolResult | undefined> {
-  return new Promise((resolve, reject) => {
-    const env = { ...process.env, LC_ALL: 'C' };
-    const child = spawn(command, args, { env, stdio: ['pipe', 'pipe', 'pipe', ...handles] });
-    let output = '';
-    let errors = '';
-    child.stdout?.setEncoding('latin1').on('data', (text: string) => (output += text));
-    child.stderr?.setEncoding('utf8').on('data', (text: string) => (errors += text));
-    // The exit status tells why it has not read its input.
-    child.stdin?.on('error', () => {}).end(input, 'latin1');
-    child.on('error', (error) => (isErrno(error, 'ENOENT') ? resolve(undefined) : reject(error)));
-    child.on('close', (status, signal) => {
-      if (signal !== null) reject(new Error(`${command} was ended by ${signal}`));
-      else resolve(status === 0 ? { output } : { output, error: errors.trim() || `${command} failed` });
-    });
-  });
+/** Returns an error only for a tool that is missing or has exited by itself, and throws any other. The output has one character for each byte. */
+export async function tryTool(command: readonly string[], options: RunOptions): Promise<Outcome> {
+  const env = { ...process.env, LC_ALL: 'C' };
+  const outcome = await tryRun(command, { ...options, env, encoding: 'latin1' });
+  const { error } = outcome;
+  if (error === undefined || error.kind === 'missing' || error.kind === 'exited') return outcome;
+  throw error;
 }
 
-/** Throws unless it succeeds. */
-export async function requireTool(...call: Parameters<typeof runTool>): Promise<void> {
-  const result = await runTool(...call);
-  if (result === undefined) throw new Error(`${call[0]} is not installed`);
-  if (result.error !== undefined) throw new Error(result.error);
+/** Throws unless the tool succeeds. */
+export async function requireTool(command: readonly string[], options: RunOptions): Promise<void> {
+  const { error } = await tryTool(command, options);
+  if (error !== undefined)
+    throw new Error(error.kind === 'missing' ? `${command[0]} is not installed` : error.reason);
 }
 
-export const syncFileSystem = (path: string): Promise<void> => requireTool('sync', ['-f', path]);
+export const syncFileSystem = (path: string, signal?: AbortSignal): Promise<void> =>
+  requireTool(['sync', '-f', path], { ...bulkTool, signal });

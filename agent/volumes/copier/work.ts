@@ -51,6 +51,10 @@ export class Work {
     return [...this.#warnings];
   }
 
+  get signal(): AbortSignal | undefined {
+    return this.#options.signal;
+  }
+
   warn(message: string): void {
     if (this.#warnings.size < copierLimits.warningsMax) this.#warnings.add(message);
   }

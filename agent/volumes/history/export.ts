@@ -1,10 +1,10 @@
 // Sends a volume as a tar file. GNU tar packs a local generation, which does not change, and which no service can reach.
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+import { Writable } from 'node:stream';
+import { pipeline } from 'node:stream/promises';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { RunError, streamOutput } from '../../../src/platform/process/run.ts';
 import type { FrameSocket } from '../../../src/platform/tunnels/frame-socket.ts';
-import { isErrno } from '../../files.ts';
 import type { VolumeHost } from '../orders/extension.ts';
 import type { Work } from '../replication/jobs.ts';
 
@@ -37,20 +37,19 @@ async function pack(
   frames: Pick<FrameSocket, 'send'>,
   signal: AbortSignal,
 ): Promise<void> {
-  const tar = spawn('tar', ['--create', '--file=-', ...tarOptions, '--directory', directory, '.'], {
+  const tar = streamOutput(['tar', '--create', '--file=-', ...tarOptions, '--directory', directory, '.'], {
     env: { PATH: process.env['PATH'] },
-    stdio: ['ignore', 'pipe', 'pipe'],
     signal,
   });
-  let errors = '';
-  tar.stderr
-    .setEncoding('utf8')
-    .on('data', (text: string) => (errors = (errors + text).slice(0, errorCharsMax)));
-  const send = async (): Promise<void> => {
-    for await (const chunk of tar.stdout) await frames.send('output', chunk as Buffer);
-  };
-  const [[code]] = await Promise.all([once(tar, 'close'), send()]).catch((error: unknown) => {
-    throw isErrno(error, 'ENOENT') ? new Error('An export needs GNU tar on the node: install it.') : error;
+  const output = new Writable({
+    write: (chunk: Buffer, _encoding, done) => void frames.send('output', chunk).then(() => done(), done),
   });
-  if (code !== 0) throw new Error(`An export needs GNU tar, and tar on the node failed: ${errors.trim()}`);
+  // The signal also ends the wait for a client that has stopped reading.
+  await pipeline(tar, output, { signal }).catch((error: unknown) => {
+    if (!(error instanceof RunError)) throw error;
+    if (error.kind === 'missing') throw new Error('An export needs GNU tar on the node: install it.');
+    throw new Error(
+      `An export needs GNU tar, and tar on the node failed: ${error.reason.slice(0, errorCharsMax)}`,
+    );
+  });
 }

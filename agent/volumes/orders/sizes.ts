@@ -1,8 +1,7 @@
 // Measures the volumes that the copier does not, because they have no copy yet, or get none. One at a time, and rarely.
 
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { bulkTool, tryRun } from '../../../src/platform/process/run.ts';
 import type { VolumeDirectories } from '../directories.ts';
 
 /** A new volume has its first files by then. */
@@ -10,8 +9,6 @@ const firstMs = 3_000;
 const intervalMs = 60_000;
 /** Measuring takes at most one part in this many of the time. */
 const stretch = 200;
-
-const run = promisify(execFile);
 
 interface Measured {
   readonly name: string;
@@ -60,11 +57,11 @@ export class Sizes {
     this.#isMeasuring = true;
     const startMs = performance.now();
     const { signal } = this.#closing;
-    const du = async (): Promise<{ stdout?: string }> =>
-      run('nice', ['du', '-skx', this.#directories.dataOf(volume.name)], { signal });
-    // du fails if a file vanishes meanwhile, and still prints the sum.
-    const { stdout = '' } = await du().catch((error: unknown) => error as { stdout?: string });
-    const kibibytes = Number.parseInt(stdout, 10);
+    const du = async (): Promise<string> =>
+      // du fails if a file vanishes meanwhile, and still prints the sum.
+      (await tryRun(['nice', 'du', '-skx', this.#directories.dataOf(volume.name)], { ...bulkTool, signal }))
+        .stdout;
+    const kibibytes = Number.parseInt(await du().catch(() => ''), 10);
     if (Number.isInteger(kibibytes)) volume.sizeBytes = kibibytes * 1_024;
     const restMs = Math.max(intervalMs, (performance.now() - startMs) * stretch);
     volume.dueMs = performance.now() + Math.min(restMs, 86_400_000);

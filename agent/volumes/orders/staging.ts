@@ -1,16 +1,13 @@
 // Brings the data of a restore or an import to this node. It becomes the volume when the leader commits the next epoch.
 
-import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { bulkTool, run } from '../../../src/platform/process/run.ts';
 import type { VolumeOrders } from '../../../src/protocol/agent/volume-orders.ts';
 import { isDirectory } from '../directories.ts';
 import type { VolumeLayout } from '../layout.ts';
 import { dataName } from '../paths.ts';
 import type { Staging, VolumeExtension } from './extension.ts';
-
-const run = promisify(execFile);
 
 /** Does nothing if an earlier agent has completed it. */
 export async function stage(
@@ -24,8 +21,7 @@ export async function stage(
     const data = join(directory, dataName);
     for (const extension of extensions) await extension.stage?.({ ...staging, data });
     if (!isDirectory(data)) throw new Error(`this agent cannot read a source of kind ${staging.source.kind}`);
-    await run('sync', ['-f', directory]);
-    staging.signal.throwIfAborted();
+    await run(['sync', '-f', directory], { ...bulkTool, signal: staging.signal });
     layout.move(directory, 'staged', entry);
   });
 }

@@ -1,11 +1,10 @@
 // `orion vscode install`: installs the extension that ships with this build.
 
 import { Option } from 'clipanion';
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { extensionFile } from '../../platform/helper-programs.ts';
 import { findExecutable } from '../../platform/process/find-executable.ts';
+import { quickTool, run } from '../../platform/process/run.ts';
 import { OrionCommand } from '../orion-command.ts';
 
 const editors = ['code', 'codium', 'code-insiders', 'code-server'];
@@ -39,9 +38,10 @@ export class VscodeInstallCommand extends OrionCommand {
       );
     }
     try {
-      await promisify(execFile)(editor, ['--install-extension', extensionFile, '--force'], {
+      await run([editor, '--install-extension', extensionFile, '--force'], {
+        ...quickTool,
         env,
-        timeout: installMsMax,
+        timeoutMs: installMsMax,
       });
     } catch (error) {
       throw new OrionError('CONFLICT', `${messageOf(error).trim()}\nTo install it by hand, ${byHand}`, {

@@ -1,6 +1,5 @@
 // Reads the backups of a cluster's state from a target, with restic and the recovery key. It writes nothing there.
 
-import { spawn } from 'node:child_process';
 import { text } from 'node:stream/consumers';
 import { z } from 'zod';
 import { withRestCredentials } from '../../../agent/volume-backups/credentials.ts';
@@ -10,6 +9,7 @@ import { repositoryOf } from '../../model/volumes/backups.ts';
 import { inOrderOfCreation } from '../../model/volumes/retention.ts';
 import { sealedBackupFile, stateRepository, unsealBackup } from '../../platform/pki/sealed-backup.ts';
 import type { BoxKeys } from '../../platform/pki/sealing.ts';
+import { bulkTool, RunError, streamOutput } from '../../platform/process/run.ts';
 
 export interface Target {
   readonly repository: string;
@@ -27,7 +27,6 @@ export interface StoredBackup {
 
 /** Current versions of restic retry an unreachable target for 15 minutes. */
 const listMs = 60_000;
-const errorCharsMax = 16_384;
 
 const listSchema = z
   .array(z.object({ id: z.string(), time: z.string(), tags: z.array(z.string()).nullish() }))
@@ -51,16 +50,16 @@ export async function listBackups(target: Target): Promise<readonly StoredBackup
 }
 
 export const downloadBackup = (target: Target, { snapshot }: StoredBackup): AsyncIterable<Uint8Array> =>
-  unsealBackup(target.keys, restic(target, ['dump', snapshot, `/${sealedBackupFile}`]));
+  unsealBackup(target.keys, restic(target, ['dump', snapshot, `/${sealedBackupFile}`], bulkTool.timeoutMs));
 
 async function* restic(
   { repository, keys, env }: Target,
   args: readonly string[],
-  timeout?: number,
-): AsyncGenerator<string, void, undefined> {
+  timeoutMs: number,
+): AsyncGenerator<Buffer, void, undefined> {
   const { name, password } = stateRepository(keys.publicKey);
   const location = repositoryOf({ spec: { repository } }, name);
-  const child = spawn('restic', [...args, '--quiet', '--no-lock', '--no-cache'], {
+  const output = streamOutput(['restic', ...args, '--quiet', '--no-lock', '--no-cache'], {
     env: {
       ...Object.fromEntries(
         Object.entries(env).filter(([one]) => !/^RESTIC_(PASSWORD|REPOSITORY)/.test(one)),
@@ -68,29 +67,23 @@ async function* restic(
       RESTIC_PASSWORD: password,
       RESTIC_REPOSITORY: withRestCredentials(location, env),
     },
-    stdio: ['ignore', 'pipe', 'pipe'],
-    timeout,
+    timeoutMs,
   });
-  let errors = '';
-  child.stderr
-    .setEncoding('utf8')
-    .on('data', (part: string) => (errors = `${errors}${part}`.slice(-errorCharsMax)));
-  child.once(
-    'error',
-    () => (errors = 'restic cannot be started: install it, such as with `apt install restic`'),
-  );
-  const closed = new Promise((resolve) => void child.once('close', resolve));
   try {
-    yield* child.stdout.setEncoding('utf8') as AsyncIterable<string>;
-    if ((await closed) === 0) return;
-  } finally {
-    if (child.pid !== undefined) child.kill();
-  }
-  const { cause, detail } = failureIn(errors, [password]);
-  if (cause === 'missing')
-    throw new OrionError(
-      'NOT_FOUND',
-      `There is no repository at ${location}: check the address, and that the recovery key is of this cluster.`,
+    yield* output;
+  } catch (error) {
+    if (!(error instanceof RunError)) throw error;
+    const { cause, detail } = failureIn(
+      error.hasStarted
+        ? error.stderr
+        : 'restic cannot be started: install it, such as with `apt install restic`',
+      [password],
     );
-  throw new OrionError('CONFLICT', `Cannot read ${location}: ${detail || 'it did not respond in time'}`);
+    if (cause === 'missing')
+      throw new OrionError(
+        'NOT_FOUND',
+        `There is no repository at ${location}: check the address, and that the recovery key is of this cluster.`,
+      );
+    throw new OrionError('CONFLICT', `Cannot read ${location}: ${detail || 'it did not respond in time'}`);
+  }
 }

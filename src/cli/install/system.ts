@@ -3,6 +3,7 @@
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { OrionError } from '../../lib/errors.ts';
+import { bulkTool, tryRunSync } from '../../platform/process/run.ts';
 
 export interface System {
   /** Prefix of every path outside the data directory; empty on a real machine. */
@@ -23,11 +24,10 @@ export const thisSystem: System = {
   root: '',
   isRoot: process.getuid?.() === 0,
   hasSystemd: existsSync('/run/systemd/system'), // as in sd_booted(3)
-  run: (command, ...args) => {
-    const { status, stdout, stderr, error } = spawnSync(command, args, { encoding: 'utf8' });
-    if (status === 0) return stdout;
-    const why = error?.message ?? (stderr.trim() || `exit code ${status}`);
-    throw new OrionError('INTERNAL', `\`${[command, ...args].join(' ')}\` failed: ${why}`);
+  run: (...command) => {
+    const { stdout, error } = tryRunSync(command, bulkTool); // The installer also copies and removes data.
+    if (error === undefined) return stdout;
+    throw new OrionError('INTERNAL', `\`${command.join(' ')}\` failed: ${error.reason}`);
   },
   asRoot: (line) => {
     const { status, error } = spawnSync('sudo', line, { stdio: 'inherit' });

@@ -1,12 +1,11 @@
 // The releases on an installed machine: one directory for each build, which never changes while a process uses it. So replicas that
 // run on its Node, or load its helpers, keep their files through an upgrade and through `apt remove`.
 
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { type ReleaseInfo, releaseInfoFile, releaseInfoSchema } from '../../model/release.ts';
 import { readOr } from '../process/proc-files.ts';
+import { bulkTool, run } from '../process/run.ts';
 import { makeDirectories } from './directories.ts';
 
 export const releasesDirectory = '/opt/orion-releases';
@@ -28,8 +27,6 @@ export function releaseInfoIn(directory: string): ReleaseInfo | undefined {
   return text === '' ? undefined : releaseInfoSchema.parse(JSON.parse(text));
 }
 
-const run = promisify(execFile);
-
 export class InstalledReleases {
   readonly directory: string;
 
@@ -50,10 +47,10 @@ export class InstalledReleases {
       const staged = join(staging, 'orion');
       fs.mkdirSync(staged);
       await fill(staged);
-      await run('chmod', ['-R', 'u=rwX,go=rX,a-s', staged]);
-      await run('sync', ['--file-system', staged]);
+      await run(['chmod', '-R', 'u=rwX,go=rX,a-s', staged], bulkTool);
+      await run(['sync', '--file-system', staged], bulkTool);
       fs.renameSync(staged, this.pathOf(build));
-      await run('sync', [this.directory]);
+      await run(['sync', this.directory], bulkTool);
     } finally {
       await fs.promises.rm(staging, { recursive: true, force: true });
     }

@@ -1,13 +1,13 @@
 // Runs the system's git.
 
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
-import { messageOf, OrionError } from '../../lib/errors.ts';
+import { OrionError } from '../../lib/errors.ts';
+import { bulkTool, tryRun } from '../process/run.ts';
 
 /** Resolves with the output. Rejects with git's message, or with `USAGE` if git is not installed. */
 export type Git = (...args: readonly string[]) => Promise<string>;
 
-export const gitOutputBytesMax = 128 * 1024 * 1024;
+/** A fetch takes as long as the repository and the network need, and a listing names every file. */
+export const gitTool = { ...bulkTool, outputBytesMax: 128 * 1024 ** 2 };
 
 /** The same files on every machine, whatever its user has set, and no background processes. */
 const settings = [
@@ -42,24 +42,16 @@ export const withoutPassword = (text: string): string => text.replaceAll(/(https
 /** Splits the output of a command with `-z`. */
 export const recordsOf = (output: string): readonly string[] => output.split('\0').slice(0, -1);
 
-const execute = promisify(execFile);
-
 export const gitIn =
   (directory: string): Git =>
   async (...args) => {
-    try {
-      const options = { cwd: directory, env: gitEnvironment(), maxBuffer: gitOutputBytesMax };
-      const { stdout } = await execute('git', [...settingArgs(settings), ...args], options);
-      return stdout.trimEnd();
-    } catch (error) {
-      const { code, stderr = '' } = error as { readonly code?: unknown; readonly stderr?: string };
-      if (code === 'ENOENT')
-        throw new OrionError(
-          'USAGE',
-          'git is not installed here: install it, or name a directory as source',
-          { cause: error },
-        );
-      const lines = stderr.split(/[\r\n]+/).filter((line) => line !== '' && !boilerplate.test(line));
-      throw new Error(withoutPassword(lines.slice(-3).join(' ') || messageOf(error)), { cause: error });
-    }
+    const options = { ...gitTool, cwd: directory, env: gitEnvironment() };
+    const { stdout, stderr, error } = await tryRun(['git', ...settingArgs(settings), ...args], options);
+    if (error === undefined) return stdout.trimEnd();
+    if (error.kind === 'missing')
+      throw new OrionError('USAGE', 'git is not installed here: install it, or name a directory as source', {
+        cause: error,
+      });
+    const lines = stderr.split(/[\r\n]+/).filter((line) => line !== '' && !boilerplate.test(line));
+    throw new Error(withoutPassword(lines.slice(-3).join(' ') || error.message), { cause: error });
   };

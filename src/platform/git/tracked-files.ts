@@ -1,7 +1,7 @@
 // Reads the index of a working tree: the files that git tracks, whatever .gitignore says.
 
-import { spawnSync } from 'node:child_process';
-import { gitEnvironment, gitOutputBytesMax, recordsOf } from './git.ts';
+import { tryRunSync } from '../process/run.ts';
+import { gitEnvironment, gitTool, recordsOf } from './git.ts';
 
 export interface IndexEntry {
   readonly path: string;
@@ -20,13 +20,9 @@ export const parseIndex = (output: string): readonly IndexEntry[] =>
 export function trackedFiles(root: string): readonly IndexEntry[] {
   // With --git-dir, git also reads the repository of another user, as under sudo. So its settings must start no program:
   // neither a file monitor nor a transport.
-  const args = ['--git-dir=.git', '-c', 'core.fsmonitor=', 'ls-files', '-z', '--stage'];
+  const command = ['git', '--git-dir=.git', '-c', 'core.fsmonitor=', 'ls-files', '-z', '--stage'];
   const env = { ...gitEnvironment(), GIT_ALLOW_PROTOCOL: '' };
-  const { status, stdout } = spawnSync('git', args, {
-    cwd: root,
-    env,
-    encoding: 'utf8',
-    maxBuffer: gitOutputBytesMax,
-  });
-  return status === 0 ? parseIndex(stdout) : [];
+  const { stdout, error } = tryRunSync(command, { ...gitTool, cwd: root, env });
+  if (error?.hasStarted === true && error.kind !== 'exited') throw error; // An empty list would drop tracked files silently.
+  return error === undefined ? parseIndex(stdout) : [];
 }

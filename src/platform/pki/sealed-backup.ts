@@ -36,12 +36,12 @@ export async function* sealBackup(
 /** Throws FORBIDDEN for an altered piece. The hash at the end of the backup reveals missing ones. */
 export async function* unsealBackup(
   keys: BoxKeys,
-  text: AsyncIterable<string>,
+  text: AsyncIterable<string | Buffer>,
 ): AsyncGenerator<Buffer, void, undefined> {
   let number = 0;
   let rest = '';
   for await (const part of text) {
-    const lines = (rest + part).split('\n');
+    const lines = (rest + part.toString()).split('\n');
     rest = lines.pop() ?? '';
     if (rest.length > 2 * pieceBytes) return;
     for (const line of lines) {

@@ -2,10 +2,7 @@
 // environment, without permission to write files or start programs, as the user nobody if root imports it,
 // and with a timeout.
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { extname, resolve } from 'node:path';
-import { text } from 'node:stream/consumers';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { oddCharacterIn } from '../../lib/odd-characters.ts';
@@ -13,6 +10,7 @@ import { parseDocument } from '../../model/documents/document.ts';
 import { jsonFault } from '../../model/documents/json-fault.ts';
 import { fenceLine, fenceMessage } from '../../model/documents/paste-faults.ts';
 import { foreignProgram } from '../../model/manifest/foreign-files.ts';
+import { type RunError, tryRun } from '../../platform/process/run.ts';
 import { entriesOf } from '../../platform/tar/directory-entries.ts';
 import { checkoutRoot } from '../checkout.ts';
 import { textOfFile } from '../input-text.ts';
@@ -65,7 +63,7 @@ export async function readEcosystem(
   // PM2 reads JSON as a JavaScript expression, which may have comments.
   const isExpression = /\.json5?$/.test(file) && jsonFault(content) !== undefined;
   if (!isProgram && !isExpression) return { value: parseDocument(content, 'yaml').value, text: content };
-  const output = await evaluated(resolve(file), isProgram ? content : `module.exports = ${content}`);
+  const output = await evaluate(resolve(file), isProgram ? content : `module.exports = ${content}`);
   try {
     return { value: JSON.parse(output), text: content };
   } catch (error) {
@@ -75,13 +73,13 @@ export async function readEcosystem(
   }
 }
 
-async function evaluated(file: string, content: string): Promise<string> {
+async function evaluate(file: string, content: string): Promise<string> {
   const permission = process.allowedNodeEnvironmentFlags.has('--permission')
     ? '--permission'
     : '--experimental-permission';
-  const child = spawn(
-    process.execPath,
+  const { stdout, stderr, error } = await tryRun(
     [
+      process.execPath,
       permission,
       `--allow-fs-read=${await readablePath()}`,
       '--no-warnings',
@@ -96,37 +94,24 @@ async function evaluated(file: string, content: string): Promise<string> {
         PATH: process.env['PATH'],
         NODE_ENV: checkoutRoot() === undefined ? process.env['NODE_ENV'] : undefined,
       },
-      stdio: ['pipe', 'ignore', 'pipe', 'pipe'],
-      timeout: evaluationMs,
-      killSignal: 'SIGKILL',
-      ...(process.getuid?.() === 0 && { uid: nobody, gid: nobody }),
+      input: content,
+      hasResultPipe: true,
+      outputBytesMax: limits.bodyBytesMax,
+      timeoutMs: evaluationMs,
+      graceMs: 0,
+      ...(process.getuid?.() === 0 && { user: { uid: nobody, gid: nobody } }),
     },
   );
-  child.stdin?.on('error', () => undefined); // it may exit without reading
-  child.stdin?.end(content);
-  const [, , errors, result] = child.stdio;
-  try {
-    const [output, stderr, [code, signal]] = await Promise.all([
-      bounded(result, () => child.kill('SIGKILL')),
-      bounded(errors, () => child.kill('SIGKILL')),
-      once(child, 'exit'),
-    ]);
-    if (code === 0 && output !== '') return output;
-    const line = Number(stderr.split(`${file}:`)[1]?.match(/^\d+/)?.[0]);
-    const pasted =
-      stderr.includes('SyntaxError') || stderr.includes('TypeError') ? pastedIn(content, line) : undefined;
-    if (pasted !== undefined) throw new OrionError('USAGE', `${file}:${pasted}`);
-    const why = signal === null ? reasonIn(stderr) : `it did not finish within ${evaluationMs / 1_000} s`;
-    throw new OrionError(
-      'USAGE',
-      `${file}${line > 0 ? `:${line}` : ''} could not be evaluated: ${why}. ${hint(file)}`,
-    );
-  } catch (error) {
-    if (error instanceof OrionError) throw error;
-    throw new OrionError('USAGE', `${file} could not be evaluated: ${messageOf(error)}. ${hint(file)}`, {
-      cause: error,
-    });
-  }
+  if (error === undefined && stdout !== '') return stdout;
+  const line = Number(stderr.split(`${file}:`)[1]?.match(/^\d+/)?.[0]);
+  const pasted =
+    stderr.includes('SyntaxError') || stderr.includes('TypeError') ? pastedIn(content, line) : undefined;
+  if (pasted !== undefined) throw new OrionError('USAGE', `${file}:${pasted}`);
+  throw new OrionError(
+    'USAGE',
+    `${file}${line > 0 ? `:${line}` : ''} could not be evaluated: ${explain(error, stderr)}. ${hint(file)}`,
+    { cause: error },
+  );
 }
 
 /** Node's permissions follow links, so this throws `INVALID` for a checkout with a link that leads out of it. */
@@ -149,19 +134,11 @@ function pastedIn(content: string, line: number): string | undefined {
 const hint = (file: string): string =>
   `If you trust it, convert it to JSON, and import that: node -p 'JSON.stringify(require("${file}"))' > ecosystem.json`;
 
-/** Reads all of `stream`, and calls `stop` if it exceeds the limit. */
-async function bounded(stream: unknown, stop: () => void): Promise<string> {
-  const readable = stream as NodeJS.ReadableStream;
-  let bytes = 0;
-  readable.on('data', (chunk: Buffer) => {
-    bytes += chunk.length;
-    if (bytes > limits.bodyBytesMax) stop();
-  });
-  return text(readable);
+function explain(error: RunError | undefined, stderr: string): string {
+  if (error?.hasStarted === false) return error.message;
+  if (error !== undefined && error.kind !== 'exited')
+    return `it did not finish within ${evaluationMs / 1_000} s`;
+  // An uncaught error prints its source before its message.
+  const lines = stderr.trim().split('\n');
+  return lines.find((line) => /^\w*(?:Error|Exception)\b/.test(line)) ?? lines[0] ?? 'it failed';
 }
-
-/** Extracts the message from the output of an uncaught error. */
-const reasonIn = (stderr: string): string =>
-  stderr.split('\n').find((line) => /^\w*(?:Error|Exception)\b/.test(line)) ??
-  stderr.trim().split('\n')[0] ??
-  'it failed';

@@ -1,10 +1,9 @@
 // Offline commands often run with sudo, on a directory of the peer's user. The peer could not open files that belong to root.
 
-import { execFile } from 'node:child_process';
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { promisify } from 'node:util';
 import { assertReadable } from '../../platform/fs/readable.ts';
+import { bulkTool, run } from '../../platform/process/run.ts';
 
 /**
  * Runs `work`, then gives the content of `directory` to its owner, also after a failure. A new directory gets the owner of its parent.
@@ -20,6 +19,6 @@ export async function keepingOwner<T>(directory: string, work: () => Promise<T>)
   } finally {
     // A mistyped path must keep its owners. With -hP, chown follows no link that the owner has made.
     if (existsSync(`${directory}/LOCK`) && existsSync(`${directory}/log`))
-      await promisify(execFile)('chown', ['-RhP', `${owner.uid}:${owner.gid}`, realpathSync(directory)]);
+      await run(['chown', '-RhP', `${owner.uid}:${owner.gid}`, realpathSync(directory)], bulkTool);
   }
 }

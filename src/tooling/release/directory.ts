@@ -7,8 +7,8 @@ import { type ReleaseInfo, releaseInfoFile } from '../../model/release.ts';
 import { version } from '../../model/version.ts';
 import { binaries } from '../../platform/helper-programs.ts';
 import { download, nodeVersion, unpack } from './downloads.ts';
-import { run } from './run.ts';
 import { repository, template } from './templates.ts';
+import { runIn } from './tools.ts';
 
 export type Arch = ReleaseInfo['arch'];
 
@@ -21,7 +21,7 @@ export async function assemble(directory: string, arch: Arch): Promise<ReleaseIn
   await download('npm', at(npmPath));
   // The pinned npm, so that the result does not depend on the installed one.
   const npm = (cwd: string, ...args: string[]): Promise<string> =>
-    run(
+    runIn(
       cwd,
       process.execPath,
       at(`${npmPath}/bin/npm-cli.js`),
@@ -57,5 +57,5 @@ async function keepNativeModules(modules: string, arch: Arch): Promise<void> {
     if (!kept.some((path) => path.includes(name))) throw new Error(`npm did not install ${name} for ${arch}`);
   }
   for (const path of all) if (!kept.includes(path)) await rm(join(modules, path));
-  await run(modules, 'find', '.', '-type', 'd', '-empty', '-delete');
+  await runIn(modules, 'find', '.', '-type', 'd', '-empty', '-delete');
 }

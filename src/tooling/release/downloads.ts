@@ -3,7 +3,7 @@
 import { createHash } from 'node:crypto';
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
-import { run } from './run.ts';
+import { runIn } from './tools.ts';
 
 /** Node 25 and later need libatomic, which a minimal Debian lacks. Node 24 is maintained until April 2028. */
 export const nodeVersion = '24.24.0';
@@ -34,7 +34,7 @@ export async function download(
 ): Promise<void> {
   const { version, integrity } = pins[name];
   await mkdir(directory, { recursive: true });
-  await run(directory, 'npm', 'pack', '--prefer-offline', '--loglevel=error', `${name}@${version}`);
+  await runIn(directory, 'npm', 'pack', '--prefer-offline', '--loglevel=error', `${name}@${version}`);
   const file = join(directory, `${name}-${version}.tgz`);
   const found = `sha512-${createHash('sha512')
     .update(await readFile(file))
@@ -47,6 +47,6 @@ export async function download(
 /** Unpacks a file of `npm pack`, then removes it. */
 export async function unpack(file: string, directory: string, paths: string[] = []): Promise<void> {
   const members = paths.map((path) => `package/${path}`);
-  await run(directory, 'tar', '-xzf', file, '--strip-components=1', '--no-same-owner', ...members);
+  await runIn(directory, 'tar', '-xzf', file, '--strip-components=1', '--no-same-owner', ...members);
   await rm(file);
 }

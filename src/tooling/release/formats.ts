@@ -5,8 +5,8 @@ import { mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ReleaseInfo, releaseInfoFile } from '../../model/release.ts';
 import { binaries } from '../../platform/helper-programs.ts';
-import { run } from './run.ts';
 import { template } from './templates.ts';
+import { runIn } from './tools.ts';
 
 /** The time of every file: 2020-01-01. */
 const epochSeconds = 1_577_836_800;
@@ -36,7 +36,7 @@ export async function writeTarball(parent: string, file: string): Promise<void> 
     '--recursion',
     ...rest.map((name) => `orion/${name}`),
   ];
-  await run(parent, 'tar', '-czf', file, '--format=gnu', ...fixed, ...members);
+  await runIn(parent, 'tar', '-czf', file, '--format=gnu', ...fixed, ...members);
 }
 
 /** A shell script followed by the tarball. */
@@ -61,7 +61,7 @@ export async function writeDeb(root: string, info: ReleaseInfo, file: string): P
     await readFile(at('usr/lib/orion/LICENSE')),
     template('copyright'),
   ]);
-  const sizes = (await run(root, 'find', 'usr', '-type', 'f', '-printf', '%s\n')).split('\n');
+  const sizes = (await runIn(root, 'find', 'usr', '-type', 'f', '-printf', '%s\n')).split('\n');
   const control = template('control', {
     version: info.version.replace('-', '~'), // Debian sorts `~` before the final version
     arch: archNames[info.arch].debian,
@@ -70,8 +70,8 @@ export async function writeDeb(root: string, info: ReleaseInfo, file: string): P
   await writeFile(at('DEBIAN/control'), control);
   for (const name of ['postinst', 'postrm'])
     await writeFile(at(`DEBIAN/${name}`), template(`${name}.sh`), { mode: 0o755 });
-  await run(root, 'chmod', '-R', safeModes, '.');
-  await run(
+  await runIn(root, 'chmod', '-R', safeModes, '.');
+  await runIn(
     root,
     'env',
     `SOURCE_DATE_EPOCH=${epochSeconds}`,

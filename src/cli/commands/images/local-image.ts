@@ -1,10 +1,6 @@
 // Finds an image on this machine and stores it in the cluster. Sockets come first. The programs cover engines without one at a known
 // path, such as Podman without its service, or Docker Desktop.
 
-import { execFile, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
-import { promisify } from 'node:util';
 import { isOrionError, messageOf, OrionError } from '../../../lib/errors.ts';
 import { parseImageName } from '../../../model/services/image-name.ts';
 import type { StoredImage } from '../../../model/services/stored-image.ts';
@@ -12,6 +8,7 @@ import { engineSockets } from '../../../platform/engine/engine-socket.ts';
 import { Engine } from '../../../platform/engine/engine.ts';
 import { referencesOf } from '../../../platform/engine/image-references.ts';
 import { type BlobUpload, storeImage, storeSavedImage } from '../../../platform/engine/store-image.ts';
+import { bulkTool, quickTool, run, streamOutput } from '../../../platform/process/run.ts';
 
 interface LocalEngine {
   readonly name: string;
@@ -89,17 +86,21 @@ function bySocket(socket: string): LocalEngine {
 const byProgram = (program: string, env: NodeJS.ProcessEnv): LocalEngine => ({
   name: program,
   // Podman also installs itself as `docker`.
-  isPodman: async () => /podman/i.test((await promisify(execFile)(program, ['--version'], { env })).stdout),
-  inspect: (image) => promisify(execFile)(program, ['image', 'inspect', image], { env }),
-  store: (image, upload) => storeSavedImage(saved(program, image, env), upload),
+  isPodman: async () => /podman/i.test(await run([program, '--version'], { ...quickTool, env })),
+  inspect: (image) => run([program, 'image', 'inspect', image], { ...quickTool, env }),
+  store: (image, upload) => storeSavedImage(saveImage(program, image, env), upload),
 });
 
-async function* saved(program: string, image: string, env: NodeJS.ProcessEnv): AsyncGenerator<Uint8Array> {
+async function* saveImage(
+  program: string,
+  image: string,
+  env: NodeJS.ProcessEnv,
+): AsyncGenerator<Uint8Array> {
   // Podman opens /dev/stdout, which fails for the socket that Node gives a child. The pipeline hides its status.
   const script = '{ "$0" save "$1" || echo failed >&2; } | cat';
-  const child = spawn('sh', ['-c', script, program, image], { env, stdio: ['ignore', 'pipe', 'pipe'] });
-  const ended = Promise.all([text(child.stderr), once(child, 'close')]);
-  yield* child.stdout;
-  const [errors] = await ended;
+  const errors = yield* streamOutput(['sh', '-c', script, program, image], {
+    env,
+    timeoutMs: bulkTool.timeoutMs,
+  });
   if (errors.endsWith('failed\n')) throw new Error(errors.split('\n').at(-3) ?? `${program} save failed`);
 }
