@@ -169,7 +169,51 @@ const renamers = [
   'src/server/offline/restore.ts',
 ];
 
+/** Files that start a process for another purpose than its result. */
+const spawners = new Set([
+  'src/platform/process/run.ts',
+  // These supervise a process that stays, or that outlives them.
+  'agent/network/proxy-process.ts',
+  'agent/runtimes/static/host.ts',
+  'agent/runtimes/wasm/http/wasmtime.ts',
+  'agent/upgrades/switch-main.ts',
+  'agent/volumes/orders/copier-process.ts',
+  'src/cli/commands/inspect/ui.ts',
+  'src/cli/dev/child.ts',
+  'src/features/plugins/process.ts',
+  'src/platform/resolver/lookup-process.ts',
+  'src/proxy/courier-main.ts',
+  'src/proxy/replacement.ts',
+  // These run the programs of users, in process groups of their own.
+  'agent/hooks/command.ts',
+  'agent/runtimes/process/process.ts',
+  'agent/runtimes/process/program.ts',
+  'agent/runtimes/process/repeated-program.ts',
+  'agent/tunnels/program.ts',
+  'agent/tunnels/terminal.ts',
+  // These start guards, or processes that watch a pipe or channel in order to end with their parent.
+  'agent/builds/build-process.ts',
+  'agent/git/sandbox.ts',
+  'agent/runtimes/process/lease-guard.ts',
+  'agent/runtimes/process/sandbox.ts',
+  'agent/volume-backups/restic-main.ts',
+  'agent/volume-backups/restic.ts',
+  'agent/volumes/pausing/guard.ts',
+  'src/features/certificates/order.ts',
+  'src/platform/process/watchdog.ts',
+  'src/server/storage/crash-probe.ts',
+  // These hand the terminal to an editor, a shell or sudo.
+  'src/cli/commands/services/edit.ts',
+  'src/cli/install/system.ts',
+  'tui/main.ts',
+]);
+
 const bans: readonly Ban[] = [
+  {
+    where: (file) => /^(src|agent|tui)\//.test(file) && !spawners.has(file),
+    pattern: /['"](node:)?child_process['"]/,
+    instead: 'run it with src/platform/process/run.ts, or add a supervisor to `spawners`',
+  },
   {
     where: (file) => product(file) && !renamers.some((path) => file.startsWith(path)),
     pattern: /\brename(Sync)?\(/,

@@ -2,27 +2,28 @@
 // It opens the secret, which the agent never sees, and gives up root before it touches the network. It runs no code of the repository.
 
 import { readFileSync } from 'node:fs';
-import { json } from 'node:stream/consumers';
 import { unreachable } from '../../src/lib/assert.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
+import { serveHelper } from '../../src/platform/process/serve-helper.ts';
 import { readKnownHosts, setUpAccess, withHint } from './access.ts';
 import { listBranches } from './branches.ts';
 import { type GitCredentials, masked, parseGitCredentials } from './credentials.ts';
 import { reportStatus } from './forges.ts';
 import type { RemoteRequest, RemoteResult } from './remote.ts';
 
-const { call, url, keyFile, user, checkout } = (await json(process.stdin)) as RemoteRequest;
 let credentials: GitCredentials = {};
 
-const result = await run().catch((error: unknown): RemoteResult => ({
-  kind: call.type === 'git.prepare' && isOrionError(error, 'INVALID') ? 'rejected' : 'failed',
-  message: withHint(masked(messageOf(error), credentials)),
-}));
-process.stdout.write(JSON.stringify(result));
+await serveHelper(async (request: RemoteRequest) => {
+  const result = await perform(request).catch((error: unknown): RemoteResult => ({
+    kind: request.call.type === 'git.prepare' && isOrionError(error, 'INVALID') ? 'rejected' : 'failed',
+    message: withHint(masked(messageOf(error), credentials)),
+  }));
+  return JSON.stringify(result);
+});
 
-async function run(): Promise<RemoteResult> {
+async function perform({ call, url, keyFile, user, checkout }: RemoteRequest): Promise<RemoteResult> {
   const { remote, secret } = call;
   if (remote.credentials !== undefined && secret !== undefined) {
     const { box } = JSON.parse(readFileSync(keyFile, 'utf8')) as Credentials;

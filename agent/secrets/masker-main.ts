@@ -2,15 +2,16 @@
 // standard streams.
 
 import { readFileSync } from 'node:fs';
-import { json } from 'node:stream/consumers';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
+import { serveHelper } from '../../src/platform/process/serve-helper.ts';
 import { mask } from './mask.ts';
 import type { MaskingRequest } from './masking.ts';
 
-const request = (await json(process.stdin)) as MaskingRequest;
-const opened = open(request);
-process.stdout.write(JSON.stringify(opened && request.texts.map((text) => mask(text, opened))));
+await serveHelper((request: MaskingRequest) => {
+  const opened = open(request);
+  return JSON.stringify(opened && request.texts.map((text) => mask(text, opened)));
+});
 
 /** Null if one cannot be opened. Of a version that is listed twice, the later entry is sealed to the newer key of the agent. */
 function open({ credentials, secrets }: MaskingRequest): readonly Buffer[] | null {

@@ -5,21 +5,18 @@
 // K2. The reports of a replica keep their order: the leader ignores one that was overtaken. Of more than `waitingMax`, the oldest are dropped.
 // K3. Text that cannot be masked is withheld.
 
-import { execFile } from 'node:child_process';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
-import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
+import { callHelper } from '../../src/platform/process/call-helper.ts';
+import { quickTool } from '../../src/platform/process/run.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Ended } from '../hooks/actions.ts';
 import { agentLimits } from '../limits.ts';
 import type { Status } from '../replicas/status.ts';
 import type { NamedSecret, SecretOpening } from './opening.ts';
-
-const masker = helperPath('secretMasker');
 
 /** For masker-main.ts, which responds with the masked texts, or with null if it cannot open the secrets. */
 export interface MaskingRequest {
@@ -44,7 +41,7 @@ export class Masking {
   readonly #last = new Map<string, { readonly message: string; readonly masked: string }>();
   #turn: Promise<unknown> = Promise.resolve();
 
-  /** `directory`: the agent's. */
+  /** `directory` is the agent's. */
   constructor(directory: string, opening: SecretOpening, log: Log) {
     this.#opening = opening;
     this.#credentials = join(directory, fileNameOfCredentials);
@@ -116,11 +113,7 @@ export class Masking {
     const sealed = [...this.#opening.givenTo(assignmentId), ...Object.entries(secrets)];
     const names = Object.keys(workload.usedSecrets?.versions ?? {});
     if (!names.every((name) => sealed.some(([known]) => known === name))) return Promise.resolve(null);
-    const request = JSON.stringify({
-      credentials: this.#credentials,
-      secrets: sealed,
-      texts,
-    } satisfies MaskingRequest);
+    const request: MaskingRequest = { credentials: this.#credentials, secrets: sealed, texts };
     const result = this.#turn
       .then(() => runMasker(request))
       .then((masked) => masked?.map((text) => text.slice(0, charsMax)) ?? null)
@@ -133,13 +126,7 @@ export class Masking {
   }
 }
 
-async function runMasker(request: string): Promise<readonly string[] | null> {
-  const running = promisify(execFile)(process.execPath, [masker], {
-    env: {},
-    cwd: '/',
-    timeout: timeoutMs,
-    killSignal: 'SIGKILL',
-  });
-  running.child.stdin?.on('error', () => {}).end(request);
-  return JSON.parse((await running).stdout) as readonly string[] | null;
+async function runMasker(request: MaskingRequest): Promise<readonly string[] | null> {
+  const response = await callHelper('secretMasker', request, { ...quickTool, env: {}, cwd: '/', timeoutMs });
+  return JSON.parse(response) as readonly string[] | null;
 }

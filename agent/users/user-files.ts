@@ -1,11 +1,12 @@
 // File operations in directories that workloads can write. With `--run-as`, each runs in a short process of that user (user-files-main.ts), so a
 // link that a service made leads only to files that the service can reach anyway.
 
-import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { finished, Readable } from 'node:stream';
 import { type ErrorCode, OrionError } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
+import { streamHelper } from '../../src/platform/process/call-helper.ts';
+import { bulkTool, quickTool, type RunError, tryRunSync } from '../../src/platform/process/run.ts';
 import type { ArchiveLimits } from '../../src/platform/tar/entry-filter.ts';
 import { unpackArchive } from '../../src/platform/tar/tar.ts';
 import { type SettingFiles, writeFiles } from '../replicas/workload-files.ts';
@@ -27,8 +28,6 @@ export interface Failure {
   readonly code?: string;
   readonly isOrionError: boolean;
 }
-
-const program = helperPath('userFiles');
 
 /** A service can stop the process, since it has the same user. */
 const blockingMs = 5_000;
@@ -63,33 +62,18 @@ export async function performAs(
   input: Readable = Readable.from([]),
 ): Promise<Readable> {
   if (user === undefined) return perform(operation, input);
-  const [file = '', ...args] = commandAs(user, [process.execPath, program]);
-  const child = spawn(file, args, { cwd: '/', env: {} });
-  let failure = '';
-  let inputError: Error | undefined;
-  child.stderr.setEncoding('utf8').on('data', (data: string) => {
-    failure = (failure + data).slice(0, textCharsMax);
+  const brokenInput = new AbortController();
+  finished(input, { writable: false }, (error) => void (error && brokenInput.abort(error)));
+  const output = streamHelper('userFiles', operation, {
+    prefix: commandAs(user, []),
+    cwd: '/',
+    env: {},
+    inputStream: input,
+    signal: brokenInput.signal,
+    timeoutMs: bulkTool.timeoutMs,
+    toError: parseFailure,
   });
-  child.stdin.on('error', () => {}); // The exit status reports the failure.
-  child.stdin.write(`${JSON.stringify(operation)}\n`);
-  input.pipe(child.stdin);
-  finished(input, { writable: false }, (error) => {
-    if (error === undefined || error === null) return;
-    inputError = error;
-    child.kill('SIGKILL');
-  });
-  const closed = once(child, 'close');
-  closed.catch(() => {}); // Awaited after the output.
-  async function* chunks(): AsyncGenerator<Buffer> {
-    yield* child.stdout;
-    const [status] = await closed;
-    if (status !== 0) throw inputError ?? errorOf(failure);
-  }
-  const output = Readable.from(chunks(), { objectMode: false });
-  output.once('close', () => {
-    child.kill('SIGKILL');
-    if (inputError === undefined) input.destroy();
-  });
+  output.once('close', () => void (brokenInput.signal.aborted || input.destroy()));
   await once(output, 'readable');
   return output;
 }
@@ -106,24 +90,18 @@ export function performNowAs(
   user: SystemUser,
   operation: Extract<FileOperation, { kind: 'unlinkSecrets' }>,
 ): void {
-  const [file = '', ...args] = commandAs({ ...user, confinement: undefined }, [process.execPath, program]);
-  spawnSync(file, args, {
-    cwd: '/',
-    env: {},
-    input: `${JSON.stringify(operation)}\n`,
-    stdio: ['pipe', 'ignore', 'ignore'],
-    timeout: blockingMs,
-    killSignal: 'SIGKILL',
-  });
+  const command = commandAs({ ...user, confinement: undefined }, [process.execPath, helperPath('userFiles')]);
+  const input = `${JSON.stringify(operation)}\n`;
+  tryRunSync(command, { ...quickTool, cwd: '/', env: {}, input, timeoutMs: blockingMs });
 }
 
-function errorOf(output: string): Error {
+function parseFailure({ kind, stderr, reason }: RunError): Error {
   try {
-    const { message, code, isOrionError } = JSON.parse(output) as Failure;
+    const { message, code, isOrionError } = JSON.parse(stderr) as Failure;
     return isOrionError
       ? new OrionError(code as ErrorCode, message)
       : Object.assign(new Error(message), { code });
   } catch {
-    return new Error(output.trim() || 'the process that accesses the files was killed');
+    return new Error(kind === 'killed' ? 'the process that accesses the files was killed' : reason);
   }
 }

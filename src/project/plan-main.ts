@@ -3,25 +3,28 @@
 
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { json } from 'node:stream/consumers';
 import { present } from '../lib/assert.ts';
 import { messageOf } from '../lib/errors.ts';
 import { machineFaultStatus } from '../model/commit-plan.ts';
+import { serveHelper } from '../platform/process/serve-helper.ts';
 import { planCommit, type PlanRequest } from './plan.ts';
 
-try {
+await serveHelper(writePlan, (error) => ({
+  stderr: `${messageOf(error)}\n`,
+  status: isFaultOfMachine(error) ? machineFaultStatus : 1,
+}));
+
+async function writePlan(request: PlanRequest): Promise<string> {
   const directory = present(process.argv[2], 'the argument is a directory');
-  const { plan, files } = await planCommit((await json(process.stdin)) as PlanRequest);
+  const { plan, files } = await planCommit(request);
   try {
     for (const { source, read } of files.archives)
       await writeFile(join(directory, `${source.digest.replace('sha256:', '')}.tar`), read(0));
     await writeFile(join(directory, 'plan.json'), JSON.stringify(plan), { mode: 0o600 });
+    return '';
   } finally {
     files.release();
   }
-} catch (error) {
-  process.stderr.write(`${messageOf(error)}\n`);
-  process.exitCode = isFaultOfMachine(error) ? machineFaultStatus : 1;
 }
 
 /** Only the code decides, because the message may quote the commit. */

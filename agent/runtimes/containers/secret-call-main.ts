@@ -2,26 +2,20 @@
 // as JSON from standard input, and writes a line with the status followed by the response.
 
 import { chmodSync, writeFileSync } from 'node:fs';
-import { request } from 'node:http';
+import { type IncomingMessage, request } from 'node:http';
 import { dirname } from 'node:path';
-import { json } from 'node:stream/consumers';
-import { messageOf } from '../../../src/lib/errors.ts';
+import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
 import { makePrivate } from '../../private-directory.ts';
 import { lineOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
 
-try {
-  send((await json(process.stdin)) as SecretCall);
-} catch (error) {
-  fail(error);
-}
+await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Buffer> {
+  const response = await send(call);
+  yield `${response.statusCode}\n`;
+  yield* response;
+});
 
-function fail(error: unknown): void {
-  process.stderr.write(messageOf(error));
-  process.exitCode = 1;
-}
-
-function send(call: SecretCall): void {
+function send(call: SecretCall): Promise<IncomingMessage> {
   const opening = readRequest(call.opening);
   const secretOf = openAll(opening);
   const { headers, body } = withSecrets(call, secretOf, () =>
@@ -31,12 +25,11 @@ function send(call: SecretCall): void {
       throw new Error(`a secret in the variable ${name} is no text: a container gets it as a file`);
     }),
   );
-  const sent = request({ socketPath: call.socket, method: 'POST', path: call.path, headers }, (response) => {
-    process.stdout.write(`${response.statusCode}\n`);
-    response.pipe(process.stdout);
+  return new Promise((resolve, reject) => {
+    request({ socketPath: call.socket, method: 'POST', path: call.path, headers }, resolve)
+      .once('error', reject)
+      .end(body);
   });
-  sent.once('error', fail);
-  sent.end(body);
 }
 
 function withSecrets(

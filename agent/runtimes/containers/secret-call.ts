@@ -1,11 +1,12 @@
 // Engine requests that contain secrets. A separate process opens them and sends the request, so the agent only ever holds them
 // sealed (secrets/opening.ts).
 
-import { spawn } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { EngineError, messageIn } from '../../../src/platform/engine/engine.ts';
-import { helperPath } from '../../../src/platform/helper-programs.ts';
+import { streamHelper } from '../../../src/platform/process/call-helper.ts';
+import { readLine } from '../../../src/platform/process/read-line.ts';
+import { bulkTool } from '../../../src/platform/process/run.ts';
 import type { ContainerBody } from './container-body.ts';
 
 interface CallBase {
@@ -29,37 +30,11 @@ export type SecretCall = CallBase &
     | { readonly kind: 'pull'; readonly credentials: string }
   );
 
-const program = helperPath('containerSecrets');
-
 /** Returns the response as a stream. Throws EngineError, or an error if the secrets cannot be used. */
 export async function callWithSecrets(call: SecretCall, signal?: AbortSignal): Promise<Readable> {
   const { NODE_OPTIONS: _options, ...env } = process.env;
-  const child = spawn(process.execPath, [program], {
-    env,
-    stdio: ['pipe', 'pipe', 'pipe'],
-    ...(signal !== undefined && { signal }),
-  });
-  const failure = text(child.stderr);
-  const failed = new Promise<never>((_resolve, reject) => {
-    child.once('error', reject);
-    child.once('close', () => void failure.then((why) => reject(new Error(why))));
-  });
-  failed.catch(() => {}); // The process also exits after a successful response.
-  child.stdin.on('error', () => {});
-  child.stdin.end(JSON.stringify(call));
-  const status = await Promise.race([statusIn(child.stdout), failed]);
-  if (status < 400) return child.stdout;
-  throw new EngineError(status, messageIn(await text(child.stdout)));
-}
-
-/** Reads the first line of the response, and leaves the rest in the stream. */
-async function statusIn(stream: Readable): Promise<number> {
-  let line = '';
-  while (!line.endsWith('\n')) {
-    const byte = stream.read(1) as Buffer | null;
-    if (byte !== null) line += byte.toString('latin1');
-    else if (stream.readableEnded) return new Promise<never>(() => {}); // The process failed, and reports why.
-    else await new Promise((resolve) => stream.once('readable', resolve).once('end', resolve));
-  }
-  return Number(line);
+  const output = streamHelper('containerSecrets', call, { env, signal, timeoutMs: bulkTool.timeoutMs });
+  const status = Number.parseInt(await readLine(output), 10);
+  if (status < 400) return output;
+  throw new EngineError(status, messageIn(await text(output)));
 }

@@ -1,9 +1,7 @@
 // Issues a cluster's CA, peer, agent and proxy certificates. Keys are ECDSA P-256, which browsers accept, too.
 
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { text } from 'node:stream/consumers';
-import { helperPath } from '../helper-programs.ts';
+import { callHelper } from '../process/call-helper.ts';
+import { quickTool } from '../process/run.ts';
 import { hostNameOf, type Identity, proxyNamesOf } from './identity.ts';
 import { newKeyPair } from './key-pairs.ts';
 
@@ -137,13 +135,9 @@ export const validity = (nowMs: number, forMs: number): Pick<OrderCommon, 'fromM
 });
 
 /** Runs in a separate process, because a certificate is needed only a few times a year. */
-export async function issueElsewhere(order: CertificateOrder): Promise<string> {
-  const main = helperPath('certificateIssuer');
-  const child = spawn(process.execPath, [main], { stdio: ['pipe', 'pipe', 'pipe'] });
-  const ended = once(child, 'close') as Promise<[number | null]>;
-  child.stdin.on('error', () => {}); // the exit status reports the failure
-  child.stdin.end(JSON.stringify(order));
-  const [certificate, problem, [code]] = await Promise.all([text(child.stdout), text(child.stderr), ended]);
-  if (code !== 0) throw new Error(`no certificate was issued for ${order.commonName}: ${problem.trim()}`);
-  return certificate;
+export function issueElsewhere(order: CertificateOrder): Promise<string> {
+  return callHelper('certificateIssuer', order, {
+    ...quickTool,
+    toError: ({ reason }) => new Error(`no certificate was issued for ${order.commonName}: ${reason}`),
+  });
 }
