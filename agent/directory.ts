@@ -114,7 +114,7 @@ function takeLock(directory: string): () => void {
   };
 }
 
-// L2
+/** Moves a stale lock aside and checks it again, so only one of two competing agents wins (L2). */
 function moveStaleAside(directory: string, path: string): void {
   const aside = join(directory, `LOCK.${randomHex(8)}`);
   try {

@@ -25,7 +25,7 @@ export class ApplyPace {
     this.#promptLeft = config.promptCommitsMax;
   }
 
-  /** A3. */
+  /** A read needs the entries up to `index`, so they must not wait (A3). */
   onNeeded(index: LogIndex): void {
     if (index > this.#due) this.#due = index;
   }

@@ -120,7 +120,7 @@ export class EntryCache {
   }
 }
 
-/** C2. */
+/** Copies data that shares its buffer: a small view would retain the whole message or file (C2). */
 function withOwnData(entry: Entry): Entry {
   const { index, term, time, payload } = entry;
   if (payload.kind !== 'command' || payload.data.buffer.byteLength === payload.data.byteLength) return entry;

@@ -88,7 +88,7 @@ export function decideGenesis(question: GenesisQuestion): GenesisDecision {
   return writeOrWait(question);
 }
 
-/** N3. */
+/** Keeps this peer's genesis, unless it has promised nothing and a majority holds another one (N3). */
 function standOrDrop(question: GenesisQuestion, own: Genesis): GenesisDecision {
   if (!names(own, question.self.storeId)) return { kind: 'settled', genesis: own }; // N4
   const better = heardGeneses(question.heard).find(
@@ -101,7 +101,7 @@ function standOrDrop(question: GenesisQuestion, own: Genesis): GenesisDecision {
   return { kind: 'adopt', genesis: better };
 }
 
-/** N1. */
+/** Writes genesis only while every founder is connected, and none has one (N1). */
 function writeOrWait({ self, founders, heard }: GenesisQuestion): GenesisDecision {
   const present = heard.filter((peer) => founders.includes(peer.peerId) && peer.peerId !== self.peerId);
   const missing = founders.filter(

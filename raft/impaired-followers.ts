@@ -66,7 +66,7 @@ export class ImpairedFollowers {
     this.#term = term;
   }
 
-  /** X1. */
+  /** A follower counts unless it has reported an impairment (X1). */
   counts(storeId: StoreId): boolean {
     return this.#impairmentOf(storeId) === unimpaired;
   }

@@ -95,7 +95,7 @@ export class Leadership {
     return timer.now - confirmedMs < config.electionMinMs;
   }
 
-  /** K2, T2. */
+  /** Whether the leader must step down, for lack of a quorum or after a transfer (K2, and T2 of transfer.ts). */
   get isOver(): boolean {
     const { timer, config } = this.#shared;
     if (this.#transfer.isTermOver) return true;
@@ -121,7 +121,7 @@ export class Leadership {
     return progress;
   }
 
-  /** K5. */
+  /** The entry that removes this leader is committed. It leads until then (K5). */
   get isRemoved(): boolean {
     return this.#members.isRemoved;
   }
@@ -284,7 +284,7 @@ export class Leadership {
     this.#impaired.onBeat(this.#replication, mayAppend ? append : undefined);
   }
 
-  /** K1. */
+  /** Advances commit to the last entry of this term that is durable on a quorum (K1). */
   #maybeCommit(): void {
     const { self, log, quorum } = this.#shared;
     const held = quorum.reached((voter) =>

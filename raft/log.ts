@@ -296,7 +296,7 @@ export class Log {
     this.#unappliedBytes += entryBytes(entry);
   }
 
-  /** L5. */
+  /** Frees memory, but only of entries that are both durable and committed (L5). */
   #evict(): void {
     const upTo = asIndex(Math.min(this.#durable, this.#commit));
     for (const entry of this.#cache.evict({ upTo, bytesMax: this.#cacheBytesMax }))

@@ -131,7 +131,7 @@ function validateRemove(from: Configuration, storeId: StoreId, facts: MemberFact
   return validateVoters({ ...membershipOf(from), voters, outgoing: from.voters }, facts);
 }
 
-/** J5. */
+/** An address change keeps the set of voters, so it needs no joint consensus (J5). */
 function validateReaddress(from: Configuration, places: readonly Place[]): Verdict {
   const members = new Set(membersOf(from).map(({ storeId }) => storeId));
   if (places.some(({ storeId }) => !members.has(storeId))) return refused('UNKNOWN_MEMBER');
@@ -143,7 +143,7 @@ function validateReaddress(from: Configuration, places: readonly Place[]): Verdi
   return allowed({ ...membershipOf(from), voters, learners });
 }
 
-/** J4. */
+/** Refuses a change that its own voters could not commit (J4). */
 function validateVoters(joint: Membership, facts: MemberFacts): Verdict {
   const heard = new Quorum({ voters: joint.voters, outgoing: [] });
   const isReached = heard.reached((voter) => (facts.isHeard(voter) ? 1 : 0)) === 1;

@@ -239,7 +239,7 @@ export class Replication {
     }
   }
 
-  /** S3. */
+  /** Whether the entries for this follower are batched until the next tick (S3). */
   #gathers({ progress, wasNeeded, appendsLeft }: Follower, awaited: LogIndex): boolean {
     const { log } = this.#shared;
     const { kind, next } = progress;

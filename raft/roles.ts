@@ -304,7 +304,7 @@ export class Roles {
     else this.#becomeLeader();
   }
 
-  /** M3. */
+  /** Sends a message once its basis, such as the term, is durable (M3). */
   #respond(message: Message, basis: Basis): void {
     if (!this.#shared.durability.hold(message, basis)) this.#shared.outbox.send(message);
   }

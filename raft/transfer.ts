@@ -109,7 +109,7 @@ export class Transfer {
     if (requestId !== undefined) this.#shared.outbox.replyToTransfer({ kind: 'ended', requestId });
   }
 
-  /** T4. */
+  /** Transfers leadership if this peer's disk is full or its state is distrusted (T4). */
   #maybeLeave(): void {
     const { disk, quorum, self } = this.#shared;
     if (!disk.isFull && !disk.isDistrusted) return;

@@ -117,7 +117,7 @@ export class Holder {
     return true;
   }
 
-  /** H3, H4 */
+  /** Probes the network, and decides whether this node may hold the address without a leader (H3, H4). */
   async #mayHoldAlone({ row, nodes }: Orders): Promise<boolean> {
     const { machine } = this.#options;
     const { probeMs, isolatedProbes } = holderLimits;
@@ -141,7 +141,7 @@ export class Holder {
     return rival !== undefined;
   }
 
-  /** H5 */
+  /** Passes the address on in a planned move, and lets the open connections finish (H5). */
   async #handOver({ row, isConfirmed }: Orders): Promise<void> {
     const { machine, nowMs } = this.#options;
     const state = this.#state;

@@ -29,7 +29,7 @@ interface Build {
   /** Not yet reported. */
   output: string;
   readonly cancel: AbortController;
-  /** B2. */
+  /** Ends the build if no leader polls it (B2). */
   readonly orphaned: NodeJS.Timeout;
 }
 

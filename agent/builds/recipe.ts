@@ -49,7 +49,7 @@ const platformArgs = ['BUILD', 'TARGET'].flatMap((side): [string, string][] => [
 const mountOptions =
   /^(type|id|target|dst|destination|source|src|from|ro|readonly|rw|readwrite|required|sharing|mode|uid|gid|env|size)$/;
 
-/** R3. */
+/** Whether an ONBUILD trigger uses neither mounts nor other images (R3). */
 export const isSafeTrigger = (trigger: string): boolean =>
   /^(?!from|onbuild)[a-z]+ +(--(chown|chmod)=[\w:.-]+ +)*[!-,.-~][^\r\n]*$/i.test(trigger);
 
@@ -206,7 +206,7 @@ class Rewriter {
     return (this.#input.engine.podman === undefined ? base?.name : base?.id) ?? full;
   }
 
-  /** R2. */
+  /** Rewrites a mount so that its source cannot lead out of the context or stage (R2). */
   #mount(place: string, written: string): string {
     const { engine, cacheScope } = this.#input;
     const options = new Map<string, string | undefined>([['type', 'bind']]);

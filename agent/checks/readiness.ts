@@ -58,7 +58,7 @@ export class Readiness {
     for (const stop of this.#stops) stop();
   }
 
-  // R1
+  /** Runs the ready check, and changes the state after enough consecutive passes or failures (R1). */
   #repeat({ of: check, probe }: NonNullable<ReadinessOptions['check']>): void {
     const { clock, fraction, isAwaited, pausedTime, eagerMsMax } = this.#options;
     const { timeoutMs, failures, successes, ...pace } = paceOf(check);
@@ -89,7 +89,7 @@ export class Readiness {
     this.#stops.push(() => repeated.stop());
   }
 
-  // R2
+  /** Without a ready check, a replica is ready once its first port accepts a connection (R2). */
   #awaitPort(): void {
     const { clock, portProbe, ageMs, isAwaited } = this.#options;
     if (portProbe === undefined || ageMs >= limits.closedPortMs) this.#ready = true;

@@ -17,7 +17,7 @@ const eagerMs = 100;
 /** The interval while requests wait for the replica, and how long that pace is kept. */
 const awaited = { pauseMs: 10, forMs: 60_000 };
 
-/** K3, in milliseconds. */
+/** Checks whose period is a multiple of this share one wake-up of the agent (K3). */
 const gridMs = 100;
 
 /** K4: the share of a probe's time from which pauses excuse every failure. */

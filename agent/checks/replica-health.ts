@@ -42,7 +42,7 @@ export interface ReplicaHealthOptions extends CheckTime {
   readonly portProbe: Probe | undefined;
   /** H5. Undefined for other programs. */
   readonly modelProbe?: Probe | undefined;
-  /** H4. */
+  /** The image's HEALTHCHECK applies if the manifest has no check (H4). */
   readonly imageCheck?: ImageCheck | undefined;
   /** How long the process has run. */
   readonly ageMs: number;
@@ -134,7 +134,6 @@ export class ReplicaHealth {
     return (this.#health.startSeconds ?? Math.max(startSecondsDefault, ofProgram)) * 1_000;
   }
 
-  /** H4. */
   get #imageCheck(): ImageCheck | undefined {
     const { ready, live } = this.#health;
     return (ready ?? live ?? this.#options.modelProbe) === undefined ? this.#options.imageCheck : undefined;
@@ -161,7 +160,7 @@ export class ReplicaHealth {
     });
   }
 
-  /** H4. */
+  /** Restarts a replica that fails the check of its image only if it has passed before (H4). */
   #onImageCheck(): void {
     const { ready, failure } = this.#readiness;
     if (ready === true) this.#hasLived = true;
@@ -208,7 +207,7 @@ export class ReplicaHealth {
     });
   }
 
-  // H3
+  /** Reports a change of state at once, and a new reason only after `explainMs` (H3). */
   #onChange(): void {
     const report = this.report;
     if (report.ready !== this.#reported.ready || report.isOverdue !== this.#reported.isOverdue)

@@ -58,7 +58,7 @@ export async function prepareCommit(
   }
 }
 
-/** P1. */
+/** Runs the planner in a new sandbox, without credentials or network (P1). */
 async function runPlanner(
   work: string,
   request: Omit<Preparation, 'commit'> & { readonly commit: Commit },
@@ -89,7 +89,7 @@ async function readPlan(work: string): Promise<CommitPlan> {
   }
 }
 
-/** P2. */
+/** Returns the path of a file from the planner, and throws unless it is a regular file (P2). */
 async function plannedFile(work: string, name: string, bytesMax: number): Promise<string> {
   const file = join(work, 'plan', name);
   const stats = await lstat(file).catch(() => undefined);

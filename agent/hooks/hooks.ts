@@ -68,7 +68,7 @@ const waitingMax = 100;
 export class Hooks {
   readonly #options: HooksOptions;
   readonly #memory: HookMemory;
-  /** K3. */
+  /** Kills the running hooks when the agent stops (K3). */
   readonly #closing = new AbortController();
   #waiting: EndMessage[] = [];
 

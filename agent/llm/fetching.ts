@@ -82,7 +82,7 @@ export class Fetch {
     );
   }
 
-  /** F1. */
+  /** Retries while the source fails, each time from the last stored byte (F1). */
   async #receive(source: Source): Promise<void> {
     const transfer = this.#transfer;
     const activity =

@@ -50,7 +50,7 @@ export class NamedFiles {
   readonly #options: NamedFilesOptions;
   readonly #transport: NodeTransport;
   readonly #cleanup: Cleanup;
-  /** N1. By digest. */
+  /** Each digest has at most one transfer, which all replicas share (N1). */
   readonly #tasks = new Map<string, Task>();
   /** When recent uploads ended, by digest. */
   readonly #uploadedMs = new Map<string, number>();
@@ -58,7 +58,7 @@ export class NamedFiles {
   readonly #awaitedPlans = new Map<number, (plan?: FilePlan) => void>();
   /** The node at the other end of each connection; undefined in an insecure cluster. */
   readonly #callers = new WeakMap<Socket, string | undefined>();
-  /** N3. */
+  /** The leader's last decision on which nodes may copy each file (N3). */
   #readers: FilePlan['readers'] = {};
   /** Shared by the requests that arrive meanwhile. */
   #askingForReaders: Promise<unknown> | undefined;
@@ -204,7 +204,7 @@ export class NamedFiles {
     return task;
   }
 
-  /** N3. */
+  /** Whether the leader allows the calling node to copy this file (N3). */
   async #mayRead(socket: Socket, sha256: string): Promise<boolean> {
     const node = this.#callers.get(socket);
     if (node === undefined) return true;
@@ -227,7 +227,7 @@ export class NamedFiles {
     });
   }
 
-  /** N2. */
+  /** Keeps the timer and the port only while the node has files or transfers (N2). */
   async #setActive(isActive: boolean): Promise<void> {
     const { credentials, insecure, timing } = this.#options;
     if (isActive) this.#sweeper ??= setInterval(() => void this.#sweep(), timing.sweepMs);

@@ -94,7 +94,7 @@ function estimateLines(file: number, end: number): number {
   return every === agentLimits.logReadBytes ? lines : Math.round((lines * end) / looked);
 }
 
-/** C3. */
+/** The ranges to read. A file that is too large to scan loses its middle (C3). */
 function spansOf(size: number, bytesMax: number): readonly (readonly [number, number])[] {
   if (size <= agentLimits.logScanBytesMax) return [[0, size]];
   return [

@@ -141,7 +141,7 @@ export class LogFile {
     this.#marks.moveTo(`${path}.times`);
   }
 
-  // F2
+  /** Shortens the file in place, because the processes hold it open (F2). */
   #cut(nowMs: number): void {
     withFile(this.path, 'r+', (file) => {
       const plan = planCut(file, { size: fs.fstatSync(file).size, bytesMax: this.#bytesMax });

@@ -60,7 +60,7 @@ export class PreviousLogs {
       .map(({ path, index }) => ({ index, file: new LogFile(path, this.#options.fileBytesMax) }));
   }
 
-  /** P1 */
+  /** Removes the logs that are too old or exceed the total size, the oldest first (P1). */
   prune(nowMs: number): void {
     let left = this.#options.bytesMax ?? limits.logPreviousBytesMax;
     for (const { path, endMs } of this.#kept().toReversed()) {

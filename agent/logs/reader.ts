@@ -90,7 +90,7 @@ export class LogReader {
     this.#line = this.#file.linesBefore(this.#position);
   }
 
-  // R1
+  /** Searches a bounded number of lines for a bounded time (R1). */
   #searchBack({ end, left }: { readonly end: number; readonly left: number }): void {
     const from = Math.max(this.#since, this.#file.positionOfLast(agentLimits.logScanLines, end));
     const lines = this.#file

@@ -95,14 +95,14 @@ export class LogStreams {
     }
   }
 
-  /** G3 */
+  /** Ends all streams with their session. The reader opens new ones (G3). */
   clear(): void {
     this.#streams.clear();
     clearImmediate(this.#next);
     this.#next = undefined;
   }
 
-  // G6
+  /** Yields to the event loop before streaming continues (G6). */
   #resumeSoon(): void {
     this.#next ??= setImmediate(() => {
       this.#next = undefined;
@@ -110,7 +110,7 @@ export class LogStreams {
     });
   }
 
-  // G4
+  /** An unreadable file ends its own stream, and affects nothing else (G4). */
   #attempt(streamId: number, read: () => void): void {
     try {
       read();
@@ -208,7 +208,7 @@ export class LogStreams {
     this.#options.send({ type: 'logs.chunk', streamId, lines: [], current: true, end: false });
   }
 
-  // G2
+  /** Sends the one final chunk of a stream (G2). */
   #end(streamId: number, error: string | undefined): void {
     this.#streams.delete(streamId);
     this.#options.send({

@@ -50,7 +50,7 @@ export interface NetworkOptions {
   readonly clusterId: () => string | undefined;
   readonly credentials: CredentialFile;
   readonly proxyCredentials: ProxyCredentials;
-  /** N4. */
+  /** Is called while the proxy waits for a certificate of its own (N4). */
   readonly onCertificateNeeded: () => void;
   readonly insecure: boolean;
   readonly ports: ProxyPorts;
@@ -90,7 +90,7 @@ export class Network {
   /** Undefined: the proxy runs as this agent's user. */
   readonly #isolation: Isolation | undefined;
   readonly #unsubscribe: readonly (() => void)[];
-  /** N4. */
+  /** The proxy served before it needed a certificate, so it may borrow the agent's (N4). */
   readonly #mayBorrow: boolean;
   readonly #logTimer: NodeJS.Timeout;
   /** N3: the cluster whose proxy the link connects to. */
@@ -105,7 +105,6 @@ export class Network {
   #busy: readonly string[] = [];
   #told = '';
   #isSending = false;
-  /** N4. */
   #isAwaitingCertificate = false;
   #idle: NodeJS.Timeout | undefined;
 
@@ -267,7 +266,7 @@ export class Network {
     this.#options.names?.close();
   }
 
-  // N1
+  /** Starts or leaves the proxy, which runs while there are ports, routes or a shared address (N1). */
   #decide(): void {
     const clusterId = this.#options.clusterId();
     if (clusterId === undefined) return;

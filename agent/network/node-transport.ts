@@ -138,7 +138,7 @@ export class NodeTransport {
     });
   }
 
-  /** N2. */
+  /** Plain text crosses machines only with `--insecure` (N2). */
   #allowsPlainText(address: string): boolean {
     return this.#isInsecure || isLoopback(address);
   }

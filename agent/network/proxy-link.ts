@@ -134,7 +134,7 @@ export class ProxyLink {
     for (const file of [log, `${log}.1`]) fs.rmSync(file, { force: true }); // The proxy has exited.
   }
 
-  // Y1
+  /** Reconnects after every disconnect, until the link is closed (Y1). */
   async #keep(closing: AbortSignal): Promise<void> {
     for (let failures = 0; !closing.aborted; failures += 1) {
       const sinceMs = performance.now();

@@ -64,7 +64,7 @@ export class LaunchGate<Unit extends Gated> {
     }
   }
 
-  /** L4. */
+  /** Finds a replica of any service that is being stopped, and shares a writable mount or a volume (L4). */
   #stoppingWriter({ replica: { assigned } }: Unit): Unit | undefined {
     const mounts = dataMountsOf(assigned.workload);
     if (mounts.length === 0 && assigned.workload.volumes === undefined) return undefined;

@@ -28,7 +28,7 @@ export interface ReplicaTiming {
   readonly aliveMs: number;
   /** Uptime after which a process counts as stable. Greater than `aliveMs`. */
   readonly stableMs: number;
-  /** S7. */
+  /** How long clients have to switch to other replicas before this one is signalled (S7). */
   readonly leaveMs: number;
 }
 
@@ -237,7 +237,7 @@ function onExited(replica: Replica, exit: Exit): Step {
   };
 }
 
-// S8
+/** Stops a replica that fails its liveness check. It then counts as crashed (S8). */
 function onUnhealthy(
   replica: Replica,
   { message, isServing }: Extract<ReplicaInput, { kind: 'unhealthy' }>,
@@ -249,7 +249,7 @@ function onUnhealthy(
   return stop(replica, { ...phase, kind: 'stopping', end }, isServing ? timing.leaveMs : 0);
 }
 
-// S9
+/** Kills a replica that exceeds its memory limit. It then counts as crashed (S9). */
 function onOutOfMemory(replica: Replica, message: string): Step {
   const { phase } = replica;
   if (phase.kind !== 'starting' && phase.kind !== 'running') return stay(replica);

@@ -126,7 +126,7 @@ export interface SupervisorOptions {
   readonly onStatus: (status: Status) => void;
   /** The current URL of a service, if known. */
   readonly urlOf: (service: string) => string | undefined;
-  /** V8. */
+  /** Whether no replica of the service serves, so that one counts as running once it is ready (V8). */
   readonly isWaking: (service: string) => boolean;
   readonly isRecovering: (service: string) => boolean;
   /** Why a replica must not go on, such as a failed disk. It is stopped as if it were unhealthy. */
@@ -142,7 +142,7 @@ export class Supervisor {
   readonly #units = new Map<string, Unit>();
   readonly #checks: HealthChecks;
   readonly #waits: Waits;
-  /** V3, V4. */
+  /** Holds starts back after a restart of the agent, and while an old replica of the service ends (V3, V4). */
   readonly #gate = new LaunchGate({
     units: this.#units,
     launch: (unit) => void this.#launch(unit),
@@ -310,7 +310,7 @@ export class Supervisor {
     }
   }
 
-  /** V5 */
+  /** Stops supervising, and leaves the processes running (V5). */
   close(): void {
     this.#phase = 'closed';
     for (const timer of [...this.#timers, this.#stoppingPoll]) clearTimeout(timer);
@@ -543,7 +543,7 @@ export class Supervisor {
     this.#waits.end(assignmentId);
   }
 
-  /** V6. */
+  /** Ties a replica with `onIsolation: stop` to the node's lease (V6). */
   #guard(unit: Unit, process: Handle): void {
     const { assigned } = unit.replica;
     if (assigned.onIsolation !== 'stop') return;
@@ -562,7 +562,7 @@ export class Supervisor {
     }, delayMs);
   }
 
-  // V7
+  /** Runs health checks from the start of a process until it exits or is asked to stop (V7). */
   #checkWhileLive({ replica, ports, adopted }: Unit): void {
     const { assigned, phase } = replica;
     const { assignmentId } = assigned;
@@ -583,7 +583,7 @@ export class Supervisor {
     this.#checks.change(unit.replica.assigned);
   }
 
-  /** V6. */
+  /** Applies a changed `onIsolation` without a restart (V6). */
   #changeIsolation(unit: Unit, { onIsolation }: Assigned): void {
     const before = unit.replica;
     if (before.assigned.onIsolation === onIsolation) return;
@@ -716,7 +716,7 @@ export class Supervisor {
     }
   }
 
-  /** S3 of replica.ts. */
+  /** The first failure restarts at once, and consecutive ones back off (S3 of replica.ts). */
   #delayBefore(attempt: number): number {
     const { prng, timing } = this.#options;
     return attempt === 0 ? 0 : backoffMs(attempt - 1, prng.fraction(), timing.restartBackoff);
@@ -776,7 +776,7 @@ export class Supervisor {
     }
   }
 
-  // V4
+  /** Removes a replica whose assignment has left the set (V4). */
   #drop(unit: Unit): void {
     const { assigned } = unit.replica;
     const { assignmentId } = assigned;

@@ -54,7 +54,7 @@ export class Interpreters {
     isShim: false,
   };
   #found: readonly Found[] = [this.#own];
-  /** I3: by name and file. */
+  /** Caches the versions by name and file (I3). */
   #versions = new Map<string, string>();
   #search: Promise<void> | undefined;
 

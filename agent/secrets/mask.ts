@@ -52,7 +52,7 @@ export function mask(text: string, secrets: readonly Buffer[]): string {
   return Buffer.from(masked, 'latin1').toString();
 }
 
-// M1, M2
+/** Lists the texts to search for: the secret, its parts and their encodings (M1, M2). */
 function needlesOf(secret: Buffer): readonly string[] {
   const whole = toLatin1(secret.toString().trim()); // Output that is not UTF-8 was decoded in the same way.
   const lines = whole.split(/[\r\n]+/).map((line) => line.replace(/^[ \t]+|[ \t]+$/g, ''));
@@ -82,7 +82,7 @@ function encodingsOf(bytes: Buffer): readonly string[] {
   return [bytes.toString('base64'), ...shifted, hex, hex.toUpperCase()];
 }
 
-// M3
+/** Finds the secrets in `text`, also those that a length limit has cut (M3). */
 function* rangesIn(text: string, needles: readonly string[]): Generator<Range> {
   const pieces = new Set<string>();
   for (let at = 0; at + pieceBytes <= text.length; at += 1) pieces.add(text.slice(at, at + pieceBytes));

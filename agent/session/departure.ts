@@ -28,7 +28,7 @@ export class Departure {
     });
   }
 
-  /** P1. */
+  /** Repeats the notice, because the last leader may have shut down with this machine (P1). */
   onWelcome(): void {
     if (this.#isLeaving) this.#announce();
   }

@@ -103,7 +103,7 @@ export class DesiredSet {
     this.#unsaved = undefined;
   }
 
-  /** A4. */
+  /** Fills in this node's paths of service files and volumes (A4). */
   #withPaths(assigned: Assigned): Assigned {
     return withVolumePaths(
       this.#directory,
@@ -116,7 +116,7 @@ export function compareVersions(a: SetVersion, b: SetVersion): number {
   return a.epoch - b.epoch || a.term - b.term || a.version - b.version;
 }
 
-// A3
+/** Applies the changes. Undefined if they were computed for another set (A3). */
 function changed(current: Desired | undefined, message: Assignments): Assigned[] | undefined {
   if (current === undefined) return undefined;
   const { epoch, term, version } = current.version;

@@ -24,7 +24,7 @@ export interface PeerBookOptions {
   readonly configured: readonly string[];
   /** The agent's directory. */
   readonly directory: string;
-  /** B4. */
+  /** Whether the agent may connect to a peer on another machine (B4). */
   readonly mayLeaveMachine: () => boolean;
   /** For the jitter of waits. */
   readonly prng: Prng;
@@ -191,7 +191,7 @@ export class PeerBook {
     this.#beginRound();
   }
 
-  // B2
+  /** Returns the delay before the next attempt: none until every peer has been tried (B2). */
   #wait(): number {
     const isOver = this.#tried >= this.#inOrder.length;
     if (isOver || this.#tried >= lostAfterDials) this.#isLost = !this.#answered && !this.#refused;

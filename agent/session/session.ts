@@ -272,7 +272,7 @@ export class Session {
     return undefined;
   }
 
-  // E3
+  /** Gives up a leader that is silent, even if its socket is open (E3). */
   #beat(socket: WebSocket): void {
     const nowMs = performance.now();
     if (nowMs - this.#beatMs > limits.agentHeartbeatMs * 2) this.#receivedMs = nowMs;
@@ -298,7 +298,7 @@ export class Session {
     this.#options.onClosed();
   }
 
-  // E5
+  /** Logs a repeated failure only occasionally (E5). */
   #logEnd(url: string, reason: string, delayMs: number): void {
     const nowMs = performance.now();
     const logged = this.#logged.get(url);

@@ -63,7 +63,7 @@ export async function runBuild(options: BuildOptions): Promise<string | undefine
   return `the build ${how}${output === '' ? '' : `; it wrote last:\n${output}`}`;
 }
 
-// B1
+/** Builds the replica's environment without ports and secrets, since other replicas use the result (B1). */
 function variablesOf({
   directory,
   assigned,

@@ -214,7 +214,7 @@ export class Sources {
     return problem;
   }
 
-  /** S4. Throws DISK_FULL. */
+  /** Evicts unused versions until `bytes` are free (S4). Throws DISK_FULL. */
   async #freeUpSpace(bytes: number): Promise<void> {
     const { directory } = this.#versions;
     while ((await freeBytesIn(directory)) < bytes) {
@@ -236,7 +236,7 @@ export class Sources {
     return this.#versions.kept.filter(({ key }) => !needed.has(key)).toSorted((a, b) => b.usedMs - a.usedMs);
   }
 
-  // S4
+  /** Removes the unused versions beyond those that are kept for an undo (S4). */
   async #prune(): Promise<void> {
     try {
       for (const version of this.#needed) this.#versions.use(version);

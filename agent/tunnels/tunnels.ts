@@ -129,7 +129,7 @@ export class Tunnels {
     });
   }
 
-  /** N3 */
+  /** Kills the programs whose replica's process has exited (N3). */
   onReplicas(): void {
     for (const { replica, onReplicaGone } of this.#open) {
       const now = this.#options.liveOf(replica.assigned.assignmentId);
@@ -137,7 +137,7 @@ export class Tunnels {
     }
   }
 
-  /** N1 */
+  /** Closes all tunnels with their session (N1). */
   clear(): void {
     for (const socket of this.#sockets) socket.terminate();
   }
@@ -284,7 +284,7 @@ async function readFiles(
   return { onFrame: () => {}, close: () => tar.destroy() };
 }
 
-/** T4 of src/protocol/agent/tunnel.ts. */
+/** Reports whether `path` is a directory, and then unpacks the tar file (T4 of src/protocol/agent/tunnel.ts). */
 async function writeFiles(
   { replica: { assigned, runtime }, pausing }: Tunnel,
   frames: FrameSocket,

@@ -197,7 +197,7 @@ export class UsageMeter {
     );
   }
 
-  // G1
+  /** Saves the history for an orderly restart (G1). */
   #save(): void {
     const saved: Saved = {
       format: 1,

@@ -262,7 +262,7 @@ export async function restoreSnapshot(
   }
 }
 
-/** R4. */
+/** Reads from the repository without a lock, so a killed reader leaves none (R4). */
 async function jsonOf(restic: Restic, args: readonly string[], signal: AbortSignal): Promise<unknown> {
   let last = '';
   await restic([...args, '--json', '--no-lock'], { signal, onLine: (line) => (last = line) });

@@ -60,7 +60,7 @@ export class Volumes {
   /** V4, by name: the last operation. */
   readonly #turns = new Map<string, Promise<unknown>>();
 
-  /** V6, by assignment id. */
+  /** The replicas that have passed the wait for their volumes, by assignment id (V6). */
   readonly #admitted = new Map<string, Assigned>();
 
   /** Before the hold, so that a rollout fails before the old replica stops. */
@@ -117,7 +117,7 @@ export class Volumes {
     this.#removeUnused();
   }
 
-  /** V7. */
+  /** Whether a held replica has volumes that this node cannot use yet (V7). */
   areAway({ held, workload, volumes: claims = [] }: Assigned): boolean {
     const isAway = ({ volume }: VolumeMount): boolean => {
       const claim = claims.find(({ name }) => name === volume);
@@ -129,7 +129,7 @@ export class Volumes {
     return held === true && workload.volumes?.some(isAway) === true;
   }
 
-  /** V6. */
+  /** Whether an admitted or running replica mounts the volume (V6). */
   isUsed(name: string): boolean {
     const users = [...this.#admitted.values(), ...this.#options.running()];
     return users.some(({ workload }) => mountsVolume(workload, name));
@@ -176,7 +176,7 @@ export class Volumes {
     return undefined;
   }
 
-  /** V6. */
+  /** Waits while the orders hold the volume back (V6). */
   async #untilAllowed(launch: Launch, { volume }: VolumeMount): Promise<void> {
     const awaited = (): string | undefined => {
       const claim = launch.latest().volumes?.find(({ name }) => name === volume);
@@ -251,7 +251,7 @@ export class Volumes {
     return undefined;
   }
 
-  /** V2. */
+  /** Returns why the replica cannot start, unless the marker has the volume's uid and epoch (V2). */
   async #open({ name, uid, epoch }: VolumeEpoch, seeder: Seeder): Promise<string | undefined> {
     const directories = this.#directories;
     const obstacle = directories.obstacle();
@@ -273,7 +273,7 @@ export class Volumes {
     return undefined;
   }
 
-  /** V3. */
+  /** Removes the data of deleted volumes once their last replica has left (V3). */
   #removeUnused(): void {
     if (this.#directories.obstacle() !== undefined) return;
     for (const deletion of this.#deleted.values()) {
@@ -304,7 +304,7 @@ export class Volumes {
     }
   }
 
-  /** V4. */
+  /** Runs the operations on one name one at a time (V4). */
   async #inTurn<Result>(name: string, work: () => Result | Promise<Result>): Promise<Result> {
     const turn = (this.#turns.get(name) ?? Promise.resolve()).then(work, work);
     this.#turns.set(name, turn);

@@ -215,7 +215,7 @@ export class ArchiveClient {
     }
   }
 
-  /** A3. */
+  /** Waits until a majority of the voters hold the archive (A3). */
   async #copy(
     endpoint: ApiEndpoint,
     { digest, bytes, signal }: ArchiveUpload,
@@ -290,7 +290,7 @@ export function tooFewCopies({ digest, copies, needed, problems }: ArchiveCopies
   return new OrionError('BUSY', message);
 }
 
-/** A1. */
+/** Adapts the size of chunks to the speed of the connection (A1). */
 class PieceSize {
   bytes = 1024 * 1024;
   isSlow = false;

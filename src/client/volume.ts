@@ -146,7 +146,7 @@ export class VolumeClient {
     }
   }
 
-  /** V1. */
+  /** Reads the volume, and retries through a change of leader (V1). */
   async #poll(work: string, { onOutage, signal }: WaitOptions): Promise<Volume> {
     const untilMs = performance.now() + outageMsMax;
     for (let isFirst = true; ; isFirst = false) {

@@ -83,7 +83,7 @@ export class DemandTracker {
     return () => void (use.held -= 1);
   }
 
-  /** D1. */
+  /** Marks a service as unused if nothing is open, and nothing has begun since the last sweep (D1). */
   sweep(): void {
     for (const [service, use] of this.#uses) {
       if (use.open === 0 && !use.isRecent) {

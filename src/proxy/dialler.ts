@@ -33,7 +33,7 @@ interface DiallerOptions {
 
 interface Dialling {
   readonly flow: Flow;
-  /** D4 */
+  /** Whether to abandon the handshake, because the machine is suspect and the caller has an alternative (D4). */
   readonly shouldLeave?: () => boolean;
 }
 

@@ -66,7 +66,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
   readonly #claims = new Map<number, Map<string, Claim<Take>[]>>();
   /** By `ADDRESS PORT`. */
   readonly #listening = new Map<string, Listening<Listener>>();
-  /** P5 */
+  /** The previous proxy will pass these sockets on, so this one does not open them (P5). */
   #expected: ReadonlySet<string> = new Set();
   readonly #retry: NodeJS.Timeout;
 
@@ -220,7 +220,7 @@ export class Ports<Take, Listener extends ListeningSocket> {
     listening.socket = socket;
   }
 
-  /** P1 */
+  /** Finds the claim for the address of a connection, or else a wider one (P1). */
   #claimAt(address: string, port: number): Claim<Take> | undefined {
     const hosts = this.#claims.get(port);
     const isLocal = address === '127.0.0.1' || address === '::1';

@@ -313,7 +313,7 @@ export class Proxy implements Heir {
     }
   }
 
-  /** L3 of proxy-link.ts. */
+  /** Starts the proxy of an attaching agent's build, unless an agent of this build is connected (L3 of proxy-link.ts). */
   async #maybeReplace({ version, program, socket }: Attachment): Promise<void> {
     const { log } = this.#options;
     const path = socket ?? this.#options.path;

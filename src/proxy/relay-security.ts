@@ -26,7 +26,7 @@ export class RelaySecurity {
     return this.#dialling;
   }
 
-  /** C2 */
+  /** Whether plain text is still allowed, because some agents may have no credentials yet (C2). */
   get isConverting(): boolean {
     return performance.now() < this.#convertingUntilMs;
   }

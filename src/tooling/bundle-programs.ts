@@ -56,7 +56,7 @@ const commandGroups = [
   { name: 'get', test: /\/src\/cli\/commands\/inspect\/get\.js$/ },
 ];
 
-/** P1. */
+/** Gives each bundled module its original path in dist/ as `import.meta` (P1). */
 const keepPlaces: Plugin = {
   name: 'places',
   enforce: 'pre',

@@ -109,7 +109,7 @@ class Store {
     clearInterval(this.#clock);
   }
 
-  /** S1. */
+  /** Schedules a render. The busier the cluster, the longer the pause between two (S1). */
   #invalidate(): void {
     this.#render ??= window.setTimeout(() => this.#renderNow(), this.#nextRenderMs - performance.now());
   }

@@ -73,7 +73,7 @@ export class ServiceNames {
     this.#options = options;
   }
 
-  /** S5. */
+  /** Whether the leader has said that the cluster uses names (S5). */
   get isEnabled(): boolean {
     return this.#isEnabled;
   }

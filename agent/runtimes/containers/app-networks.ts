@@ -25,7 +25,7 @@ export class AppNetworks {
   readonly #holds = new Set<{ readonly app: string }>();
   /** The apps that have a network, as far as it knows. */
   readonly #apps = new Set<string>();
-  /** N3. */
+  /** Makes creations and removals take turns (N3). */
   #turn: Promise<unknown> = Promise.resolve();
   /** Asking Podman is slow, so a good result is kept. */
   #resolvesNames = false;

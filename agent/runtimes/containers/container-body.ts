@@ -63,7 +63,7 @@ export interface BodyOptions extends Omit<NetworkOptions, 'isHook'> {
   readonly agentId: string;
   /** The cluster has roles. */
   readonly isSecure: boolean;
-  /** B2. */
+  /** They carry the replica's mark (B2). */
   readonly ulimits: readonly Ulimit[];
   /** The workload's mounts, verified by mounts/guard.ts. */
   readonly mounts: readonly Mounted[];

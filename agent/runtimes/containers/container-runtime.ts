@@ -213,7 +213,7 @@ export class ContainerRuntime implements Runtime {
     return { kind: 'ended', handle: started };
   }
 
-  /** C3. */
+  /** A container counts as alive until the engine has delivered its exit code and output (C3). */
   isAlive(handle: Handle): boolean {
     if (isAlive(handle)) return true;
     const live = [...this.#live.values()].find((one) => isSameHandle(one.handle, handle));

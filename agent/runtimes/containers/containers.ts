@@ -484,7 +484,7 @@ export class Containers {
     return hasOwnNetwork(workload) ? this.#networks.gatewayOf(appNetwork ?? 'bridge') : '127.0.0.1';
   }
 
-  /** B2 of container-body.ts. */
+  /** Returns the replica's mark, and for Podman the agent's own limits (B2 of container-body.ts). */
   async #ulimitsOf(assignmentId: string): Promise<readonly Ulimit[]> {
     const mark = markOf(this.#options.agentId, assignmentId);
     const marking = { Name: 'locks', Soft: mark, Hard: mark };
@@ -556,7 +556,7 @@ export class Containers {
     }
   }
 
-  /** C5. */
+  /** Removes the containers that have this agent's label but no replica (C5 of container-runtime.ts). */
   async #prune(): Promise<void> {
     const { agentId, runFileOf } = this.#options;
     for (const { Id, Labels } of await listContainers(this.#engine, agentId)) {
@@ -571,7 +571,7 @@ export class Containers {
 
 const assignmentOf = ({ Labels }: Listed): string => Labels[labelNames.assignment] ?? '';
 
-/** C4. */
+/** An impossible process stands for a container that exited before it was inspected (C4 of container-runtime.ts). */
 const endedHandle = (container: string): Handle => ({ pid: endedPid, startTime: container, bootId });
 
 /** Podman lowers its own limit of processes to this. */

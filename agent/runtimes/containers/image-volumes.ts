@@ -23,7 +23,7 @@ type Options = Pick<RuntimeOptions, 'directory' | 'clusterId' | 'nodeId'>;
 
 const prefix = 'orion-';
 
-/** W3. */
+/** Whether one of them is an anonymous volume that a released agent left (W3). */
 export const hasAdopted = (names: VolumeNames): boolean =>
   Object.values(names).some((name) => !name.startsWith(prefix));
 

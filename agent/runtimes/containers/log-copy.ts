@@ -35,7 +35,7 @@ export class LogCopy {
     this.#file = new LogPositionFile(options.positionFile);
   }
 
-  /** L1. */
+  /** Copies the output while the container runs (L1). */
   follow(): void {
     this.#followed = this.#follow();
   }

@@ -41,7 +41,7 @@ interface Hierarchy {
   /** The agent's own cgroup. */
   readonly own: string;
   readonly controllers: readonly Controller[];
-  /** C5. */
+  /** It is the freezer's hierarchy, in which a replica with a volume gets a cgroup even without limits (C5). */
   readonly isFreezer: boolean;
 }
 
@@ -319,7 +319,7 @@ function groupIn(mount: Mount, groups: string): string | undefined {
   return undefined;
 }
 
-/** C2. */
+/** Whether the cgroup at `path` has a limit, which its replicas must not escape (C2). */
 function isBounded(path: string, controller: Controller): boolean {
   const bound = read(join(path, `${controller}.max`));
   return bound !== undefined && !bound.startsWith('max');

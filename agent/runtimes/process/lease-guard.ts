@@ -78,7 +78,7 @@ export function guardFileOf({ leaseFile, assignmentId, process }: Guarded): stri
 const endGuardOfStart = (guarded: Guarded): void =>
   rmSync(guardFileOf({ ...guarded, process: undefined }), { force: true });
 
-/** G1, G3. */
+/** Removes the files of the guards of a process and of its start, so that both exit (G1, G3). */
 export function endGuard(guarded: Guarded): void {
   rmSync(guardFileOf(guarded), { force: true });
   endGuardOfStart(guarded);

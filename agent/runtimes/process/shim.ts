@@ -127,7 +127,7 @@ exit $__code
 `;
 }
 
-/** K6. */
+/** Opens the secrets in the process that becomes the program, so the shim never has them (K6). */
 const openingScript = (opening: readonly string[]): string => `\
   __secrets=$(${opening.map(quote).join(' ')} < /dev/null 2>> "$__run") ||
     { echo 'notExecuted 126' >> "$__run"; exit 126; }

@@ -137,7 +137,7 @@ export class Findings {
     this.#save({ ...this.#record, files });
   }
 
-  /** F1. */
+  /** Forgets the damaged files that were replaced or removed (F1). */
   dropReplaced(data: string): Promise<void> {
     return Tree.with(data, async (tree) => {
       const files = this.#record.files.filter(({ path, stamp }) => {

@@ -79,7 +79,7 @@ export class Incoming {
     await channel.send({ kind: 'end', digest: this.digest });
   }
 
-  /** I1. */
+  /** Writes a pass to the journal, or directly into a first copy (I1). */
   async receivePass(): Promise<void> {
     const { journal, work } = this.#transfer;
     journal.create();
@@ -114,7 +114,7 @@ export class Incoming {
     this.digest = digest;
   }
 
-  /** I2. */
+  /** Derives the new index from the arriving changes. Its digest must equal the owner's (I2). */
   async #receive(store: (change: Change, body: Buffer) => Promise<void> | void): Promise<void> {
     const { channel, journal, work } = this.#transfer;
     const file = journal.indexFile(this.offer.uid);

@@ -44,7 +44,7 @@ type Keep = { readonly peak: StoredPeak; readonly record: KeptRecord };
 export class Keeper {
   readonly #directory: string;
   readonly #keptDirectory: string;
-  /** K2, by uid. */
+  /** The uids whose transfer was refused for lack of space. None of their peaks expires (K2). */
   readonly #refused = new Set<string>();
   /** By uid: the last collapse that was kept. The further steps of the same loss add nothing to it. */
   readonly #lastKept = new Map<string, Sealed & { readonly atMs: number }>();

@@ -63,7 +63,7 @@ export async function readLedger(directory: string, work: Work): Promise<Ledger>
   }
 }
 
-/** L3. */
+/** Unless the volume was synced, files that changed shortly before the last copy are read again (L3). */
 const outsetIn = ({ timeMs, mapped, isSynced }: z.infer<typeof recordSchema>): Outset => ({
   timeMs: timeMs - (isSynced ? 0 : copierLimits.writebackMs),
   mapped: new Set(mapped.map(BigInt)),

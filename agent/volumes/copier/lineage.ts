@@ -46,7 +46,7 @@ export interface LineagePaths {
   readonly directory: string;
   /** The directory of its ledger. */
   readonly ledger: string;
-  /** N2. See places/memory.ts. */
+  /** A directory in memory keeps the offers that the disk does not take (N2, places/memory.ts). */
   readonly memory: string;
 }
 

@@ -24,7 +24,7 @@ export interface Target {
   readonly refuse?: ((entry: Entry) => void) | undefined;
 }
 
-/** P2. */
+/** Decides whether a rotten block is sent, and is notified of it (P2). */
 export interface RotPolicy {
   /** Whether the targets are all the holders that the volume has. */
   hasAllHolders(): boolean;
@@ -193,7 +193,7 @@ class Differ {
       this.#parents.pop();
   }
 
-  /** C2. */
+  /** Sends a change after a `put` of all its parent directories (C2 of changes.ts). */
   async #send(change: Change): Promise<void> {
     for (const parent of this.#parents) {
       if (!parent.isPut) await this.#target.send({ kind: 'put', entry: parent.entry, isNew: false });

@@ -114,7 +114,7 @@ function refuseIfPinned({ offer }: Incoming, { access }: Reception): void {
     throw new OrionError('BUSY', `its copy of ${offer.name} is being read, such as for a backup`);
 }
 
-/** R4. */
+/** Commits the copies with the earlier of the owner's and the holder's date (R4). */
 async function commitDated(
   volumes: readonly Incoming[],
   message: MessageOf<'commit'>,

@@ -154,7 +154,7 @@ export class RolloutKeeper implements VolumeExtension {
     }
   }
 
-  /** R1. */
+  /** Warns that no generation was kept, and fails the start only if a manifest requires one (R1). */
   #giveUp(volumes: readonly VolumeId[], reason: string): Failure | undefined {
     const isRequired = volumes.some(({ uid }) => this.#ruleOf(uid).isKeepRequired === true);
     const outcome = isRequired ? 'a rollout cannot start' : 'the last rollout went on';

@@ -98,7 +98,7 @@ export class CopierProcess {
     this.#end(undefined);
   }
 
-  /** P1. */
+  /** Starts the copier if it is needed, and stops it once it has been idle for `idleMs` (P1). */
   #review(): void {
     if (this.#isClosed) return;
     if (this.#isWanted || this.#calls > 0) {
@@ -180,7 +180,7 @@ export class CopierProcess {
     this.#review();
   }
 
-  /** P2. */
+  /** Records the copier's process, so that the next agent can kill it (P2). */
   #record({ pid }: ChildProcess): void {
     try {
       if (pid !== undefined) replaceFile(this.#identityFile, JSON.stringify(identify(pid) ?? {}));
@@ -189,7 +189,7 @@ export class CopierProcess {
     }
   }
 
-  /** P2. */
+  /** Kills a copier that has outlived its agent (P2). */
   async #killPrevious(): Promise<void> {
     const previous = readLock(this.#identityFile);
     if (previous === undefined || !isAlive(previous)) return;

@@ -101,7 +101,7 @@ export class Ownership {
     };
   }
 
-  /** W4. */
+  /** Marks the directories whose final data has left for a move, so that nothing starts on them (W4). */
   handOver(volumes: readonly VolumeEpoch[], operation: string, generations: Generations): void {
     for (const volume of volumes) {
       const marker = this.#markerOf(volume.name);
@@ -112,7 +112,6 @@ export class Ownership {
     }
   }
 
-  /** W4. */
   isHandedOver(name: string): boolean {
     return this.#markerOf(name)?.handedOver !== undefined;
   }
@@ -150,7 +149,7 @@ export class Ownership {
     return marker?.uid !== uid || marker.epoch < epoch;
   }
 
-  /** W1. */
+  /** Whether no program or promotion uses the directory, so that it may be moved (W1). */
   #isFree({ name, uid }: Ordered): boolean {
     return !this.#promoting.has(uid) && !this.#options.isUsed(name);
   }
@@ -190,7 +189,7 @@ export class Ownership {
       });
   }
 
-  /** W2. */
+  /** Marks the complete data with its epoch, and then renames it into place (W2). */
   #promote(volume: Ordered): void {
     const { directories, log } = this.#options;
     const { name, uid, epoch, origin } = volume;
@@ -204,7 +203,7 @@ export class Ownership {
     log({ volume: name, uid, epoch, origin }, 'volume promoted');
   }
 
-  /** W4. */
+  /** Removes the mark of a move that has ended without a commit (W4). */
   #takeBack(volume: GroupOrder['volumes'][number]): void {
     const marker = this.#markerOf(volume.name);
     if (marker?.handedOver === undefined || !this.has(volume)) return;
@@ -265,7 +264,7 @@ export class Ownership {
     log({ volume: name, reason: record.cause ?? record.reason }, 'volume directory set aside');
   }
 
-  /** W3. */
+  /** Describes why an outdated directory is kept (W3). */
   #recordOf({ name, uid, origin }: Ordered, marker: VolumeMarker | undefined): KeptRecord {
     const time = new Date(this.#options.layout.clock.nowMs()).toISOString();
     if (marker?.uid === uid && origin?.kind !== 'staged') return { name, uid, reason: 'failover', time };

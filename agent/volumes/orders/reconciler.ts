@@ -328,7 +328,7 @@ export class VolumeReconciler implements VolumeHost {
     }
   }
 
-  /** C1. */
+  /** Derives all work and the report from the orders and the disk (C1). */
   #review(): void {
     if (this.#phase !== 'running') return;
     clearTimeout(this.#retry);

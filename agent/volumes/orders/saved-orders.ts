@@ -32,7 +32,7 @@ export class SavedOrders {
     return this.#saved === this.current;
   }
 
-  /** S1. */
+  /** Returns false for orders that are older than the last ones from that cluster (S1). */
   accept(record: Omit<SavedOrdersRecord, 'format'>): boolean {
     const last = this.#record;
     if (last?.clusterId === record.clusterId && compareVersions(record.version, last.version) < 0)

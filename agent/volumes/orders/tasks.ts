@@ -36,7 +36,7 @@ export class Tasks {
     this.#log = log;
   }
 
-  /** T1. */
+  /** Starts the tasks that are new, and aborts those that are not listed (T1). */
   want(tasks: readonly Task[]): void {
     const wanted = new Map(tasks.map((task) => [keyOf(task), task]));
     for (const [key, { controller }] of this.#started) {

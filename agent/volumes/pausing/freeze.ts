@@ -74,7 +74,7 @@ export class Freeze {
     }
   }
 
-  /** F4. Idempotent. */
+  /** Ends the pause, and returns whether it was whole (F4). A repeated call has the same result. */
   resume(): Outcome {
     if (this.#outcome !== undefined) return this.#outcome;
     const isFrozen = [...this.#targets.values()].every((target) => target.isFrozen());

@@ -78,7 +78,7 @@ export class Guard {
   }
 }
 
-/** G4. */
+/** Thaws the processes that a killed agent and its killed guard left frozen (G4). */
 export function thawLeftovers(directory: string, cgroups: Cgroups): void {
   for (const name of namesIn(directory)) {
     const record = join(directory, name);

@@ -58,7 +58,7 @@ export class Pausing {
   #current: Current | undefined;
   #isClosed = false;
 
-  /** P2. */
+  /** Keeps a start and a pause of its volumes from overlapping (P2). */
   readonly step: ReplicaStep = {
     name: 'pause',
     run: ({ replica: { assigned } }) =>
@@ -108,7 +108,7 @@ export class Pausing {
     }
   }
 
-  /** P3. */
+  /** Ends the pause of a replica that is about to get a signal (P3). */
   interrupt({ assignmentId }: Assigned): void {
     this.#freezeOf(assignmentId)?.interrupt();
   }

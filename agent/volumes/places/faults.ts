@@ -16,9 +16,9 @@ import { isCopiedRegularly } from '../replication/schedule.ts';
 import { type Inspection, Inspector, type InspectorOptions } from './inspector.ts';
 
 const pollMs = 1_000;
-/** F3. */
+/** Starts wait at most this long for the copier to ask the holders what they have (F3). */
 const comparisonMs = 10_000;
-/** F2. */
+/** The last copy of a read-only disk may take this long (F2). */
 const lastCopyMs = 300_000;
 
 export interface FaultsOptions extends InspectorOptions {
@@ -29,7 +29,7 @@ export interface FaultsOptions extends InspectorOptions {
   /** F3. Whether the copier has asked the holders about this volume. */
   readonly isCompared: (uid: string) => boolean;
   readonly isUsed: (name: string) => boolean;
-  /** F2. */
+  /** Copies a group from a read-only disk, so that a failover loses nothing (F2). */
   readonly copy: (group: GroupOrder, signal: AbortSignal) => Promise<unknown>;
   /** The place has gone, has returned, or is another directory. Called before anything else sees that. */
   readonly onPlaceChange: () => void;
@@ -41,7 +41,7 @@ export class Faults {
   readonly #options: FaultsOptions;
   /** By uid. */
   #inspections = new Map<string, Inspection & { readonly volume: VolumeEpoch }>();
-  /** F2, by the uid of a group's first volume. */
+  /** The last copies of read-only disks, by the uid of a group's first volume (F2). */
   readonly #lastCopies = new Map<string, 'running' | 'ended'>();
   /** F4, by uid: when its group last had a fault of its disk. */
   readonly #failedMs = new Map<string, number>();
@@ -101,7 +101,7 @@ export class Faults {
     clearTimeout(this.#poll);
   }
 
-  /** F1. */
+  /** The fault of one volume is that of its whole group (F1). */
   faultOf({ volumes }: GroupOrder): Omit<VolumeFault, 'isSettled'> | undefined {
     return this.#faultsOf(volumes)[0];
   }

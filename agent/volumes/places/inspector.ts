@@ -145,7 +145,7 @@ export class Inspector {
     return join(this.#options.place.root, '.sights.json');
   }
 
-  /** I1. */
+  /** Earlier sights count only in the same epoch (I1). */
   #known({ uid, epoch }: VolumeEpoch): readonly Sight[] | undefined {
     const known = this.#sights[uid];
     return known?.epoch === epoch ? known.sights : undefined;
@@ -168,7 +168,7 @@ export class Inspector {
     return sight;
   }
 
-  /** I1. */
+  /** Finds a copy that is ahead of the volume in its epoch, and saves that finding (I1). */
   #findAhead(volume: VolumeEpoch, witnesses: readonly Witness[]): Witness | undefined {
     const { name, uid, epoch } = volume;
     const file = join(this.#options.directories.pathOf(name), 'witness.json');

@@ -49,7 +49,7 @@ export class Place implements PlaceGuard {
   #savedId: string | undefined;
   /** A user has accepted the loss of `#id`. */
   #isGivenUp = false;
-  /** P3. */
+  /** The result of the last look at the identity lasts only until the next `await` (P3). */
   #state: PlaceState | undefined;
   #probe: { isDue: boolean; atMs: number; failure?: DiskFailure } = { isDue: false, atMs: -Infinity };
 
@@ -60,12 +60,12 @@ export class Place implements PlaceGuard {
     this.#id = this.#savedId = this.#remembered()[options.name];
   }
 
-  /** P2. */
+  /** Whether the agent remembers no identity, and must wait for orders before it creates one (P2). */
   get isUndecided(): boolean {
     return this.state().kind === 'present' && this.#id === undefined && this.#options.awaitsOrders();
   }
 
-  /** P2. */
+  /** Adopts the identity that the cluster has recorded (P2). */
   onOrders(places: VolumeOrders['places'] = []): void {
     const record = places.find(({ name }) => name === this.#options.name);
     if (record !== undefined) this.#id = record.isGivenUp ? (this.#id ?? record.id) : record.id;
@@ -96,7 +96,7 @@ export class Place implements PlaceGuard {
     return this.isUndecided ? 'the leader has yet to confirm the disk for volumes' : undefined;
   }
 
-  /** P1. */
+  /** Throws the obstacle, if any. A place gets its identity here, before its first file (P1). */
   use(): void {
     const obstacle = this.obstacle();
     if (obstacle !== undefined) throw new Error(obstacle);

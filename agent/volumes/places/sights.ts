@@ -68,7 +68,7 @@ export const failureIn = (known: readonly Sight[], { failures }: Survey): DiskFa
     ([path, { isReadable }]) => !isReadable || known.some((one) => one.path === path && one.isWritable),
   )?.[1];
 
-/** S2. */
+/** Finds a mount point that is gone, which always holds the volume back (S2). */
 export const findUnmounted = (known: readonly Sight[], found: readonly Sight[]): Sight | undefined =>
   known.find(({ path, isMount }) => isMount && !found.some((one) => one.path === path && one.isMount));
 

@@ -232,7 +232,7 @@ export class Holding {
     return operation?.kind === 'move' && operation.to === this.#options.nodeId ? operation.id : undefined;
   }
 
-  /** L1. */
+  /** Throws unless the push is from the owner, and in the epoch, that the orders name (L1). */
   #admit({ name, uid, epoch }: VolumeEpoch, from: string | undefined): void {
     this.#options.place.use();
     const group = this.#held.find(({ volumes }) =>
@@ -242,12 +242,12 @@ export class Holding {
       throw new OrionError('CONFLICT', `it has no order to take ${name} from this node`);
   }
 
-  /** L2. */
+  /** Aborts the readers of a copy that is needed at once (L2). */
   #endLoans(uid: string, reason: string): void {
     for (const [loan, uids] of this.#loans) if (uids.includes(uid)) loan.abort(new Error(reason));
   }
 
-  /** L4. */
+  /** Removes a copy, or keeps its data if it may be the last of its generation (L4). */
   async #discard({ name, uid }: VolumeId, order: CopierConfig['discard'][number] | undefined): Promise<void> {
     const { copies, onChange, log } = this.#options;
     if (this.#discarding.has(uid)) return;

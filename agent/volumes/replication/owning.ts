@@ -287,7 +287,7 @@ export class Owning {
     return [...this.#groups.values()].find((group) => volumes.every(({ uid }) => has(group, uid)));
   }
 
-  /** U1. */
+  /** Plans the next regular copy, or ends it in favour of a requested one (U1). */
   #schedule(group: Group): void {
     clearTimeout(group.timer);
     if (group.requests > 0 || group.order.holders.length === 0) return group.regular?.abort();
@@ -406,7 +406,7 @@ export class Owning {
     return this.#options.layout.kept().find((one) => one.uid === uid && one.epoch !== undefined)?.epoch;
   }
 
-  /** U2. */
+  /** Throws unless the directory has the volume's marker: an empty mount point must not replace a copy (U2). */
   #dataOf({ name, uid, epoch }: VolumeId & { readonly epoch?: number }): string {
     const { directories } = this.#options;
     this.#options.descents.assertUnchanged({ name, uid });
@@ -423,7 +423,7 @@ export class Owning {
       );
   }
 
-  /** U1. */
+  /** Keeps each volume in one push at a time (U1). */
   async #inTurn<Result>(uids: readonly string[], work: () => Promise<Result>): Promise<Result> {
     const turn = Promise.allSettled(uids.map(async (uid) => this.#turns.get(uid))).then(work);
     for (const uid of uids) this.#turns.set(uid, turn);

@@ -7,10 +7,10 @@
 import { backoffMs } from '../../../src/lib/backoff.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 
-/** E2. */
+/** The time between copies is at least this multiple of their pauses and checks (E2). */
 const stretch = 50;
 const retryBaseMs = 1_000;
-/** E3. */
+/** An empty copy is renewed this soon, so that a new service does not fail over to nothing (E3). */
 const emptyMs = 5_000;
 
 export interface Plan {
@@ -21,7 +21,7 @@ export interface Plan {
 export const moveOf = ({ volumes }: GroupOrder): GroupOrder['volumes'][number]['operation'] =>
   volumes.find(({ operation }) => operation?.kind === 'move')?.operation;
 
-/** E1. */
+/** Chooses the volumes and holders of a copy. During a move, the target alone gets all files (E1). */
 export function planOf(group: GroupOrder, to = moveOf(group)?.to): Plan {
   const volumes = group.volumes
     .filter(({ isCopied }) => isCopied || to !== undefined)

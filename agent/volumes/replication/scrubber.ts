@@ -16,7 +16,7 @@ import type { Work } from './jobs.ts';
 /** N1. The services have just started, and need the disk. */
 const bytesPerSecond = 50_000_000;
 const retryMs = 60_000;
-/** N2. */
+/** The first copy of inherited data waits at most this long for the result of its check (N2). */
 const patienceMs = 10_000;
 
 type Ordered = GroupOrder['volumes'][number];
@@ -33,7 +33,7 @@ interface ScrubberOptions {
 export class Scrubber {
   readonly #options: ScrubberOptions;
   #owned: readonly Ordered[] = [];
-  /** N1, by uid and epoch. */
+  /** The checks of inherited data, by uid and epoch (N1). */
   readonly #running = new Map<
     string,
     { readonly ended: AbortController; readonly awaited: Promise<unknown> }
@@ -61,7 +61,6 @@ export class Scrubber {
     }
   }
 
-  /** N2. */
   async awaitFirstResult(volumes: readonly VolumeEpoch[]): Promise<void> {
     for (const volume of volumes) await this.#running.get(keyOf(volume))?.awaited;
   }
@@ -100,7 +99,7 @@ export class Scrubber {
     });
   }
 
-  /** N1. */
+  /** Reads data that came from an unread copy, and retries until that is done (N1). */
   async #checkInherited(volume: Ordered, signal: AbortSignal): Promise<void> {
     const { sender, writersOf, onChange, log } = this.#options;
     while (!signal.aborted) {

@@ -95,7 +95,7 @@ function readText(file: string): string {
   }
 }
 
-/** B1 */
+/** Whether a setup has begun in the directory, and has not finished (B1). */
 export const isUnfinished = (directory: string): boolean => existsSync(beginningFile(directory));
 
 /** Throws CONFLICT if the directory holds data of another peer or agent, and USAGE if it is unusable. */

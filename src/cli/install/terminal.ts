@@ -99,7 +99,7 @@ export class Terminal implements Runner {
     return child;
   }
 
-  // T2
+  /** An exit fails the setup. After the setup, the child is restarted unless it was stopped deliberately (T2). */
   #onExit(child: Child, how: string): void {
     if (this.#state === 'stopping') return;
     if (this.#state === 'beginning') {

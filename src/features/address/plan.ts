@@ -97,7 +97,7 @@ function reasonToLeave(holder: NodeFacts, next: NodeFacts): string | undefined {
   return report.ageMs >= addressLimits.lackingPortsMs ? 'the proxy cannot open a port' : undefined;
 }
 
-/** P4 */
+/** Lists the standby nodes and the problems. A node that has yet to report keeps its entries (P4). */
 function listsOf(
   before: AddressStatus,
   nodes: readonly NodeFacts[],

@@ -78,7 +78,7 @@ export class ArchiveController {
     void this.#verifyNext();
   }
 
-  /** K1. */
+  /** Copies the archives that this peer lacks, and raises an alarm if one stays missing (K1). */
   #copyMissing(): void {
     const { archives, clock, alarm } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -124,7 +124,7 @@ export class ArchiveController {
     this.#options.setPromotable(learners);
   }
 
-  /** K2. */
+  /** Confirms the learners that have all archives, so that they may become voters (K2). */
   async #askLearners(): Promise<void> {
     const { archives, controlPlane } = this.#options;
     if (this.#isAsking) return;
@@ -145,7 +145,7 @@ export class ArchiveController {
     if (edition === this.#edition) this.#confirm(ready.flat());
   }
 
-  /** K3. */
+  /** Verifies the next archive that is due (K3). */
   async #verifyNext(): Promise<void> {
     const { archives, clock } = this.#options;
     if (this.#isVerifying) return;

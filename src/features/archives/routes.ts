@@ -26,7 +26,7 @@ export function archiveRoutes(
   app: FastifyInstance,
   { archives, clients, controlPlane, unredactedView }: ApiContext,
 ): void {
-  /** A2. */
+  /** Limits an agent to the archives that its node needs (A2). */
   const accessOf = (request: FastifyRequest): ((digest: string) => boolean) => {
     const { role, name } = callerOf(request.raw);
     if (role !== 'agent' || !restrictsNodes(unredactedView)) return () => true;

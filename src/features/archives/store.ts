@@ -154,7 +154,7 @@ export class ArchiveStore {
       .map(([digest]) => digest);
   }
 
-  /** S2, S4. Throws TOO_LARGE or STORE_FULL. */
+  /** Evicts unreferenced archives until this one fits (S2, S4). Throws TOO_LARGE or STORE_FULL. */
   async #makeRoom({ digest, bytes }: ArchiveName): Promise<void> {
     if (bytes > limits.layerBytesMax) {
       const message = `The archive has ${mib(bytes)}, and the limit is ${mib(limits.layerBytesMax)}: exclude files with .orionignore.`;
@@ -237,7 +237,7 @@ export class ArchiveStore {
     }
   }
 
-  /** S1. */
+  /** Gives the archive its final name if its bytes match the digest (S1). */
   async #finish(digest: string, { hash, received }: Partial): Promise<void> {
     const found =
       prefix + (hash ?? (await this.#hashOf(this.#pathOf(digest, 'part')))).digest().toString('hex');

@@ -13,7 +13,7 @@ export const withoutQuote = (message: string): string => message.replace(/(;? it
 /** Without it, a diagnosis would say that the program wrote nothing. */
 const placeholder = '(see the log)';
 
-/** R1 */
+/** Removes the program output that an object quotes, which may be unmasked (R1). */
 export function withoutOutput<T extends OrionObject>(object: T): T {
   const status = JSON.stringify(object.status, (key, value: unknown) => {
     if (key === 'lastLines') return [placeholder];
@@ -30,7 +30,7 @@ const shownFields = new Set(
   ),
 );
 
-/** R2 */
+/** Keeps only the listed fields of a spec, since others often have passwords (R2). */
 export const shownSpec = ({ spec }: OrionObject): object =>
   Object.fromEntries(Object.entries(spec).filter(([field]) => shownFields.has(field)));
 

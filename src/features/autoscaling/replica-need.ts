@@ -62,7 +62,7 @@ export function needOf(service: Service, scale: Scale, load: Load, started: numb
   };
 }
 
-/** N2. */
+/** Within a tenth of a target nothing changes, so that the number does not swing (N2). */
 const isNear = (exact: number, replicas: number): boolean =>
   Math.abs(exact - replicas) <= tolerance * Math.max(1, replicas);
 

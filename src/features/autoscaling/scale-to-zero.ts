@@ -129,7 +129,7 @@ export class Sleeper implements Controller {
     );
   }
 
-  /** Z5. */
+  /** Scales a model to zero in favour of `successor`, and stops it once it is drained (Z5). */
   #planSwap(service: Service, successor: string, term: number): readonly CommandBody[] {
     if (service.spec.replicas > 0)
       return [scaling(service, { replicas: 0, message: `it was swapped out for ${successor}` }, term)];
@@ -154,6 +154,6 @@ export class Sleeper implements Controller {
   }
 }
 
-/** Z4. */
+/** A service may sleep only once its rollout is complete (Z4). */
 const isRolledOut = ({ metadata, status }: Service): boolean =>
   status.observedGeneration === metadata.generation && resultOf(status.conditions) === 'complete';

@@ -151,7 +151,7 @@ export class Build {
     );
   }
 
-  /** B5. */
+  /** Reports to the waiting replicas that their image needs a trusted node (B5). */
   #reportUntrusted(waiting: Waiting, able: readonly string[]): void {
     const obstacle = `that needs a trusted node, and none with a container engine for ${this.#target.arch} is available; ${trustHint(able)}`;
     const output = obstacle === this.#obstacle ? '' : `[orion] the image is not built: ${obstacle}\n`;
@@ -160,13 +160,13 @@ export class Build {
       this.#host.send(spec.node, { type: 'build.progress', assignmentId: metadata.name, output, obstacle });
   }
 
-  /** B1. */
+  /** Names the builder in the state, so that peers let it download (B1). */
   async #record(node: string, waiting: Waiting): Promise<void> {
     if (restrictsNodes(this.#host.view) && waiting.some(({ spec }) => spec.builder !== node))
       await this.#host.propose({ kind: 'build.assign', ...this.#target, node });
   }
 
-  /** B4. */
+  /** Lists the pushed base images. A privileged build gets none that a developer pushed (B4). */
   #pushedBases(isPrivileged: boolean): BuildStart['pushed'] {
     return [...this.#host.view.table('image').values()].flatMap(({ spec: { reference, variants } }) => {
       const variant = variants.find(({ arch }) => arch === this.#target.arch);
@@ -176,7 +176,7 @@ export class Build {
     });
   }
 
-  /** B2. */
+  /** Whether the node could run a waiting replica, since the builder gets its secrets (B2). */
   #isCandidate(node: Node, waiting: Waiting, { isAnywhere }: { readonly isAnywhere: boolean }): boolean {
     const { view } = this.#host;
     const { metadata, status } = node;

@@ -129,7 +129,7 @@ export class DnsRecordController implements Controller {
     }
   }
 
-  /** K3 */
+  /** Checks a zone if its desired records have changed, or its next check is due (K3). */
   #maybeCheck(run: Run, zone: DnsZone, hosts: ReadonlySet<string>): void {
     if (!('options' in zone)) return;
     const { view, nowMs } = this.#options;

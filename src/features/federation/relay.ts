@@ -115,7 +115,7 @@ const invalidResponse = (): OrionError =>
 const isRelayed = (status: number): boolean =>
   (status >= 200 && status < 300) || status === 304 || (status >= 400 && status < 600 && status !== 401);
 
-/** F1. */
+/** Sends the request to the member with only the listed headers (F1). */
 function send(
   { connection, path, headers }: Upstream,
   request: IncomingMessage,

@@ -85,7 +85,7 @@ const sameIn = (fields: readonly (keyof Spec)[], before: Spec | undefined, after
 
 /** They decide which server gets the credentials. */
 const accessFields = ['url', 'credentials', 'knownHosts', 'ca', 'forge', 'forgeUrl'] as const;
-/** G4. */
+/** A change of any of these fields ends an admin's grant (G4 of schema.ts). */
 const grantFields = [...accessFields, 'branch', 'path', 'variables', 'prune'] as const;
 
 function reasonForSpec(

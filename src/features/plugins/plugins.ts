@@ -109,7 +109,7 @@ export class Plugins implements Controller {
     return running.runner.score(question);
   }
 
-  /** G1. */
+  /** Starts a plugin once its object exists, at the cursor of that object (G1). */
   #maybeRun(config: PluginConfig): Running | undefined {
     const { view, serve, clock, log } = this.#options;
     const object = view.table('plugin').get(config.name);

@@ -110,7 +110,7 @@ export class PluginProcess {
   }
 }
 
-/** P1. */
+/** Reads at a bounded rate, so that a plugin that writes faster blocks on its pipe (P1). */
 async function* paced(pipe: Readable): AsyncGenerator<string> {
   for await (const text of pipe.setEncoding('utf8') as AsyncIterable<string>) {
     yield text;
@@ -118,7 +118,7 @@ async function* paced(pipe: Readable): AsyncGenerator<string> {
   }
 }
 
-/** P2. */
+/** Makes the kernel prefer the peer when CPU or memory runs out (P2). */
 function lowerPriority(pid: number): void {
   try {
     writeFileSync(`/proc/${pid}/oom_score_adj`, '1000');

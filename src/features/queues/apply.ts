@@ -81,7 +81,7 @@ function take(overlay: Overlay, step: StepOf<'take'>): StepOutcome {
   return 'done';
 }
 
-/** M2. */
+/** A step does not apply once the delivery or timer that it names has ended (M2). */
 function appliesTo(step: MessageStep, row: MessageRow): boolean {
   if ('receipt' in step) return receiptOf(row) === step.receipt;
   if (step.kind === 'expire') return timerOf(row)?.index === step.started;

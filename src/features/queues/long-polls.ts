@@ -85,7 +85,7 @@ export class LongPolls {
     });
   }
 
-  /** P1. */
+  /** Wakes one consumer for each ready message, the longest waiting first (P1). */
   #wake(line: Line, queue: string): void {
     for (const end of line.waiting) {
       if (line.taking >= this.#ready(queue)) return;

@@ -49,7 +49,7 @@ export function switchProblem(
   return machineProblem(facts, machine) ?? (unready && `a replica of ${unready.service} is no longer ready`);
 }
 
-/** P1 */
+/** Lets the upgrade continue only once all machines have the release (P1). */
 function afterPreparation({ spec, status }: Upgrade, facts: ProgressFacts): Status {
   const late = spec.machines.find(
     ({ name }) => !['prepared', 'idle'].includes(facts.reports.get(name)?.state ?? ''),

@@ -74,7 +74,7 @@ export class RepositoryChecks extends LeaderLoop {
     return Math.abs(clock.wallMs() - Date.parse(last?.time ?? createdAt)) >= waitMs;
   }
 
-  /** K3. */
+  /** Whether a backup to this repository is in progress, which a check must wait for (K3). */
   #isWritten({ metadata, status }: BackupTarget, name: string): boolean {
     const { view } = this.#options;
     if (name !== status.stateRepository)

@@ -45,7 +45,7 @@ type Ending = { readonly error: string } | { readonly backup?: BackupOutcome | u
 
 export class BackupController extends LeaderLoop {
   readonly #options: BackupControllerOptions;
-  /** C4, by the id of a task that waits for its node. */
+  /** The searches for a node that sees the target, by the id of the waiting task (C4). */
   readonly #searches = new Map<string, { readonly nodes: readonly string[]; readonly search: Search }>();
   #lookedMs = 0;
 
@@ -116,7 +116,7 @@ export class BackupController extends LeaderLoop {
     return [{ kind: 'volume.startTask', name, id: newId(), task, ...(isScheduled && { isScheduled }) }];
   }
 
-  /** C1, C2. */
+  /** Places the waiting backups of a group together, on a holder with a fresh copy or else on the owner (C1, C2). */
   #placement(group: VolumeGroup, term: number): CommandBody[] {
     const { states, wallMs } = this.#options;
     const waiting = group.volumes.flatMap((volume) => {

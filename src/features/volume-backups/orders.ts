@@ -91,7 +91,7 @@ export function collapseOf(
     : undefined;
 }
 
-/** O2. */
+/** Whether a restore or a test reads the repository, so that no backup may be removed (O2). */
 function isRead(view: View, name: string): boolean {
   return [...view.table('volume').values()].some((volume) => {
     const { operation, tasks = [] } = volume.status;

@@ -59,7 +59,7 @@ function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'
     : refused('CONFLICT', `Nothing has failed over: ${obstacle}.`);
 }
 
-/** V6. */
+/** Fails over only if the owner has acknowledged the fence (V6 of schema.ts). */
 function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.autoFailover'>): CommandResult {
   const isFenced = command.volumes.every((one) => planned(overlay, one)?.status.fence?.acknowledged === true);
   if (!isFenced || (command.isOwnerOutdated && overlay.level < 4))

@@ -62,7 +62,7 @@ function concernsFences(overlay: Overlay): boolean {
   );
 }
 
-/** F1. */
+/** Lists the replicas that must have `onIsolation: stop` (F1). */
 function replicasOf(overlay: Overlay, { node, volumes, users }: VolumeGroup): readonly Assignment[] {
   const mounting = overlay
     .assignmentsOfNode(node)
@@ -70,7 +70,7 @@ function replicasOf(overlay: Overlay, { node, volumes, users }: VolumeGroup): re
   return [...users.flatMap(({ metadata }) => overlay.assignmentsOfService(metadata.name)), ...mounting];
 }
 
-/** F2. */
+/** Keeps the fence of a group, or creates a new one if a replica has run without it (F2). */
 function fenceOf(
   overlay: Overlay,
   { volumes }: VolumeGroup,

@@ -153,7 +153,7 @@ function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['st
   return { kind: 'done' };
 }
 
-/** X3. */
+/** Asks all replicas that use the volumes to stop (X3 of src/model/volumes/operations.ts). */
 function stopUsers(overlay: Overlay, running: Running): CommandResult {
   const obstacle = obstacleToOperation(running, overlay); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
@@ -170,7 +170,7 @@ function finish(overlay: Overlay, running: Running): CommandResult {
   return enter(overlay, running, 'finishing');
 }
 
-/** X1. */
+/** Ends the operation in one entry that raises the epoch (X1 of src/model/volumes/operations.ts). */
 function commit(
   overlay: Overlay,
   running: Running,

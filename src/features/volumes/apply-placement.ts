@@ -29,7 +29,7 @@ interface Group {
 /** Where volumes that are not ready belong. */
 interface Site {
   readonly node: string | undefined;
-  /** P2. */
+  /** The node comes only from replicas that cannot start there, so they may try another (P2). */
   readonly isFaulty?: boolean;
 }
 
@@ -111,7 +111,7 @@ function groupOf(overlay: Overlay, first: string, users: Users): Group {
   return { names: [...names], services: [...services.values()] };
 }
 
-/** P1. */
+/** Chooses the node of a group: that of a ready volume, else of a binding, else of a replica (P1). */
 function siteOf(overlay: Overlay, { names, services }: Group): Site {
   const volumes = names.flatMap((name) => overlay.get('volume', name) ?? []);
   const ready = volumes.find(({ status }) => status.phase === 'ready');
@@ -133,7 +133,7 @@ function siteOf(overlay: Overlay, { names, services }: Group): Site {
   };
 }
 
-/** V4. */
+/** Sets the node of a volume that is not ready. A new node raises the epoch (V4 of schema.ts). */
 function moved(status: Volume['status'], node: string | undefined): Omit<Volume['status'], 'usedBy'> {
   if (node === status.node) return status;
   const { node: _former, ...rest } = status;
@@ -142,7 +142,7 @@ function moved(status: Volume['status'], node: string | undefined): Omit<Volume[
     : { ...rest, phase: 'creating', node, epoch: status.epoch + 1 };
 }
 
-/** P2. */
+/** Lists the nodes of its volumes in the status of a service or job (P2). */
 function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<string, Site>): void {
   const volumes = volumeNamesOf(owner.spec).flatMap((name) => {
     const node = overlay.get('volume', name)?.status.node;
@@ -154,7 +154,7 @@ function updateOwner(overlay: Overlay, owner: Service | Job, sites: ReadonlyMap<
   else overlay.put('service', { ...owner, status: withField(owner.status, 'volumes', volumes) });
 }
 
-/** P3. */
+/** Lists the uid and epoch of the volumes on its node in a replica (P3). */
 function updateReplica(overlay: Overlay, replica: Assignment): void {
   const { spec } = replica;
   if (spec.desired === 'stopped') return;

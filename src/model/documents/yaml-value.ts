@@ -132,7 +132,7 @@ export class YamlValue {
     );
   }
 
-  /** V2. Throws TOO_LARGE. */
+  /** Adds to the size of the tree (V2). Throws TOO_LARGE beyond the limit. */
   #count(parts: number, bytes: number): void {
     const size = this.#size;
     size.parts += parts;

@@ -47,7 +47,7 @@ export function appOf(name: string, rows: AppRows): App {
   };
 }
 
-/** G1. */
+/** An app has at most one node, which is in the status of every member (G1). */
 export const nodeOfApp = ({ members }: Pick<App, 'members'>): string | undefined =>
   members.find(({ status }) => status.appNode !== undefined)?.status.appNode?.name;
 

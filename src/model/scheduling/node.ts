@@ -34,7 +34,7 @@ export const isSchedulable = (node: Node, service: Pick<Service, 'metadata' | 's
   node.status.leaving !== true &&
   (node.spec.schedulable !== false || service.spec.everyNode === true || mayResume(node, service));
 
-/** M5 of src/server/state/apply/maintenance.ts. */
+/** Whether the service may start on this node despite its cordon (M5 of src/server/state/apply/maintenance.ts). */
 const mayResume = ({ status }: Node, { metadata, spec }: Pick<Service, 'metadata' | 'spec'>): boolean =>
   (spec.volumes ?? spec.app) !== undefined && status.resumable?.includes(metadata.name) === true;
 

@@ -24,7 +24,7 @@ export type Program = Pick<Workload, 'app' | 'runtime' | 'mounts' | 'volumes' | 
 export interface Permitted {
   /** See {@link permittedDirectories}. */
   readonly directories: readonly string[];
-  /** P3. */
+  /** An object keeps the mounts that it had before these rules (P3). */
   readonly inherited: readonly InheritedMount[];
   /** The feature level whose rules apply. */
   readonly level: number;

@@ -77,7 +77,7 @@ export const repositoryUse = (spec: {
 }): SecretUse | undefined =>
   field(spec.role === 'admin' ? 'adminRepository' : 'repository', 'credentials')(spec.credentials);
 
-/** U3. */
+/** Only this use reaches a key of the cluster itself (U3). */
 export const certificateUse = (certificate: string): SecretUse =>
   use('certificate', '', certificateSecret(certificate));
 

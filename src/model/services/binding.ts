@@ -21,7 +21,7 @@ type Bindable = Pick<Service, 'spec' | 'status'>;
 /** Only the agent can see what a path is. Until it has reported, these paths count as sockets or devices. */
 const specialPath = /^\/(dev|proc|sys)(\/|$)|\.sock(et)?$/;
 
-/** B1. */
+/** Data is a writable mount that is not `shared`, a socket or a device (B1). */
 export const isDataMount = ({ source, readOnly, shared }: Mount): boolean =>
   readOnly !== true && shared !== true && !specialPath.test(source);
 

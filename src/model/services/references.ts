@@ -92,7 +92,7 @@ export function settingIssues(
   return issues.slice(0, limits.issuesMax);
 }
 
-/** F2. */
+/** Removes the trailing newline of a one-line setting, from level 2 on (F2). */
 function lineOf(data: string, level: number): string {
   return level >= 2 && data.indexOf('\n') === data.length - 1 ? data.replace(/\r?\n$/, '') : data;
 }

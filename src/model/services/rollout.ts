@@ -88,7 +88,7 @@ function stateOf(service: Service): Pick<Rollout, 'state' | 'message' | 'reverte
   return { state: 'progressing', message: placed?.status === 'False' ? placed.message : message };
 }
 
-/** R2. */
+/** A single crash is not a failure, since the agent retries (R2). */
 export function hasFailed(assignment: Assignment): boolean {
   const { state, reason = '' } = assignment.status;
   if (isUnknown(assignment)) return true;

@@ -59,7 +59,7 @@ const withApp = (user: Service, rows: AppRows): readonly Service[] =>
 const volumesOf = (user: Service, rows: OperationRows): readonly Volume[] =>
   volumeNamesOf(user.spec).flatMap((name) => rows.get('volume', name) ?? []);
 
-/** X2. */
+/** Lists the services and jobs that mount one of the volumes, and the others of their apps (X2). */
 export function usersOf(volumes: readonly Volume[], rows: OperationRows): readonly Service[] {
   const users = volumes
     .flatMap(({ status }) => status.usedBy)
@@ -68,7 +68,7 @@ export function usersOf(volumes: readonly Volume[], rows: OperationRows): readon
   return [...new Map(users.map((user) => [user.metadata.name, user])).values()];
 }
 
-/** X4. */
+/** Whether this is a held replica on the target, which only the end of the operation releases (X4). */
 export const preparesTarget = (replica: Assignment, to: string): boolean =>
   isHeld(replica) && replica.spec.node === to;
 

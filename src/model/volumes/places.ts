@@ -23,7 +23,7 @@ export const placeHint = (node: string, { kind }: NonNullable<Place['problem']>)
     ? `mount it, or run \`orion node disk accept ${node}\` if it was replaced`
     : 'repair it and mount it again, or replace it';
 
-/** P2. */
+/** An identity that was recorded before a restore of the cluster may be outdated, and does not bind (P2). */
 export const isBinding = (place: RecordedPlace, clusterId: string): place is RecordedPlace & { id: string } =>
   place.id !== undefined && place.recordedIn === clusterId;
 

@@ -24,7 +24,7 @@ interface Dated {
 interface Aged<Backup> {
   readonly backup: Backup;
   readonly timeMs: number;
-  /** N1, N4. */
+  /** The backup is too young to be removed, or has a date in the future (N1, N4). */
   readonly isProtected: boolean;
   readonly isFuture: boolean;
   /** Its date is before that of an earlier backup. */
@@ -50,7 +50,7 @@ export function inOrderOfCreation<
     .map(({ backup }) => backup);
 }
 
-/** N3. */
+/** Adds up the plausible intervals between backups, so that a jump of the clock makes nothing old (N3). */
 function withAges<Backup extends Dated>(backups: readonly Backup[], nowMs: number): readonly Aged<Backup>[] {
   const behind = new Set<Backup>();
   let latestMs = -Infinity;

@@ -84,7 +84,7 @@ async function askInTurn({ authority, peers }: Invitation, body: JoinBody): Prom
   }
 }
 
-/** J1. */
+/** Verifies the peer by nothing but the CA hash in the token (J1). */
 function refusalBy(fingerprint: string, presented: Presented): string | undefined {
   const authority = presented.authorities.find((one) => fingerprintOf(one) === fingerprint);
   if (authority === undefined) return 'its CA is not the one in the token';

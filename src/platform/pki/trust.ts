@@ -89,7 +89,7 @@ export const fingerprintOf = (certificate: X509Certificate): string =>
 export const domainOf = (authority: X509Certificate): string =>
   /^CN=([a-z0-9.]+)$/m.exec(authority.subject)?.[1] ?? '';
 
-/** T1. */
+/** Verifies the signature, since a foreign CA can have the same name (T1). */
 function isSignedBy(certificate: X509Certificate, authority: X509Certificate): boolean {
   try {
     return certificate.issuer === authority.subject && certificate.verify(authority.publicKey);

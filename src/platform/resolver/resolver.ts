@@ -65,7 +65,7 @@ export class Resolver {
     void this.addressesOf(host).then(response, (error: NodeJS.ErrnoException) => callback(error, ''));
   };
 
-  // N1
+  /** Concurrent callers share one lookup of a name (N1). */
   #lookUp(name: string): Promise<readonly LookupAddress[]> {
     const asking = this.#asking.get(name) ?? this.#begin(name);
     this.#asking.set(name, asking);

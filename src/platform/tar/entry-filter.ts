@@ -103,7 +103,7 @@ export class EntryFilter {
     return { ...entry, target: linked };
   }
 
-  /** F2. */
+  /** Validates that a path stays inside the directory, and returns its place (F2). */
   #placed(path: string): string {
     const names = path.split('/').filter((name) => name !== '' && name !== '.');
     const fault = textFault(path);
@@ -124,7 +124,7 @@ export class EntryFilter {
     return `it is a hard link to ${target}, which no file in the archive has`;
   }
 
-  /** F2, F4. */
+  /** Records an entry and its parents. Throws if a directory and anything else have one path (F2, F4). */
   #record(path: string, kind: 'file' | 'folder' | 'link'): void {
     const known = this.#kinds.get(path);
     if (known === undefined) {

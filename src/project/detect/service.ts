@@ -32,7 +32,7 @@ const programFields = new Set(
   'path source build runtime runtimeVersion image dockerfile static entry command args'.split(' '),
 );
 
-/** A1. */
+/** The fields that a service keeps when it is started again (A1). */
 export const keptFields = (asked: object): Readonly<Record<string, unknown>> =>
   Object.fromEntries(Object.entries(asked).filter(([field]) => !programFields.has(field)));
 

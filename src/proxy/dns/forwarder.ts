@@ -72,7 +72,7 @@ export class Forwarder {
     return failure;
   }
 
-  /** F3 */
+  /** Servers that recently did not respond come last (F3). */
   #inOrder(): readonly ServerAddress[] {
     const servers = this.#options.servers();
     const keys = new Set(servers.map(keyOf));

@@ -44,7 +44,7 @@ export class DnsServer {
   readonly #options: DnsServerOptions;
   readonly #clock: Clock;
   readonly #forwarder: Forwarder;
-  /** N3 */
+  /** While a service publishes the server's port in one of these, the server uses another port (N3). */
   readonly #published = new Set<Place>();
   #listeners: Listeners | undefined;
   #problem: string | undefined;
@@ -109,7 +109,7 @@ export class DnsServer {
     this.#listeners = undefined;
   }
 
-  /** N2 */
+  /** Listens on the configured port, or on another one if that stays busy or is not permitted (N2). */
   async #open(run: { readonly port: number }, inherited?: ListeningSockets): Promise<void> {
     const { port } = run;
     if (inherited !== undefined && (await this.#tryPort(run, port, inherited)) === undefined) {

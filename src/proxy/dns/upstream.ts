@@ -19,7 +19,7 @@ export async function askServer(server: ServerAddress, message: Buffer, withinMs
   return isTruncated(short) ? byTcp(server, question, signal) : short;
 }
 
-/** U1 */
+/** A response counts only with the id and the question of the query (U1). */
 function isResponseTo(question: Buffer, answer: Buffer): boolean {
   const [asked, answered] = [questionOf(question), questionOf(answer)];
   return (

@@ -287,7 +287,7 @@ export class Control {
     }
   }
 
-  /** K6. */
+  /** Retries unplaced replicas on the first change after a tick, and defers further ones to the next (K6). */
   #onNewCapacity(run: Run): void {
     if (run.unplaced.size === 0) return;
     if (run.newCapacity === 'unseen') this.#enqueue(run, run.unplaced);
@@ -324,7 +324,7 @@ export class Control {
     this.#wake(run);
   }
 
-  /** K3. */
+  /** Schedules one turn of the loop for all changes since the last one (K3). */
   #wake(run: Run, later: (callback: () => void) => void = queueMicrotask): void {
     if (run.isScheduled || run.queue.size === 0) return;
     run.isScheduled = true;
@@ -365,7 +365,7 @@ export class Control {
     soon(() => soon(work));
   }
 
-  /** K8, K11. */
+  /** Orders the queue by priority, with apps before their services (K8, K11). */
   #byPriority({ queue, ranked }: Run): readonly string[] {
     const { view } = this.#options;
     const apps = [...queue].filter((name) => appOfKey(name) !== undefined);

@@ -109,7 +109,7 @@ export class Liveness {
     this.#silences.set(node, { sinceMs: nowMs, isContact: true, hadPauseGrace: false });
   }
 
-  /** L2. */
+  /** Keeps a pause of the leader from counting as silence of the nodes (L2). */
   #grantPauseGrace(nowMs: number, pausedMs: number): void {
     for (const silence of this.#silences.values()) {
       silence.sinceMs = silence.hadPauseGrace ? Math.min(nowMs, silence.sinceMs + pausedMs) : nowMs;

@@ -63,7 +63,7 @@ export class Alarms {
     this.#send(storeId);
   }
 
-  /** A2. */
+  /** Sends all alarms of this peer, and retries while the link does not accept them (A2). */
   #send(storeId: StoreId): void {
     this.#cancelRetry(storeId);
     const { send, clock, linked } = this.#options;
@@ -79,7 +79,7 @@ export class Alarms {
     this.#received.set(from, alarms);
   }
 
-  /** A3. */
+  /** Forgets the alarms of that peer, because no other peer could clear them (A3). */
   onLinkDown(storeId: StoreId): void {
     this.#received.delete(storeId);
     this.#cancelRetry(storeId);

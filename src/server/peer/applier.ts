@@ -59,7 +59,7 @@ export class Applier {
   #foundFull = false;
   #cancelTimer: (() => void) | undefined;
   #stopped = false;
-  /** W6. */
+  /** Apply has stopped at an entry that this build cannot read (W6). */
   #isBlocked = false;
   /** A flush failed: its rows are in no later one. */
   #failed = false;
@@ -115,7 +115,7 @@ export class Applier {
     return true;
   }
 
-  /** W6. */
+  /** Returns undefined, and stops apply, for an entry that this build cannot read (W6). */
   #readable(entry: Entry): Applicable | undefined {
     try {
       return this.#applicable(entry);

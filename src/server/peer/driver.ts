@@ -155,7 +155,7 @@ export class Driver {
     return true;
   }
 
-  /** D5. */
+  /** Local inputs are always accepted: they are few, and never repeated (D5). */
   notify(input: OwnInput): void {
     if (input.kind === 'diskFull') this.#isFull = input.full;
     this.#push(input);
@@ -189,7 +189,7 @@ export class Driver {
     this.#cancelTick = this.#clock.after(delayMs, () => this.#tick());
   }
 
-  /** D7. */
+  /** Ticks only with heartbeats while the peer is idle (D7). */
   #paceTicks(inputs: readonly Input[]): void {
     const now = this.#clock.monotonicMs();
     const usesDisk = this.#writingTicks !== undefined || this.#installingTicks !== undefined;
@@ -208,7 +208,7 @@ export class Driver {
     this.#raft.step({ kind: 'tick', now: this.#lastTickMs });
   }
 
-  /** D3. */
+  /** Reports a stalled write to the core, and stops the peer if the stall lasts (D3). */
   #watchDisk(): void {
     if (this.#installingTicks !== undefined && (this.#installingTicks += 1) >= installTicks) {
       this.#giveUp('installing a snapshot', peerLimits.installGiveUpMs);

@@ -60,7 +60,7 @@ export class LeadershipTracker {
     this.#updateControlTerm();
   }
 
-  /** L4. */
+  /** A leader whose state differs from the other peers' does not control (L4). */
   onTrusted(isTrusted: boolean): void {
     this.#isTrusted = isTrusted;
     this.#updateControlTerm();

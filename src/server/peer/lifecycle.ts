@@ -299,7 +299,7 @@ export class Lifecycle {
     return reason;
   }
 
-  /** E3. */
+  /** Joins the higher epoch if this peer has promised nothing yet, and otherwise leaves (E3). */
   #onSuperseded(epoch: number): void {
     const phase = this.#phase;
     if (phase.kind !== 'running' || this.#writing !== undefined) return;

@@ -24,9 +24,9 @@ interface Pending<Outcome> {
 export interface PendingRequestsOptions<Id extends number, Outcome> {
   readonly clock: Clock;
   readonly max: number;
-  /** P1. */
+  /** The outcome of a request beyond `max` (P1). */
   readonly full: Outcome;
-  /** P2. */
+  /** The outcome of a request that timed out, or whose result cannot be known (P2). */
   readonly late: Outcome;
   /** Ids start above this one. Default 0. */
   readonly lastId?: number;

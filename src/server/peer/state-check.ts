@@ -94,7 +94,7 @@ export class StateCheck {
     return new OrionError('NO_QUORUM', undecided(this.#standing.index));
   }
 
-  /** S6. */
+  /** A state that differed before a restart stays suspect until the next comparison (S6). */
   start(): void {
     const { mismatchFlag, state } = this.#options;
     if (!mismatchFlag.isSet) return;

@@ -109,7 +109,7 @@ export class StateComparison {
     this.#found.delete(storeId);
   }
 
-  /** G2. */
+  /** Marks the peers whose hash differs from that of a majority of the voters (G2). */
   #compareAt(index: LogIndex): void {
     const right = this.#majorityAt(index);
     if (right === undefined) return this.#maybeGrace(index);

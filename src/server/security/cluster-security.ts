@@ -34,7 +34,7 @@ export class ClusterSecurity {
     this.#options = options;
   }
 
-  /** C2. */
+  /** A peer with credentials is secure from its start, even before its state says so (C2). */
   get mode(): 'open' | SecurityRow['mode'] {
     const { view, credentials } = this.#options;
     const { current } = credentials;

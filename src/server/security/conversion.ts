@@ -77,7 +77,7 @@ export class Conversion {
     }
   }
 
-  /** V1. */
+  /** Closes the leader's next plain-text link, once the previous one is up again (V1). */
   #renewLink(): void {
     const { peer, leader, locking, links } = this.#options;
     if (leader() !== peer || locking.isWaiting('peer', peer)) return;

@@ -112,7 +112,7 @@ export class Locking {
     return this.#options.enrolment.offer(nonce);
   }
 
-  /** L3. */
+  /** Agents get credentials only once all connected peers have theirs (L3). */
   get mayEnrolAgents(): boolean {
     const { controlPlane, security } = this.#options;
     if (security.mode !== 'converting' || security.signer === undefined) return false;
@@ -143,7 +143,7 @@ export class Locking {
     return { certificate, ...trustOf(cluster) };
   }
 
-  /** L5. */
+  /** Starts or rejoins the setup, and returns early if it is slow, so that the caller retries (L5). */
   async #begin(recoveryKey: string, origin: Origin): Promise<void> {
     const { view } = this.#options.controlPlane;
     if (this.#setup?.recoveryKey !== recoveryKey) {
@@ -160,7 +160,7 @@ export class Locking {
     if (ended.failure !== undefined) throw ended.failure.error;
   }
 
-  /** L1. */
+  /** Initialises security, with the secret sealed for all reachable members (L1). */
   async #setUp(recoveryKey: string, origin: Origin): Promise<void> {
     const { controlPlane, peer, wallMs, issue } = this.#options;
     const asked = controlPlane.cluster().peers.map(async (one) => {
@@ -190,7 +190,7 @@ export class Locking {
     );
   }
 
-  /** L4. */
+  /** Disables plain text, unless a majority of the voters depends on it (L4). */
   async #finish(force: boolean, origin: Origin): Promise<void> {
     const { controlPlane } = this.#options;
     const { cluster } = controlPlane.view.security;
@@ -214,7 +214,7 @@ export class Locking {
     await this.#propose({ kind: 'security.lock' }, origin);
   }
 
-  /** L2. */
+  /** Gives credentials to the members that were down when locking began (L2). */
   async #admitPeers(): Promise<void> {
     const { controlPlane, security, peer } = this.#options;
     const { signer, secrets } = security;

@@ -263,7 +263,7 @@ export class Registrar {
     return status;
   }
 
-  /** M4. */
+  /** Seals the keys of service secrets with the current cluster secret (M4). */
   async #resealSecrets(origin: Origin): Promise<void> {
     const { controlPlane, security } = this.#options;
     await controlPlane.readBarrier();

@@ -148,7 +148,7 @@ export class Bundles {
     if (this.#isFull(bundle)) this.#addUp();
   }
 
-  /** K3. */
+  /** Drops a whole bundle. One that no flush has stored is never written (K3). */
   dropOldest(): void {
     const bundle = present(this.#bundles.shift(), 'there is a bundle');
     if (this.#bundles.length === 0) this.#isHashBehind = false;

@@ -14,7 +14,7 @@ type Result = { readonly state: 'deployed' } | { readonly state: 'failed'; reado
 export const deploymentOf = ({ status }: Repository, owner: string): Deployment | undefined =>
   status.deployments.find((one) => one.owner === owner);
 
-/** G1 of src/features/git/schema.ts. */
+/** A new leader neither repeats a commit, nor retries one that failed (G1 of src/features/git/schema.ts). */
 export function wasTried(repository: Repository, owner: string, commit: string): boolean {
   const last = deploymentOf(repository, owner);
   return last?.commit.id === commit && last.retry !== true;

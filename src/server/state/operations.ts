@@ -100,7 +100,7 @@ export class Operations {
     while (this.#isTooLarge()) this.#dropOldest();
   }
 
-  /** Q1. */
+  /** Whether the oldest bundle has to go. That depends only on the rows, so all peers agree (Q1). */
   #isTooLarge(): boolean {
     const { length, count, bytes, oldest } = this.bundles;
     const { operationsMax, operationsBytesMax } = this.#bounds;

@@ -364,7 +364,7 @@ export class Overlay {
     };
   }
 
-  /** O2. */
+  /** Leaves out the rows that end up unchanged (O2). */
   #changedRevisions(): Sealed['revisions'] {
     if (this.#revisions === undefined) return [];
     return [...this.#revisions].flatMap(([service, rows]) => {
@@ -420,7 +420,7 @@ export class Overlay {
     if (node !== undefined) this.#write('node', name, withNodeStatus(node, this.assignmentsOfNode(name)));
   }
 
-  /** O3. */
+  /** Gives a changed row the entry's index as its version, and a new generation if its spec has changed (O3). */
   #stamped(after: ObjectRow, before: ObjectRow | undefined): ObjectRow {
     if (before === undefined) return after;
     const generation = before.metadata.generation + (same(before.spec, after.spec) ? 0 : 1);

@@ -260,7 +260,7 @@ export class State implements View {
     return { result: undefined, changes: sealed.changes };
   }
 
-  /** S5. */
+  /** Applies a user's operation once, however often it is sent (S5). */
   #applyCommand(command: Command, entry: Applicable): ApplyOutcome {
     const { origin } = command;
     const { operations } = this.#contents;

@@ -181,7 +181,7 @@ export class ChangeWindow {
     return firstWhere(this.#kept, (change) => change !== undefined && change.index > index);
   }
 
-  /** N1. */
+  /** Whether the oldest bundle has to go. The last one always stays (N1). */
   #isTooLarge(): boolean {
     const { length, count, bytes, oldest } = this.bundles;
     const { changesMax, bytesMax } = this.#bounds;

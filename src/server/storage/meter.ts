@@ -63,7 +63,7 @@ export class Meter implements Disk {
     return this.#disk.freeBytes(directory);
   }
 
-  // M1
+  /** Repeats a write only if the disk was full, once there is space (M1). */
   async #patiently<T>(work: () => Promise<T>): Promise<T> {
     for (;;) {
       try {

@@ -113,7 +113,7 @@ export class SegmentWriter {
     return { segment: active.segment, offset };
   }
 
-  /** W4. */
+  /** Throws if the file was deleted or hidden by a mount, where a restart would not find it (W4). */
   async #expectInPlace({ segment, file }: Active): Promise<void> {
     this.#lookedMs = this.#clock.monotonicMs();
     if (await file.isInPlace()) return;

@@ -28,7 +28,7 @@ export class StagedState {
     this.#layout = layout;
   }
 
-  /** G1. */
+  /** Resumes a staged transfer of the same state, and drops any other (G1). */
   async stage(snapshot: Snapshot): Promise<SnapshotSink> {
     assert(this.#sink === undefined, 'one sink is open at a time');
     const layout = this.#layout;

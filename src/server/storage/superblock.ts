@@ -60,7 +60,7 @@ export class Superblock {
   /** The copy to be written next comes first. */
   #paths: readonly [string, string];
   #content: Content;
-  /** S6. */
+  /** Serialises concurrent changes (S6). */
   #changes: Promise<void> = Promise.resolve();
 
   private constructor(options: {
@@ -157,7 +157,7 @@ export class Superblock {
     await this.#write({ impaired });
   }
 
-  /** S2, S6. */
+  /** Makes a change durable in both copies, on top of the previous change (S2, S6). */
   #write(change: Partial<Content>): Promise<void> {
     const written = this.#changes
       .then(() => this.#writeOlder({ ...this.#content, ...change }))

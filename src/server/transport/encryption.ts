@@ -69,7 +69,7 @@ export class Encryption {
     return name === peerId ? undefined : `it claims to be ${peerId}, with the certificate of ${name}`;
   }
 
-  // N2
+  /** Notes a peer that does not support TLS, so that it is dialled once with plain text (N2). */
   #watch(socket: Socket, peerId: PeerId): void {
     let isReached = false;
     socket.once('connect', () => (isReached = true));

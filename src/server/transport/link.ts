@@ -156,7 +156,7 @@ export class Link {
   }
 }
 
-/** L1 */
+/** Chooses the connection for a message, so that each kind stays in order (L1). */
 function purposeOf(message: PeerMessage): Purpose {
   switch (message.kind) {
     case 'raft':

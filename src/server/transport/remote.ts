@@ -162,13 +162,13 @@ export class Remote {
     this.#dialer.stop(reason);
   }
 
-  /** M5. */
+  /** The side that usually waits dials too, but later (M5). */
   #dial(): void {
     if (this.#isPatient) this.#dialer.dialAfter(transportLimits.patientDialMs);
     else this.#dialer.dial();
   }
 
-  /** M5, M6. */
+  /** Takes the addresses and hints in turn, so wrong hints never starve the right address (M5, M6). */
   #nextAddress(): Address {
     const [newest] = this.#hints;
     if (this.#isHintNew && newest !== undefined) {
@@ -214,7 +214,7 @@ export class Remote {
     link.start();
   }
 
-  /** M4. */
+  /** Reports the loss of a run once (M4). */
   #lose(identity: PeerIdentity): void {
     if (this.#newestIsLost) return;
     this.#newestIsLost = true;

@@ -336,7 +336,7 @@ class TcpPeerTransport implements TcpTransport {
     return refuse(identity) ?? this.#remotes.get(peerId)?.refuse(identity);
   }
 
-  /** T5. */
+  /** Refuses a key that is not a member's (T5). */
   #refusalOfKey(socket: Socket): string | undefined {
     const verdict = verdictOf(socket);
     if (verdict?.kind !== 'trusted') return undefined;
@@ -346,7 +346,7 @@ class TcpPeerTransport implements TcpTransport {
       : undefined;
   }
 
-  /** T5. */
+  /** Periodically closes the connections whose key has ceased to be a member's (T5). */
   #reviewKeysLater(): void {
     const { clock, isStranger } = this.#options;
     if (this.#stopped || isStranger === undefined) return;

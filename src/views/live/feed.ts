@@ -149,7 +149,7 @@ export class Feed {
     }
   }
 
-  /** F2. */
+  /** Resumes the watch on another peer if this one has lost the leader (F2). */
   #checkLeader({ cluster, ageMs }: Stats): void {
     const nowMs = performance.now();
     const isLost = cluster.leader === null || ageMs > pollAfterMs;
@@ -169,7 +169,7 @@ export class Feed {
     this.#watch.abort();
   }
 
-  /** F1. */
+  /** Asks the peer for its local status while it reports no leader (F1). */
   #pollStatus(): void {
     if (this.#isPolling || performance.now() - this.#freshMs < pollAfterMs) return;
     this.#isPolling = true;

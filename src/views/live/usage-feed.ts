@@ -37,7 +37,7 @@ export class UsageFeed {
     this.#queries.abort();
   }
 
-  /** U1. */
+  /** Sends each request `everyMs` after the previous response (U1). */
   #repeat(ask: () => Promise<Input>, everyMs: number): void {
     const { signal } = this.#queries;
     let timer: NodeJS.Timeout | undefined;

@@ -56,7 +56,7 @@ export class Rebalance {
     if (this.isRunning) this.#phase = { kind: 'moving', move, hasReplacement: false };
   }
 
-  /** B1. */
+  /** Sends the first move of a fresh plan, or ends the rebalance (B1). */
   onPlan(response: Fetched<readonly PlannedMove[]>): Outcome | undefined {
     if (this.#phase.kind !== 'planning' || response === undefined) return undefined;
     if ('error' in response) {
@@ -72,7 +72,7 @@ export class Rebalance {
     return say(`nodes are balanced: ${plural(this.#done, 'replica')} moved`, 'good');
   }
 
-  /** B2. */
+  /** Requests the next plan once the old replica is gone, and stops if the replacement fails (B2). */
   onChange(world: Replicas): Outcome | undefined {
     if (this.#phase.kind !== 'moving') return undefined;
     const { move, hasReplacement } = this.#phase;

@@ -83,7 +83,7 @@ export class World {
     }
   }
 
-  /** W3. */
+  /** Takes the live status of volumes and repositories from a poll (W3). */
   refreshLiveStatus(polled: readonly (Volume | Repository)[], wallMs: number): void {
     for (const one of polled) {
       if (one.kind === 'Volume') this.volumesReadMs = wallMs;
@@ -190,7 +190,7 @@ export const itemsOf = (world: World, kind: KindName): readonly Listed[] =>
 /** The name that users know: `hello/0`. */
 export const replicaName = ({ spec }: Assignment): string => `${spec.service}/${spec.index}`;
 
-/** W3. */
+/** Carries the live status over from `source`, unless that has another uid or epoch (W3). */
 function withLiveStatus(volume: Volume, source: Volume | undefined): Volume {
   if (source?.metadata.uid !== volume.metadata.uid || source.status.epoch !== volume.status.epoch)
     return volume;
@@ -225,7 +225,6 @@ function removeFrom(index: Map<string, Set<string>>, key: string, name: string):
   if (names?.size === 0) index.delete(key);
 }
 
-/** W3. */
 const withPoll = (repository: Repository, source: Repository | undefined): Repository => ({
   ...repository,
   status: { ...repository.status, poll: source?.status.poll },

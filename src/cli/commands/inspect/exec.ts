@@ -13,7 +13,7 @@ import { ClientCommand } from '../../orion-command.ts';
 import { parseReplica } from './replica-argument.ts';
 import { terminalSizeOf, withTerminal } from './terminal-session.ts';
 
-/** X1 */
+/** The exit code for a program that could not be run, as with `docker exec` (X1). */
 const exitNotRun = 125;
 const shells: ReadonlySet<string> = new Set(['sh', 'bash', 'zsh', 'ash', 'dash', 'fish']);
 const passedSignals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
@@ -66,7 +66,7 @@ export class ExecCommand extends ClientCommand {
     this.exitCode = await this.#pipe(await this.client().exec(service, this.command, { replica }));
   }
 
-  /** X2 */
+  /** Passes the standard streams byte for byte, and returns the program's exit code (X2). */
   async #pipe(tunnel: Tunnel): Promise<number> {
     const { stdin, stdout, stderr } = this.context;
     if (this.interactive) stdin.pipe(tunnel.input);

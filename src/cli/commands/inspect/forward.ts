@@ -57,7 +57,7 @@ export class ForwardCommand extends ClientCommand {
     }
   }
 
-  /** F2 */
+  /** Opens a new tunnel, which reaches the replica that is running at this time (F2). */
   async #connect(socket: Socket, { service, replica }: ReplicaName, port: string): Promise<void> {
     socket.on('error', () => {}); // `close` follows
     try {
@@ -95,7 +95,7 @@ function parsePort(text: string, { metadata, spec }: Service): Forwarded {
   throw new OrionError('USAGE', `service ${metadata.name} has no port ${wanted ?? text}: ${has}`);
 }
 
-/** F1. Throws USAGE. */
+/** Listens on a loopback address (F1). Throws USAGE. */
 async function listen(host: string, port: number, take: (socket: Socket) => void): Promise<Server> {
   const server = createServer({ allowHalfOpen: true, noDelay: true }, take);
   server.listen({ host, port });

@@ -64,7 +64,7 @@ export class RebalanceCommand extends OutputCommand {
     return done;
   }
 
-  /** R2. */
+  /** Waits until the old replica is gone. Throws if its replacement fails or disappears (R2). */
   async #untilMoved(client: OrionClient, move: PlannedMove, signal: AbortSignal): Promise<void> {
     const say = (text: string): void => this.say(text);
     const kinds: readonly ObjectKind[] = move.app === undefined ? ['Assignment'] : ['Assignment', 'Service'];

@@ -129,7 +129,7 @@ function rolloutsIn(objects: Objects, names: readonly string[]): ReadonlyMap<str
   );
 }
 
-/** F3. */
+/** Keeps rollouts from counting as complete while a proxy does not listen yet (F3). */
 function heldForProxies(
   rollouts: ReadonlyMap<string, Rollout | undefined>,
   objects: Objects,

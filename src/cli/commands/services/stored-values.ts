@@ -93,7 +93,7 @@ async function storeSetting(client: OrionClient, { name, data, isGenerated }: St
   }
 }
 
-/** S1. */
+/** Sets a secret, unless the digest that the user keeps shows that it is unchanged (S1). */
 async function storeSecret(
   client: OrionClient,
   { name, data }: StoredValue,

@@ -53,7 +53,7 @@ export class Peers implements Upstream {
     return socket;
   }
 
-  /** P4 */
+  /** Responds as the API does: 503 if no peer got a write, 504 if one may have applied it (P4). */
   refuse(exchange: Exchange, refusal: Refusal): void {
     const isOfApi = exchange.target.startsWith('/api/') && refusal.status >= 500;
     if (!isOfApi || exchange.isClosed || exchange.status !== 0) return refuse(exchange, refusal);
@@ -71,7 +71,7 @@ export class Peers implements Upstream {
     this.#timer = undefined;
   }
 
-  /** P3 */
+  /** Closes the connections to a silent peer once another one is ready (P3). */
   #leaveIfSilent(link: PeerLink): void {
     if (link.health === 'silent' && this.#links.some(({ health }) => health === 'ready')) disconnect(link);
   }

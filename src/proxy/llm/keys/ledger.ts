@@ -44,7 +44,7 @@ export class UsageLedger {
     if (this.#cancelTimer === undefined && !this.#isClosed) this.#report();
   }
 
-  /** U2. */
+  /** Adds what is still here to the stored usage, so daily limits also hold without a leader (U2). */
   tokensToday(key: string): number {
     const today = dayOf(this.#options.clock.wallMs());
     const row = this.#options.table.get('usage', 'today');

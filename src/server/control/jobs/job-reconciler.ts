@@ -38,7 +38,7 @@ import { planTicks } from './ticks.ts';
 export class JobReconciler {
   readonly #view: View;
   readonly #scores: PluginScores | undefined;
-  /** B1: by job, then by assignment. */
+  /** When this leader first saw each failure, by job and then by assignment (B1). */
   readonly #failedSinceMs = new Map<string, ReadonlyMap<string, number>>();
   /**
    * The wall-clock period in which nothing is due for a version of a job: evaluating cron expressions on
@@ -185,7 +185,7 @@ function placeTasks(
   return { commands: shouldReport ? waiting(run, 'UNPLACED', first.explanation) : commands, unplaced: true };
 }
 
-/** B2. */
+/** Places a task, preferably on a node that has not made it fail (B2). */
 function place(
   job: Service,
   { metadata, spec, status }: Run,
@@ -209,7 +209,7 @@ function place(
   return elsewhere.kind === 'placed' ? elsewhere : pass.place(service, turn);
 }
 
-/** B3. */
+/** Reports why a run cannot start, unless its status says so already (B3). */
 const waiting = (run: Run, reason: string, message: string): readonly ControlCommand[] =>
   run.status.state !== 'pending' || run.status.message === message
     ? []

@@ -124,7 +124,7 @@ function reasonToLeave(
   return misfit && `${home} ${misfitText(misfit, node, free)}`;
 }
 
-/** P3. */
+/** Describes a failed start that lets the app move: one in the revision with which it was placed (P3). */
 function startFailureOf({ members, replicas }: App, home: string | undefined): string | undefined {
   for (const { metadata, status } of members) {
     if (status.appNode?.revision !== status.revision) continue;
@@ -186,7 +186,7 @@ export function chooseNode(
 const count = (nodes: readonly string[], { node }: Site): number =>
   nodes.filter((name) => name === node.metadata.name).length;
 
-/** P4. */
+/** Prefers the node of the app's running replicas, then that of its data, and then goes by usage (P4). */
 function orderFor({ members, replicas }: App): (a: Site, b: Site) => number {
   const running = replicas.filter(isActiveReplica).map(({ spec }) => spec.node);
   const released = members.flatMap(({ status }) => status.bindings ?? []).map(({ node }) => node);

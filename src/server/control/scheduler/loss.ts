@@ -117,7 +117,7 @@ function displacedOf(assignments: readonly Assignment[], { services }: Schedulin
 
 const hasVolumes = ({ service }: Displaced): boolean => service.status.volumes !== undefined;
 
-/** L1, L5. */
+/** Higher priorities come first, and within one, the services without volumes (L1, L5). */
 const byPriority = (a: Displaced, b: Displaced): number =>
   priorityOf(b.service) - priorityOf(a.service) || Number(hasVolumes(a)) - Number(hasVolumes(b));
 

@@ -125,7 +125,7 @@ function moveOfApp(
   ];
 }
 
-/** B3. */
+/** Only a settled service moves, and only if it may be placed freely and run next to a replacement (B3). */
 function mayMove(service: Service, view: View): boolean {
   const { spec, status, metadata } = service;
   if (spec.everyNode === true || spec.restart === 'never' || spec.placement.strategy !== 'spread')

@@ -132,7 +132,7 @@ export class SchedulingPass {
   /** The most recent search, and the service whose replicas it counts. */
   #last: { readonly service: Service; readonly search: Search } | undefined;
   readonly #troubled = new Map<Service, ReadonlySet<string>>();
-  /** D11. By the name of a volume. */
+  /** The node that each new volume got in this pass, by its name (D11). */
   readonly #volumeNodes = new Map<string, string>();
   readonly #decisions = new Map<string, AppDecision>();
   #leaving: ReadonlyMap<string, readonly Assignment[]> | undefined;
@@ -179,7 +179,7 @@ export class SchedulingPass {
     return { kind: 'placed', node: nameOf(chosen) };
   }
 
-  /** D11. */
+  /** Counts a new volume as being on the node of its first replica in this pass (D11). */
   #withNewVolumes(service: Service): Service {
     const { spec, status } = service;
     if (spec.volumes === undefined || status.volumes !== undefined) return service;
@@ -318,7 +318,7 @@ export class SchedulingPass {
     return { ...unplaced(new Map(reason && [[reason, 1]]), service), explanation };
   }
 
-  /** D9. */
+  /** Whether a node whose agent may reconnect at any moment is worth waiting for (D9). */
   #isBetterSoon(search: Search, chosen: Place | undefined, service: Service, wanted: Wanted): boolean {
     if (search.awaited.length === 0) return false;
     const awaited = this.#permitted(search.awaited, service, wanted.index).filter(isOpen);
@@ -378,7 +378,7 @@ export class SchedulingPass {
     return { ...rest, explanation: `its data is on ${bound}, which ${state}: ${hint}` };
   }
 
-  /** D6. */
+  /** Services with the same requirements share one search within a pass (D6). */
   #searchFor(service: Service): Search {
     if (this.#last?.service === service) return this.#last.search;
     const { name } = service.metadata;
@@ -439,7 +439,7 @@ export class SchedulingPass {
     return reason ?? (this.#troubledNodes(service).has(node.metadata.name) ? hasStarted : undefined);
   }
 
-  /** D8. */
+  /** Subtracts the capacity that is being freed for others (D8). */
   #unclaimed(service: Service, node: string, free: FreeCapacity): FreeCapacity {
     const { claims } = this.#options;
     if (claims === undefined || claims.size === 0) return free;
@@ -448,7 +448,7 @@ export class SchedulingPass {
       .reduce((left, claim) => freeWith(left, claim.service), free);
   }
 
-  /** D8, D12. */
+  /** Lists the claims on `node` that this priority has to respect (D8, D12). */
   #claimsAgainst(
     node: string,
     { app, priority }: { readonly app: string | undefined; readonly priority: number },
@@ -459,7 +459,7 @@ export class SchedulingPass {
     });
   }
 
-  /** D5. */
+  /** Lists the nodes that kept the service from starting (D5). */
   #troubledNodes(service: Service): ReadonlySet<string> {
     let nodes = this.#troubled.get(service);
     if (nodes === undefined) {

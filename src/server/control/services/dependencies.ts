@@ -49,7 +49,7 @@ export function awaited(service: Service, view: View): Wait | undefined {
 
 const isJob = ({ metadata }: Service): boolean => jobNameOf(metadata.name) !== undefined;
 
-/** W1. */
+/** Whether the service is past its first replicas, which alone wait for dependencies (W1). */
 function hasStarted(service: Service, view: View): boolean {
   const { name, uid } = service.metadata;
   if (isJob(service)) return false;
@@ -68,7 +68,7 @@ function hasCurrentReplica(service: Service, view: View): boolean {
   return slots.length === 0 || (currentOf(slots).length > 0 && !replicas.every(isHeld));
 }
 
-/** W2, W3. */
+/** Says whether a dependency in the same app is still awaited, or has failed (W2, W3). */
 function waitInApp(dependency: Service, view: View): Wait | undefined {
   const { metadata, spec, status } = dependency;
   const { name } = metadata;

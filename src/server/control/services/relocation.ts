@@ -43,7 +43,7 @@ export function reasonToLeave(service: Service, { spec }: Assignment, node: Node
   return isBoundElsewhere(service, spec) ? 'to which it is not bound' : 'which its placement does not permit';
 }
 
-/** M4. */
+/** Lists the misplaced replicas that do not serve and fit elsewhere, and so stop immediately (M4). */
 export function idleOf({ service, misplaced, pass }: Omit<Relocating, 'view'>): readonly Assignment[] {
   return misplaced.filter(
     (one) => !isSettled(one) && pass.wouldPlace(service, one.spec.index, [one]).kind === 'placed',

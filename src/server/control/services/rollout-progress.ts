@@ -78,7 +78,7 @@ export function progressOf({ service, slots, view, wallMs, ledSinceMs }: Progres
   const isOver = revision === undefined || revision.result === 'complete';
   const hasServed = revisions.some((row) => row.revision < status.revision && row.result === 'complete');
   const isReplacing = !isOver && hasServed;
-  /** P1. */
+  /** A replica is healthy `healthySeconds` after it became ready, unless waiting would show nothing (P1). */
   const healthySinceMs = (one: Assignment): number => {
     const isProven = (!isReplacing && one.spec.replaces === undefined) || hasClosedPort(one);
     return timeOf(one.status.readySince) + (isProven ? 0 : rules.healthySeconds * 1_000);

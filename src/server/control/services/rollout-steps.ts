@@ -126,7 +126,7 @@ const stops = (replicas: readonly Assignment[], service: Service): Step => ({
   commands: replicas.map((one) => stopping(one, service)),
 });
 
-/** S1. */
+/** Gives an empty slot its replica, whatever blocks the rollout (S1). */
 function fill(slot: Slot, planning: Planning): Step {
   const { service, pass, succeeded } = planning;
   const { index } = slot;
@@ -195,7 +195,7 @@ function replace(
   return mayStop || (mayStart && isFirst) ? stopFirst(slot, live, planning) : none; // S3
 }
 
-/** S5. */
+/** Stops the old replicas before a new one starts (S5). */
 function clear(left: readonly Slot[], planning: Planning): Step {
   const [first] = left;
   if (first === undefined) return none;

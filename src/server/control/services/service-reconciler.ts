@@ -152,7 +152,7 @@ function inOrder(
 
 type Planned = Omit<Steps, 'isSteady'>;
 
-/** V7. */
+/** Adds a preemption for a replica that fits no node (V7). */
 function withPreemption(
   service: Service,
   slots: readonly Slot[],

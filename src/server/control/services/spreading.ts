@@ -115,7 +115,7 @@ function moveInProgress(
 const wasTried = ({ to, returnedAt }: Move, slots: readonly Slot[]): boolean =>
   slots.some(({ current }) => Date.parse(current?.spec.spreadAttempts?.[to] ?? '') >= Date.parse(returnedAt));
 
-/** E3. */
+/** A replica moves only while all replicas of its service are ready (E3). */
 const isStable = ({ slots, rollout, view }: Spreading): boolean =>
   rollout.isOver &&
   slots.every(

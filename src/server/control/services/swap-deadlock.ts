@@ -101,7 +101,7 @@ function waitGraphOf(
   return { names, blocked };
 }
 
-/** X3. */
+/** A replica never waits for its own service, a lower priority, or a rollout that cannot advance (X3). */
 function mayWaitFor(
   other: string,
   service: Service,

@@ -100,12 +100,12 @@ export function refusalOf(facts: AdmissionFacts, identity: PeerIdentity): string
   return identity.level < facts.level ? levelReason(facts.level, identity) : undefined;
 }
 
-/** A6. */
+/** Explains why a build that lacks the cluster's level is refused (A6). */
 const levelReason = (level: number, { peerId, version, level: supported }: PeerIdentity): string =>
   `LEVEL: orion ${version} on ${peerId} supports levels up to ${supported}, and the cluster is at level ${level}: ` +
   'start it with the version of orion that the other peers run';
 
-/** A5. */
+/** Whether the linked disk stays, because it is a member and the other one has no higher role (A5). */
 function isLess({ configuration }: AdmissionFacts, storeId: StoreId, linked: StoreId): boolean {
   const weights = [linked, storeId].map((one) => {
     const isOf = (set: readonly { readonly storeId: StoreId }[] = []): boolean =>

@@ -28,7 +28,7 @@ export function encodeNote(note: MemberNote): string {
   return text;
 }
 
-/** T2. */
+/** Returns undefined for a malformed note, which all peers ignore alike (T2). */
 export function decodeNote(text: string): MemberNote | undefined {
   try {
     const { origin, status } = JSON.parse(text) as Partial<MemberNote>;

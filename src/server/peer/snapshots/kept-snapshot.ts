@@ -40,7 +40,7 @@ export class KeptSnapshot {
     this.#clock = options.clock;
   }
 
-  /** O1. */
+  /** Returns a snapshot at or above `atLeast`. All transfers share it, and each releases it once (O1). */
   async acquire(atLeast: LogIndex): Promise<Lease> {
     const turn = this.#turn.then(() => this.#hold(atLeast));
     this.#turn = turn.catch(() => undefined);

@@ -40,7 +40,7 @@ export interface SnapshotReceiverOptions {
   /** Whether the disk is too full for another state. */
   readonly isFull: () => boolean;
   readonly send: (to: StoreId, message: SnapshotReceiverMessage) => boolean;
-  /** V2. */
+  /** Gets a state that is complete, verified and durable (V2). */
   readonly onReceived: (term: Term, snapshot: Snapshot) => void;
   readonly logger: Log;
   readonly onFatal: (error: unknown) => void;
@@ -69,7 +69,7 @@ type State =
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
   #state: State = { kind: 'idle' };
-  /** V4. */
+  /** Runs the operations of the store one after another (V4). */
   #work: Promise<void> = Promise.resolve();
 
   constructor(options: SnapshotReceiverOptions) {
@@ -157,7 +157,7 @@ export class SnapshotReceiver {
     }, it);
   }
 
-  /** V1. */
+  /** Returns why an offer is rejected: there is one transfer at a time (V1). */
   #refusal(from: StoreId, { term }: Offer, ownTerm: Term): string | undefined {
     if (this.#state.kind === 'stopped') return 'the receiver is stopping';
     if (this.#state.kind === 'handedOver') return 'the receiver is still busy with another snapshot';
@@ -204,7 +204,7 @@ export class SnapshotReceiver {
     }, it);
   }
 
-  /** V2. */
+  /** Reports the state to the core, and stages no other until the core has decided (V2). */
   #handOver(it: Receiving, { transfer, term, snapshot }: Offer): void {
     this.#state = { kind: 'handedOver' };
     this.#options.onReceived(term, snapshot);

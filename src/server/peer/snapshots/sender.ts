@@ -27,7 +27,7 @@ export interface SnapshotSenderOptions {
   readonly store: Pick<SnapshotStore, 'openSnapshot'>;
   readonly clock: Clock;
   readonly send: (to: StoreId, message: SnapshotSenderMessage) => boolean;
-  /** N1. */
+  /** Is called once for each request: with the index that the follower has, or undefined (N1). */
   readonly onSent: (to: StoreId, index: LogIndex | undefined) => void;
   readonly logger: Log;
 }
@@ -75,7 +75,7 @@ export class SnapshotSender {
     this.#stopSending(storeId, 'the link is down');
   }
 
-  /** N3. */
+  /** Aborts the queued transfers when this peer steps down. Running ones continue (N3). */
   onStatus({ role, term }: RaftStatus): void {
     for (const [to, sending] of this.#sendings) {
       const isOver = role !== 'leader' || sending.term !== term;

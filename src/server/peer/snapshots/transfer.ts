@@ -125,7 +125,7 @@ export class SnapshotTransfer {
     );
   }
 
-  /** T3. */
+  /** Fails the transfer if the receiver stays silent (T3). */
   #restartTimeout(): void {
     this.#cancelSilence();
     this.#cancelSilence = this.#options.clock.after(limits.snapshotSilenceMs, () =>

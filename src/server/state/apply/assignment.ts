@@ -293,7 +293,7 @@ export function stopAssignment(overlay: Overlay, command: CommandOf<'assignment.
   return { kind: 'done' };
 }
 
-/** A7. */
+/** Stops a replica, or its whole app, for a service of higher priority (A7). */
 export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignment.preempt'>): CommandResult {
   const assignment = overlay.get('assignment', command.assignmentId);
   if (assignment?.metadata.resourceVersion !== command.resourceVersion) {

@@ -105,7 +105,7 @@ export function bindReported(overlay: Overlay, replica: Assignment): void {
   else if (hasStarted(replica)) bindAssumed(overlay, replica);
 }
 
-/** D1. */
+/** Binds a replica whose node went down, since it may have started (D1). */
 export function bindAssumed(overlay: Overlay, replica: Assignment): void {
   if (overlay.level < 3 || replica.status.data !== undefined || replica.spec.held === true) return;
   const data = assumedData(replica);

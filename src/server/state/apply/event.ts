@@ -35,7 +35,7 @@ export function recordScaling(overlay: Overlay, service: Service, replicas: numb
   });
 }
 
-// E1
+/** Counts a repeated event instead of storing it twice (E1). */
 function record(overlay: Overlay, seen: SeenEvent): void {
   const { count, firstSeen, lastSeen, ...spec } = seen;
   const name = nameOf(spec);
@@ -60,7 +60,7 @@ function nameOf({ regarding, type, reason, message, source }: Event['spec']): st
   return `${regarding.name.slice(0, 40)}-${digest.slice(0, 16)}`;
 }
 
-// E2
+/** Drops the least recently seen events beyond the limit (E2). */
 function evictOldest(overlay: Overlay): void {
   const events = overlay.events();
   const excess = events.length - eventLimits.keptMax;

@@ -40,7 +40,7 @@ export function isUncounted(
   return hasUntriedNode(overlay, run, attempt.task);
 }
 
-/** F2. */
+/** Whether a node that has not tried the task could take it (F2). */
 function hasUntriedNode(overlay: Overlay, { spec, status }: Run, index: number): boolean {
   const job = overlay.get('job', spec.job);
   if (job === undefined || job.spec.app !== undefined) return false;

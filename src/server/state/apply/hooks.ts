@@ -28,13 +28,13 @@ export function settleRevision(overlay: Overlay, service: Service, row: Revision
   return withRuns(service, [...evictIfFull(service.status.hooks ?? []), run]);
 }
 
-// H1
+/** Returns the hook that a revision's result requests, each at most once (H1). */
 function hookAfter({ result, reverts, isFailureTold }: RevisionRow): HookRun['hook'] | undefined {
   if (result === 'complete') return reverts === undefined ? 'afterDeploy' : undefined;
   return result === 'failed' && isFailureTold !== true ? 'onFailure' : undefined;
 }
 
-// H3
+/** Frees a place for another run, preferably that of one whose result is unknown (H3). */
 function evictIfFull(runs: readonly HookRun[]): readonly HookRun[] {
   if (runs.length < stateLimits.hookRunsMax) return runs;
   const last = runs.find(({ isUnknown }) => isUnknown === true) ?? runs[0];

@@ -10,7 +10,7 @@ import type { RevisionRow } from '../../../model/records.ts';
 import type { ImageId, RevisionPin } from '../../../model/services/image-pin.ts';
 import type { Overlay } from '../overlay.ts';
 
-/** I1. */
+/** The first image that a replica reports becomes the pin of its revision (I1). */
 export function recordImage(overlay: Overlay, { spec }: Assignment, { id, digests }: ImageId): void {
   if (spec.workload.container?.pull === 'always') return; // I3
   const row = overlay
@@ -34,12 +34,12 @@ export function pinFor(
   return { pin: own === undefined ? { id, digests } : { id: own, digests, hasRunHere: true } };
 }
 
-/** I2. */
+/** The pin that a restart inherits. An image that never completed a rollout is resolved again (I2). */
 export const provenImageOf = (row: RevisionRow | undefined): RevisionPin | undefined =>
   row !== undefined && isPinned(row) && (row.result === 'complete' || row.image?.isInherited === true)
     ? row.image
     : undefined;
 
-/** I3. */
+/** A revision from below level 3 only records its image, unless it has inherited it (I3). */
 const isPinned = ({ level, image }: RevisionRow): boolean =>
   level !== undefined || image?.isInherited === true;

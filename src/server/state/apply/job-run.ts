@@ -131,7 +131,7 @@ function changeStatus(
   return { kind: 'done' };
 }
 
-/** U1. */
+/** Every change of a run goes through here, so that its job follows in the same entry (U1). */
 export function putRun(overlay: Overlay, run: Run): void {
   const { name, createdAt } = run.metadata;
   const { state } = run.status;

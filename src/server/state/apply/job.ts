@@ -134,7 +134,7 @@ export function removeJob(overlay: Overlay, job: Job): void {
   for (const run of overlay.runsOf(job.metadata.name)) removeRun(overlay, run);
 }
 
-/** J2. */
+/** Settles a tick in the entry that creates its run or reports it as missed (J2). */
 export function tickJob(overlay: Overlay, command: CommandOf<'job.tick'>): CommandResult {
   const { due, settled, nextTick } = command;
   const planned = overlay.get('job', command.job);

@@ -45,7 +45,7 @@ export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule
   });
 }
 
-/** M1. */
+/** Records the drain in the node's row, so the next leader continues it (M1). */
 export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): CommandResult {
   return change(overlay, command, (node) => {
     const { deadlineSeconds } = command;
@@ -59,7 +59,7 @@ export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): C
   });
 }
 
-/** M2. */
+/** Sets an operator's labels, which take precedence over the agent's (M2). */
 export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): CommandResult {
   return change(overlay, command, (node) => {
     const agentLabels = node.status.labels ?? node.metadata.labels;
@@ -126,7 +126,7 @@ export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>
   return { kind: 'done' };
 }
 
-/** M5. */
+/** Lets these services start again on a cordoned node, until the deadline of its drain (M5). */
 export function letResume(overlay: Overlay, name: string, users: readonly Service[]): void {
   const node = overlay.get('node', name);
   if (node?.spec.schedulable !== false) return;

@@ -130,7 +130,7 @@ function findListedTwice(manifests: readonly Manifest[]): Issue[] {
   return issues;
 }
 
-/** M1. */
+/** Finds the services that belong to another owner (M1). */
 function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] {
   const issues: Issue[] = [];
   for (const [number, { owner, services }] of manifests.entries()) {
@@ -178,7 +178,7 @@ function refusedAsNew(
   );
 }
 
-/** M4. */
+/** Finds the settings and secrets that services use, but that are missing or exceed the limits (M4). */
 function findUnusable(overlay: Overlay, manifests: readonly Manifest[]): Issue[] {
   const issuesOf = useIssues(overlay);
   const issues: Issue[] = [];
@@ -249,7 +249,7 @@ function newService(overlay: Overlay, owner: string, { name, labels, spec }: Man
   };
 }
 
-/** M3. */
+/** Prunes only the owners that the request names (M3). */
 function pruneOwners(overlay: Overlay, manifests: readonly Manifest[]): ObjectChange[] {
   return prunedBy(overlay, manifests).map((one) => {
     const { kind, metadata } = one;

@@ -168,7 +168,7 @@ export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>)
   return { kind: 'done' };
 }
 
-/** N9. */
+/** Makes a node `unknown`. It loses only the replicas that may run twice (N9). */
 export function setUnreachable(overlay: Overlay, command: CommandOf<'node.unreachable'>): CommandResult {
   const result = setNodeState(overlay, {
     ...command,
@@ -219,7 +219,7 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
   return { kind: 'deleted' };
 }
 
-/** N10. */
+/** Keeps the row of a removed node until it is down, so that nothing replaces its replicas early (N10). */
 function beginRemoval(overlay: Overlay, node: Node, volumes: readonly Volume[]): void {
   const { kind, metadata, status } = node;
   if (status.removing === true) return;

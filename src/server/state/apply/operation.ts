@@ -36,7 +36,7 @@ export function replyWithoutRun(operations: Operations, origin: Origin, find: Fi
   return { kind: 'repeated', index: row.index, result: resultOf(row, find) };
 }
 
-/** N2. */
+/** Rebuilds the first response for a retry (N2). */
 function resultOf(
   { code, status, message = '', object, changes = [], index }: OperationRow,
   find: Find,

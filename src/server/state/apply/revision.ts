@@ -208,7 +208,6 @@ export function recordRolloutResult(overlay: Overlay, service: Service): void {
   if (withHookRun !== service) overlay.put('service', withHookRun);
 }
 
-/** R2. */
 export function dropRevisions(overlay: Overlay, service: Service): void {
   for (const row of overlay.revisionsOf(service.metadata.name)) overlay.deleteRevision(row);
 }

@@ -167,7 +167,7 @@ function revert(
   return { kind: 'object', created: false, object: reverted };
 }
 
-/** L1, L2. */
+/** Lets a revert adopt the replicas that still run exactly its spec, one for each index (L1, L2). */
 function takeOver(overlay: Overlay, service: Service): void {
   const { metadata, spec, status } = service;
   const workload = currentWorkload(overlay, service);

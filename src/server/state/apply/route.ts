@@ -38,7 +38,7 @@ export function refusedRoutes(overlay: Overlay, outcome: Outcome): CommandResult
   return refused('INVALID', 'A route could not be served: mend what is listed.', issues);
 }
 
-/** T1. */
+/** Finds the routes that share a host and path, or take a name of another owner (T1). */
 function conflictsIn(overlay: Overlay, routes: readonly Planned[]): readonly Issue[] {
   const issues: Issue[] = [];
   const names = new Set<string>();
@@ -66,7 +66,7 @@ function conflictsIn(overlay: Overlay, routes: readonly Planned[]): readonly Iss
   return issues;
 }
 
-/** T3. */
+/** Finds the routes that share the dashboard's host (T3). */
 function dashboardConflicts(routes: readonly Planned[]): readonly Issue[] {
   const dashboards = new Map(routes.filter(({ spec }) => spec.dashboard).map((one) => [one.spec.host, one]));
   return routes.flatMap(({ name, spec, path }) => {
@@ -77,7 +77,7 @@ function dashboardConflicts(routes: readonly Planned[]): readonly Issue[] {
   });
 }
 
-/** T2. */
+/** Finds what a new or changed route names, but does not exist (T2). */
 function missingFor(
   overlay: Overlay,
   { services }: Outcome,

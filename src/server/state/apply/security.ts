@@ -77,7 +77,7 @@ export function createInvite(overlay: Overlay, { invite }: CommandOf<'invite.cre
   return done;
 }
 
-/** Y1, Y2. */
+/** Consumes the invitation in the entry in which the machines join (Y1, Y2). */
 export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'>): CommandResult {
   const { security } = overlay;
   const { cluster } = security;
@@ -272,7 +272,7 @@ function refusalForOldTokens(overlay: Overlay, { secrets }: SecurityRow): Comman
   );
 }
 
-/** Y3, Y4, Y7. */
+/** Drops the earlier CAs and secrets on request, and revokes what they could vouch for (Y3, Y4, Y7). */
 export function forgetCas(overlay: Overlay): CommandResult {
   const { security } = overlay;
   if (security.cluster === undefined) return refusedAsInsecure();
@@ -293,13 +293,13 @@ export function forgetCas(overlay: Overlay): CommandResult {
   return done;
 }
 
-/** Y5. */
+/** An earlier cluster secret is kept as long as a service secret is sealed with it (Y5). */
 const areSealedWithCurrent = ({ security }: Overlay, cluster: SecurityRow): boolean =>
   security.secrets().every(({ generation }) => generation === generationOf(cluster));
 
 const earlierSecrets = (): CommandResult => stale('a secret was set meanwhile');
 
-/** Y3. */
+/** Drops the earlier CAs once every machine has a certificate from the current one (Y3). */
 function maybeForget(overlay: Overlay): void {
   const { cluster } = overlay.security;
   if (cluster === undefined || cluster.authorities.length === 1) return;

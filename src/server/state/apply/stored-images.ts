@@ -9,7 +9,7 @@ import type { Overlay } from '../overlay.ts';
 
 type Variants = readonly ImageVariant[] | undefined;
 
-/** S1. */
+/** A pushed image takes precedence over registries (S1). */
 export function findPushed(overlay: Overlay, image: string | undefined): Image | undefined {
   if (image === undefined) return undefined;
   const reference = pushedImageName(image);
