@@ -161,6 +161,7 @@ const renamers = [
   'agent/secrets/secret-files.ts',
   'agent/sources/versions.ts',
   'agent/users/memory-directory.ts',
+  'agent/volume-backups/repository.ts',
   'agent/volumes/',
   'src/cli/install/accounts.ts',
   'src/cli/install/machine.ts',
@@ -242,7 +243,7 @@ const bans: readonly Ban[] = [
     // A hub relays requests over connections that are already open.
     where: (file) =>
       product(file) &&
-      !/^(src\/lib\/http|src\/platform\/(engine\/engine|otlp\/receiver|net\/(node-http|sockets)|pki\/(peer-call|dialling))|src\/proxy\/(connect|reachability|http\/upstreams\/(peer-link|upstream))|src\/cli\/commands\/inspect\/dashboard-url|src\/proxy\/http\/upstreams\/(upstream|peer-link)|web\/session\/session|src\/features\/(plugins\/notify\/(http|smtp)|assistant\/completion|federation\/relay|metrics\/scraper|certificates\/renewal-info)|agent\/(checks\/(loopback-probes|outside-check)|runtimes\/containers\/secret-call-main|tunnels\/loopback|network\/node-transport|named-files\/range-request|git\/forge-request|hooks\/request|network\/proxy-link))\.ts$/.test(
+      !/^(src\/lib\/http|src\/platform\/(engine\/engine|notify\/(http|smtp)|otlp\/receiver|net\/(node-http|sockets)|pki\/(peer-call|dialling))|src\/proxy\/(connect|reachability|http\/upstreams\/(peer-link|upstream))|src\/cli\/commands\/inspect\/dashboard-url|src\/proxy\/http\/upstreams\/(upstream|peer-link)|web\/session\/session|src\/features\/(assistant\/completion|federation\/relay|metrics\/scraper|certificates\/renewal-info)|agent\/(checks\/(loopback-probes|outside-check)|runtimes\/containers\/secret-call-main|tunnels\/loopback|network\/node-transport|llm\/range-request|git\/forge-request|hooks\/request|network\/proxy-link))\.ts$/.test(
         file,
       ),
     pattern:
