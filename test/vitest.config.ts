@@ -29,6 +29,7 @@ const isolated = [
   'test/install/*.test.ts',
   'test/peer/{driver-ticks,endings}.test.ts',
   'test/proxy/http/{routes,slow-clients}.test.ts',
+  'test/released/apply-log.test.ts',
   'test/sim/whole/*.test.ts',
   'test/state/{hash-portions,new-feature,stored}.test.ts',
 ];

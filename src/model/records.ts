@@ -33,7 +33,7 @@ export interface OperationRow {
   readonly code: 'OK' | ErrorCode;
   /** HTTP status. */
   readonly status: number;
-  /** The reason for a refusal, or a description of the change if no other field has it. */
+  /** Describes the change if no other field does. Below level 4, a refusal has its reason here. */
   readonly message?: string;
   readonly object?: Pick<Metadata, 'name' | 'uid' | 'resourceVersion'> & {
     readonly kind: OrionObject['kind'];

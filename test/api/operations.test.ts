@@ -186,6 +186,15 @@ test('an operation can be asked for: applied, refused, or unknown so far', async
   expect(problemIn(await ask('id-1'))).toEqual([503, 'NO_LEADER']);
 });
 
+test('a refusal has its stored message, or one that is rendered from its code and request', async () => {
+  peer.view.operationRows.set('id-1', row(1, { code: 'CONFLICT', status: 409, message: 'stored' }));
+  peer.view.operationRows.set('id-2', row(2, { code: 'CONFLICT', status: 409 }));
+  const rendered = expect.stringContaining('Conflict: PUT /api/settings/motd was refused at version 2.');
+  const { items } = (await app.inject({ url: '/api/audit' })).json<AuditResponse>();
+  expect(items.map(({ message }) => message)).toEqual([rendered, 'stored']);
+  expect((await app.inject({ url: '/api/operations/id-2' })).json()).toMatchObject({ message: rendered });
+});
+
 test('a page of large operations is written in pieces', async () => {
   const changes = Array.from({ length: 500 }, (_, i) => ({
     kind: 'Service' as const,

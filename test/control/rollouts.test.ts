@@ -352,7 +352,7 @@ test('what makes no sense of a rollout is refused', async () => {
   apply(world, { args: ['new'] });
   expect(ask(world, 'promote')).toMatchObject({
     code: 'CONFLICT',
-    message: 'The service "web" has no canary: its rollout goes on by itself.',
+    message: 'The service "web" has no canary: its rollout continues automatically.',
   });
   ask(world, 'abort');
   expect(ask(world, 'abort')).toMatchObject({ code: 'CONFLICT' });

@@ -4,7 +4,8 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
+import type { CommandResult } from '../../src/model/command.ts';
 import type { Applicable } from '../../src/server/state/state.ts';
 import { newState } from '../state/lab.ts';
 
@@ -14,13 +15,33 @@ interface RecordedLog {
   readonly hashes: readonly string[];
 }
 
+/** Lets a test give every refusal another message. */
+const wording = vi.hoisted(() => ({ suffix: '' }));
+
+vi.mock(import('../../src/server/state/apply/validate.ts'), async (importOriginal) => {
+  const original = await importOriginal();
+  const reword = <Result extends CommandResult | undefined>(result: Result): Result =>
+    result?.kind === 'refused' ? { ...result, message: result.message + wording.suffix } : result;
+  return {
+    ...original,
+    refused: (...given) => reword(original.refused(...given)),
+    stale: (...given) => reword(original.stale(...given)),
+    notFound: (...given) => reword(original.notFound(...given)),
+    unmetPrecondition: (...given) => reword(original.unmetPrecondition(...given)),
+  };
+});
+
+function readLogs(level: number): readonly RecordedLog[] {
+  const file = join(import.meta.dirname, `level-${level}.json.gz`);
+  return JSON.parse(gunzipSync(readFileSync(file)).toString()) as readonly RecordedLog[];
+}
+
 test.each([
   [1, 40],
   [2, 308],
   [3, 575],
 ])('logs of level %i give the states that its release made of them', (level, count) => {
-  const file = join(import.meta.dirname, `level-${level}.json.gz`);
-  const logs = JSON.parse(gunzipSync(readFileSync(file)).toString()) as readonly RecordedLog[];
+  const logs = readLogs(level);
   expect(logs).toHaveLength(count);
   for (const { entries, hashes } of logs) {
     const state = newState();
@@ -31,4 +52,32 @@ test.each([
       expect({ entry, result, hash: state.hash().slice(0, 8) }).toEqual({ entry, result, hash: hashes[at] });
     }
   }
+});
+
+/** Applies a log of level 3 at level 4 instead, where `suffix` is added to the message of each refusal. */
+function applyAtLevel4({ entries }: RecordedLog, suffix: string): { hash: string; messages: string[] } {
+  const state = newState();
+  const messages: string[] = [];
+  for (const entry of entries) {
+    const { payload } = entry;
+    const command = payload.kind === 'command' ? payload.command : undefined;
+    wording.suffix = state.level === 4 ? suffix : '';
+    const { result } = state.apply(
+      command?.kind === 'level.raise' && command.level === 3
+        ? { ...entry, payload: { kind: 'command', command: { ...command, level: 4 } } }
+        : entry,
+    );
+    if (state.level === 4 && result?.kind === 'refused') messages.push(result.message);
+  }
+  wording.suffix = '';
+  return { hash: state.hash(), messages };
+}
+
+test('at level 4, the state does not depend on the wording of refusals', () => {
+  const logs = readLogs(3);
+  const reworded = logs.map((log) => applyAtLevel4(log, ' Reworded.'));
+  expect(reworded.map(({ hash }) => hash)).toEqual(logs.map((log) => applyAtLevel4(log, '').hash));
+  const messages = reworded.flatMap((one) => one.messages);
+  expect(messages.length).toBeGreaterThan(500);
+  expect(messages.filter((message) => !message.endsWith(' Reworded.'))).toEqual([]);
 });

@@ -158,7 +158,7 @@ test('an undo to a revision of choice brings its labels, too; one that is not ke
   expect(lab.refusal(undo(4))).toBe('CONFLICT');
   expect(lab.run(undo(9))).toMatchObject({
     code: 'NOT_FOUND',
-    message: 'There is no revision 9 of the service "web": kept is 1, 2, 3, 4.',
+    message: 'There is no revision 9 of the service "web". Kept revisions: 1, 2, 3, 4.',
   });
   expect(lab.refusal({ kind: 'service.undo', name: 'absent' })).toBe('NOT_FOUND');
 });

@@ -99,7 +99,7 @@ test('a certificate and passwords are there, and stay while a route needs them',
   expect(apply('host: a.example.org, tls: shop, auth: users')).toMatchObject([{}, ['Route', {}, 'created']]);
   expect(lab.run({ kind: 'secret.delete', name: 'users' })).toMatchObject({
     code: 'CONFLICT',
-    message: 'The secret "users" is used by the route "a-example-org": take it out of there first.',
+    message: 'The secret "users" is used by the route "a-example-org": remove it there first.',
   });
 });
 

@@ -82,7 +82,7 @@ function deleteCertificate(overlay: Overlay, command: CommandOf<'certificate.del
   if (unmet !== undefined) return unmet;
   const users = routesNeeding(overlay, ({ tls }) => tls === name);
   if (users !== undefined) {
-    const message = `The certificate "${name}" is used by ${users}: take it out of there first.`;
+    const message = `The certificate "${name}" is used by ${users}: remove it there first.`;
     return refused('CONFLICT', message); // F2
   }
   drop(overlay, existing);

@@ -14,7 +14,11 @@ export function parseYamlSetting<Schema extends z.ZodType>(
   const document = parseDocument(text, 'yaml');
   const parsed = schema.safeParse(document.value, { error: inWords });
   if (parsed.success) return parsed.data;
-  throw new OrionError('INVALID', `The setting ${name} is not valid: mend what is listed and set it again.`, {
-    issues: schemaIssues(parsed.error, document),
-  });
+  throw new OrionError(
+    'INVALID',
+    `The setting ${name} is not valid: fix the listed errors, and set it again.`,
+    {
+      issues: schemaIssues(parsed.error, document),
+    },
+  );
 }

@@ -8,6 +8,8 @@ export const stateLimits = {
   endedSessionsMax: 100,
   /** Stored length of a refusal's message. */
   operationMessageCharsMax: 1_024,
+  /** Messages of refusals that a peer keeps in memory. The oldest are dropped. */
+  refusalMessagesMax: 5_000,
   /** Changes stored per operation. The rest are omitted. */
   operationChangesMax: 1_000,
   /** Bindings of deleted services kept per node. The oldest are dropped. */

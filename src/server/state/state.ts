@@ -33,6 +33,7 @@ import { refusalForDeveloper, refusalForImages } from './authorization.ts';
 import type { Bundles } from './bundles.ts';
 import { atOnce, type Contents, contentsInSteps, contentsOf, rowsOf } from './contents.ts';
 import { Overlay, type Sealed } from './overlay.ts';
+import { RefusalMessages } from './refusal-messages.ts';
 import { byCodeUnits, levelKey, type ObjectRow, type Row, type RowKey, type RowWrite } from './row.ts';
 import { emptyStateHash, IncrementalHash } from './state-hash.ts';
 import { writesOf, writesOfRaise } from './stored.ts';
@@ -74,6 +75,7 @@ export class State implements View {
   #clusterId = '';
   #dirty = new Map<RowKey, Row | undefined>();
   #hash = new IncrementalHash(emptyStateHash);
+  readonly #refusals = new RefusalMessages();
 
   constructor(restored: RestoredState) {
     atOnce(this.replace(restored));
@@ -189,6 +191,10 @@ export class State implements View {
     return this.#contents.operations.countBefore(index);
   }
 
+  operationMessage(row: OperationRow): string | undefined {
+    return this.#refusals.messageOf(row);
+  }
+
   revisionsOf(service: string): readonly RevisionRow[] {
     return this.#contents.revisions.of(service);
   }
@@ -260,16 +266,23 @@ export class State implements View {
     return { result: undefined, changes: sealed.changes };
   }
 
-  /** Applies a user's operation once, however often it is sent (S5). */
+  /** Applies a command, unless its operation is known (S5). */
   #applyCommand(command: Command, entry: Applicable): ApplyOutcome {
     const { origin } = command;
     const { operations } = this.#contents;
     const answer =
-      origin && replyWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
+      origin &&
+      replyWithoutRun(operations, origin, {
+        find: (kind, name, index) => this.#found(kind, name, index),
+        messageOf: (row) => this.operationMessage(row),
+      });
     if (answer !== undefined) return { result: answer, changes: [] };
     const { result, sealed } = this.#execute(command, entry, origin?.role);
     this.#store(entry, sealed);
-    if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result));
+    if (origin !== undefined) {
+      remember(operations, origin, entry, outcomeOf(command, result, this.level));
+      if (result.kind === 'refused') this.#refusals.add(entry.index, result.message);
+    }
     return { result, changes: sealed.changes };
   }
 
@@ -297,7 +310,7 @@ export class State implements View {
       if (refusal !== undefined) return { result: refusal, sealed: nothing };
       return { result: this.#asSealed(result, sealed.changes), sealed };
     } catch (error) {
-      const message = `entry ${entry.index} (${command.kind}) met a bug and changed nothing: ${messageOf(error)}`;
+      const message = `internal error applying entry ${entry.index} (${command.kind}); state unchanged: ${messageOf(error)}`;
       return { result: refused('INTERNAL', message), sealed: nothing }; // S3
     }
   }

@@ -45,7 +45,7 @@ export function* once(history: History): Iterable<string> {
 
 /** Lines that only a bug writes. */
 export const bugPattern =
-  /broken invariant|met a bug|unreachable variant|\b(Assertion|Type|Range|Reference)Error\b/;
+  /broken invariant|internal error applying|met a bug|unreachable variant|\b(Assertion|Type|Range|Reference)Error\b/;
 
 /** No log shows a bug, and no process exits, except a peer that gives up on its disk: that also happens on a busy machine. */
 export const crashes = (history: History): string[] => [

@@ -6,6 +6,7 @@ import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { OperationRow } from '../../../model/records.ts';
 import type { AuditResponse, OperationView } from '../../../protocol/api/operations.ts';
+import type { View } from '../../state/view.ts';
 import { type ApiContext, sendJson } from '../context.ts';
 import { apiLimits } from '../limits.ts';
 import { count, queryOf } from '../request.ts';
@@ -24,7 +25,7 @@ export function operationRoutes(app: FastifyInstance, context: ApiContext): void
         `No operation with this id has been applied or rejected yet: ${known}.`,
       );
     }
-    return sendJson(reply, 200, operationView(row));
+    return sendJson(reply, 200, operationView(view, row));
   });
 
   app.get('/api/audit', async (request, reply) => {
@@ -32,7 +33,7 @@ export function operationRoutes(app: FastifyInstance, context: ApiContext): void
     const limit = count(query, 'limit', apiLimits.auditPageMax, apiLimits.auditPage, 1);
     const below = query.continue === undefined ? Number.POSITIVE_INFINITY : indexOf(query.continue);
     const view = await viewAs(query.consistency, reply, context);
-    const items = view.operationsBefore(below, limit).map(operationView);
+    const items = view.operationsBefore(below, limit).map((row) => operationView(view, row));
     const last = items.at(-1);
     const remaining = last === undefined ? 0 : view.operationCountBefore(last.index);
     const page: Omit<AuditResponse, 'items'> = {
@@ -43,8 +44,14 @@ export function operationRoutes(app: FastifyInstance, context: ApiContext): void
   });
 }
 
-function operationView({ kind: _kind, ...row }: OperationRow): OperationView {
-  return { ...row, state: row.code === 'OK' ? 'applied' : 'refused' };
+function operationView(view: View, row: OperationRow): OperationView {
+  const { kind: _kind, ...fields } = row;
+  const message = view.operationMessage(row);
+  return {
+    ...fields,
+    ...(message !== undefined && { message }),
+    state: row.code === 'OK' ? 'applied' : 'refused',
+  };
 }
 
 /** The `continue` of the previous page. Operations are never written in between: the log index is enough. */

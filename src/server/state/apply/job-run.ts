@@ -179,7 +179,8 @@ function startFollowers(overlay: Overlay, run: Run): void {
       regarding,
       type: 'Warning',
       reason: 'RunRefused',
-      message: result.message,
+      // Only the limit of active runs refuses a follower. An event is a row, so it must not quote the refusal.
+      message: `The job "${name}" has ${jobLimits.activeRunsMax} active runs: wait for them, or cancel some.`,
       source: 'scheduler',
     });
   }

@@ -78,7 +78,7 @@ export function refusedJobs(
     }
   }
   if (issues.length === 0) return undefined;
-  return refused('INVALID', 'A job could not run: mend what is listed.', issues.slice(0, limits.issuesMax));
+  return refused('INVALID', 'A job could not run: fix the listed errors.', issues.slice(0, limits.issuesMax));
 }
 
 export function applyJob(

@@ -63,14 +63,15 @@ export function applyManifests(
   }
   const unusable = findUnusable(overlay, manifests);
   if (unusable.length > 0) {
-    // This message is stored with the operation, so changing it needs a new level. The issues also cover
-    // secrets.
-    const message = 'A service could not run with the settings that there are: mend what is listed.';
-    return refused('INVALID', message, unusable);
+    return refused(
+      'INVALID',
+      'A service could not run with the current settings and secrets: fix the listed errors.',
+      unusable,
+    );
   }
   const unstartable = dependencyIssues(overlay, manifests, (number) => rootOf(manifests, number));
   if (unstartable.length > 0) {
-    return refused('INVALID', 'A service would wait for ever: mend what is listed.', unstartable);
+    return refused('INVALID', 'A service would wait forever: fix the listed errors.', unstartable);
   }
   const refusal =
     unreachableIn(overlay, command) ??
@@ -104,7 +105,7 @@ function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): 
   const outcome = outcomeOf(overlay, command);
   const conflicts = portIssues(outcome);
   if (conflicts.length === 0) return refusedRoutes(overlay, outcome);
-  return refused('INVALID', 'A port is taken on every node: mend what is listed.', conflicts);
+  return refused('INVALID', 'A port is taken on every node: fix the listed errors.', conflicts);
 }
 
 const hasPortsOrRoutes = ({ services, routes }: Manifest): boolean =>

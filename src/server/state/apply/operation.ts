@@ -6,6 +6,8 @@
 //     peers of different versions may respond differently.
 // N3. A key whose earliest possible use predates the retained operations is refused, because there is no way
 //     to know whether it was used.
+// N4. From level 4 on, the record of a refusal has no message (../refusal-messages.ts). Below, it has the
+//     wording of the releases (released-wording.ts).
 
 import { unreachable } from '../../../lib/assert.ts';
 import type { CommandBody, CommandResult, EntryResult, Origin } from '../../../model/command.ts';
@@ -15,37 +17,47 @@ import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import { stateLimits } from '../limits.ts';
 import type { Operations } from '../operations.ts';
 import { timestamp } from '../timestamp.ts';
+import { toReleasedWording } from './released-wording.ts';
 import { refused } from './validate.ts';
 
-/** Finds an object as it was at `index`, or its current version if that is no longer known. */
-type Find = (kind: OrionObject['kind'], name: string, index: number) => OrionObject | undefined;
+/** The parts of a response that the record of an operation lacks. */
+interface Details {
+  /** Finds an object as it was at `index`, or its current version if that is no longer known. */
+  readonly find: (kind: OrionObject['kind'], name: string, index: number) => OrionObject | undefined;
+  readonly messageOf: (row: OperationRow) => string | undefined;
+}
 
 /** The result for `origin` without running its command; undefined if the command must run. */
-export function replyWithoutRun(operations: Operations, origin: Origin, find: Find): EntryResult | undefined {
+export function replyWithoutRun(
+  operations: Operations,
+  origin: Origin,
+  details: Details,
+): EntryResult | undefined {
   const row = operations.get(origin.operation);
   if (row === undefined) {
     const { since } = origin;
     if (since === undefined || since >= operations.start) return undefined;
-    const message = `This key was made at version ${since}, and what was written before ${operations.start + 1} is forgotten.`;
+    const message = `This key was created at version ${since}, and operations before version ${operations.start + 1} have expired.`;
     return refused('IDEMPOTENCY_EXPIRED', message); // N3
   }
   if (row.bodyDigest !== origin.bodyDigest) {
     const message = `This key was used for another request (${row.method} ${row.path}, version ${row.index}).`;
     return refused('IDEMPOTENCY_MISMATCH', message); // N1
   }
-  return { kind: 'repeated', index: row.index, result: resultOf(row, find) };
+  return { kind: 'repeated', index: row.index, result: rebuildResult(row, details) };
 }
 
-/** Rebuilds the first response for a retry (N2). */
-function resultOf(
-  { code, status, message = '', object, changes = [], index }: OperationRow,
-  find: Find,
-): CommandResult {
-  if (code !== 'OK') return refused(code, message);
+/** Rebuilds the first result for a retry (N2). */
+function rebuildResult(row: OperationRow, { find, messageOf }: Details): CommandResult {
+  const { code, status, object, changes = [], index } = row;
+  if (code !== 'OK') return refused(code, messageOf(row) ?? '');
   if (object !== undefined) {
     const found = find(object.kind, object.name, index);
     if (found?.metadata.uid !== object.uid) {
-      return refused('NOT_FOUND', `It was applied as version ${index}; its object is gone since.`);
+      return refused(
+        'NOT_FOUND',
+        `The request was applied as version ${index}, but its object has been deleted since.`,
+      );
     }
     return { kind: 'object', created: status === 201, object: found };
   }
@@ -115,7 +127,7 @@ type Outcome = Pick<
   'code' | 'status' | 'message' | 'object' | 'changes' | 'members' | 'leader'
 >;
 
-export function outcomeOf(command: CommandBody, result: CommandResult): Outcome {
+export function outcomeOf(command: CommandBody, result: CommandResult, level: number): Outcome {
   if (command.kind === 'leadership.moved') {
     return { code: 'OK', status: 200, leader: { after: command.after, before: command.before } };
   }
@@ -134,7 +146,12 @@ export function outcomeOf(command: CommandBody, result: CommandResult): Outcome 
     case 'refused': {
       const { code, message } = result;
       const { status } = errorMeanings[code];
-      return { code, status, message: message.slice(0, stateLimits.operationMessageCharsMax) };
+      if (level >= 4) return { code, status }; // N4
+      return {
+        code,
+        status,
+        message: toReleasedWording(message).slice(0, stateLimits.operationMessageCharsMax),
+      };
     }
     default:
       return unreachable(result);

@@ -36,7 +36,7 @@ export function controlRollout(overlay: Overlay, command: CommandOf<'service.rol
   if (unmet !== undefined) return unmet;
   const row = currentOf(overlay, service);
   if (row === undefined || row.result === 'complete') {
-    return refused('CONFLICT', `The service "${name}" has no rollout under way.`);
+    return refused('CONFLICT', `The service "${name}" has no rollout in progress.`);
   }
   return action === 'abort' ? abort(overlay, service, row) : hold(overlay, service, action);
 }
@@ -57,7 +57,10 @@ function hold(overlay: Overlay, service: Service, action: Exclude<RolloutAction,
     case 'promote': {
       if (rolloutRules(service.spec, overlay.level).canary === undefined) {
         const { name } = service.metadata;
-        return refused('CONFLICT', `The service "${name}" has no canary: its rollout goes on by itself.`);
+        return refused(
+          'CONFLICT',
+          `The service "${name}" has no canary: its rollout continues automatically.`,
+        );
       }
       return rollout?.promoted === true
         ? unchanged
@@ -84,7 +87,7 @@ function updateRollout(
 function abort(overlay: Overlay, service: Service, row: RevisionRow): CommandResult {
   const { name } = service.metadata;
   if (row.reverts !== undefined) {
-    return refused('CONFLICT', `The service "${name}" goes back to revision ${row.repeats} already.`);
+    return refused('CONFLICT', `The service "${name}" is already reverting to revision ${row.repeats}.`);
   }
   const target = targetOf(overlay, service);
   if (typeof target === 'string') {

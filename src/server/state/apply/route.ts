@@ -31,11 +31,11 @@ export function refusedRoutes(overlay: Overlay, outcome: Outcome): CommandResult
     return refused('CONFLICT', message, conflicts);
   }
   if (routes.length > limits.routesMax) {
-    return refused('CONFLICT', `There can be ${limits.routesMax} routes: delete those that nobody needs.`);
+    return refused('CONFLICT', `A cluster has at most ${limits.routesMax} routes: delete unused ones.`);
   }
   const issues = routes.flatMap((route) => missingFor(overlay, outcome, route)).slice(0, limits.issuesMax);
   if (issues.length === 0) return undefined;
-  return refused('INVALID', 'A route could not be served: mend what is listed.', issues);
+  return refused('INVALID', 'A route could not be served: fix the listed errors.', issues);
 }
 
 /** Finds the routes that share a host and path, or take a name of another owner (T1). */

@@ -100,7 +100,7 @@ function refusedDeletion(
   const owners = [...overlay.services(), ...overlay.jobs()].filter((one) => rows.includes(one));
   const listed = owners.length > 0 ? namesOf(owners) : routesNeeding(overlay, ({ auth }) => auth === name);
   if (listed !== undefined)
-    return refused('CONFLICT', `The secret "${name}" is used by ${listed}: take it out of there first.`);
+    return refused('CONFLICT', `The secret "${name}" is used by ${listed}: remove it there first.`);
   const [other] = rows
     .filter(({ kind }) => kind !== 'Setting' || overlay.level >= 4)
     .toSorted((a, b) => rankOf(a) - rankOf(b) || (a.metadata.name < b.metadata.name ? -1 : 1));

@@ -37,7 +37,7 @@ const rotationsMax = limits.clusterSecretsMax - 1;
 export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security.found'>): CommandResult {
   const { security } = overlay;
   if (security.cluster !== undefined) {
-    return refused('CONFLICT', 'This cluster has an authority already: `orion cert status` shows it.');
+    return refused('CONFLICT', 'This cluster already has a CA: `orion cert status` shows it.');
   }
   const { mode, domain, authority, authorityKey, secret, recoveryKey, machines, invite } = command;
   security.put({
@@ -317,7 +317,7 @@ function maybeForget(overlay: Overlay): void {
 const generationOf = ({ secrets }: SecurityRow): number => secrets.at(-1)?.generation ?? 0;
 
 const refusedAsInsecure = (): CommandResult =>
-  refused('CONFLICT', 'This cluster is open, and has no certificates: `orion cluster lock` protects it.');
+  refused('CONFLICT', 'This cluster is insecure, and has no certificates: `orion cluster lock` protects it.');
 
 function credentialOf(
   overlay: Overlay,

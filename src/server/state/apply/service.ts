@@ -82,12 +82,12 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   const spec = withStopMark(keepStopped(kept, service.spec), target);
   const issues = useIssues(overlay)(spec);
   if (issues.length > 0) {
-    const message = `Revision ${target.revision} could not run with the settings that there are now.`;
+    const message = `Revision ${target.revision} could not run with the current settings and secrets.`;
     return refused('INVALID', message, issues);
   }
   const conflicts = portIssues(outcomeWith(overlay, service.metadata.name, spec));
   if (conflicts.length > 0) {
-    const message = `Revision ${target.revision} has a port on which every node listens by now.`;
+    const message = `Revision ${target.revision} has a port that is taken on every node.`;
     return refused('INVALID', message, conflicts);
   }
   const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
@@ -109,7 +109,10 @@ function noSuchRevision(overlay: Overlay, { name, revision }: CommandOf<'service
   }
   const kept = overlay.revisionsOf(name).map((row: RevisionRow) => row.revision);
   const which = kept.length === 0 ? 'none' : kept.join(', ');
-  return refused('NOT_FOUND', `There is no revision ${revision} of the service "${name}": kept is ${which}.`);
+  return refused(
+    'NOT_FOUND',
+    `There is no revision ${revision} of the service "${name}". Kept revisions: ${which}.`,
+  );
 }
 
 /** The same spec in a new revision: every replica is replaced, as in any rollout. */

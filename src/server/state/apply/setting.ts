@@ -53,7 +53,7 @@ export function deleteSetting(overlay: Overlay, command: CommandOf<'setting.dele
   if (users.length > 0)
     return refused(
       'CONFLICT',
-      `The setting "${command.name}" is used by ${namesOf(users)}: take it out of there first.`,
+      `The setting "${command.name}" is used by ${namesOf(users)}: remove it there first.`,
     ); // T1
   const needed = neededByHook(overlay, existing);
   if (needed !== undefined) return needed;

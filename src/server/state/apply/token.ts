@@ -16,7 +16,7 @@ export function createToken(overlay: Overlay, command: CommandOf<'token.create'>
     return refused('CONFLICT', `There is a token "${name}": choose another name, or revoke that one first.`);
   }
   if (overlay.sizeBefore('token') >= stateLimits.tokensMax) {
-    const message = `There are ${stateLimits.tokensMax} tokens: revoke those that nobody needs (orion token revoke).`;
+    const message = `A cluster has at most ${stateLimits.tokensMax} tokens: revoke unused ones with \`orion token revoke\`.`;
     return refused('CONFLICT', message);
   }
   const labels = overlay.level >= 3 && machine !== undefined ? { [machineLabel]: machine } : {};

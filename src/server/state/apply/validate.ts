@@ -9,7 +9,7 @@ import type { ObjectRow } from '../row.ts';
 
 export type CommandOf<Kind extends CommandBody['kind']> = Extract<CommandBody, { kind: Kind }>;
 
-/** A refusal discards everything that the command wrote. */
+/** A refusal discards everything that the command wrote. To reword a released `message`, see released-wording.ts. */
 export function refused(
   code: ErrorCode,
   message: string,
