@@ -255,6 +255,11 @@ const bans: readonly Ban[] = [
     pattern: /\bgenerateKey(Pair)?(Sync)?\b/,
     instead: 'use src/platform/pki/key-pairs.ts: a freshly generated KeyObject can deadlock the thread',
   },
+  {
+    where: (file) => product(file) && file !== 'src/platform/fs/disk-space.ts',
+    pattern: /\bstatfs(Sync)?\(/,
+    instead: 'use src/platform/fs/disk-space.ts',
+  },
   { where: () => true, pattern: /\b(TODO|FIXME|XXX)\b/, instead: 'do it, or open an issue' },
   { where: () => true, pattern: /@ts-(ignore|nocheck|expect-error)/, instead: 'make the types say it' },
   {

@@ -3,6 +3,7 @@
 import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import type { MachineFacts } from '../../src/model/scheduling/machine-facts.ts';
+import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
 
 type Disk = MachineFacts['disks'][number];
 
@@ -29,9 +30,9 @@ export async function findDisks(root = '/'): Promise<Disk[]> {
   }
   const found = await Promise.all(
     [...paths].slice(0, disksMax).map(async ([device, path]): Promise<readonly Disk[]> => {
-      const stat = await fs.promises.statfs(path).catch(() => undefined);
+      const stat = await readDiskSpace(path).catch(() => undefined);
       if (stat === undefined || path.length > 1_024) return [];
-      return [{ path, bytes: stat.blocks * stat.bsize, kind: await kindOf(device, root) }];
+      return [{ path, bytes: stat.sizeBytes, kind: await kindOf(device, root) }];
     }),
   );
   const ofPools = await Promise.all(
@@ -45,12 +46,14 @@ export async function findDisks(root = '/'): Promise<Disk[]> {
 
 /** A pool counts as one disk, at its shortest path. Each dataset reports its own data, and the free space that all share. */
 async function poolOf(paths: readonly string[]): Promise<readonly Disk[]> {
-  const all = await Promise.all(paths.map((path) => fs.promises.statfs(path).catch(() => undefined)));
+  const all = await Promise.all(paths.map((path) => readDiskSpace(path).catch(() => undefined)));
   const stats = all.filter((one) => one !== undefined);
   const [path = ''] = paths.toSorted((a, b) => a.length - b.length);
   if (stats.length === 0 || path.length > 1_024) return [];
-  const used = stats.reduce((bytes, { blocks, bfree, bsize }) => bytes + (blocks - bfree) * bsize, 0);
-  return [{ path, bytes: used + Math.max(...stats.map(({ bfree, bsize }) => bfree * bsize)), kind: 'other' }];
+  const used = stats.reduce((bytes, { usedBytes }) => bytes + usedBytes, 0);
+  return [
+    { path, bytes: used + Math.max(...stats.map((one) => one.sizeBytes - one.usedBytes)), kind: 'other' },
+  ];
 }
 
 async function kindOf(device: string, root: string): Promise<Disk['kind']> {

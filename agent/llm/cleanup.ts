@@ -4,10 +4,10 @@
 // C2. A spare file gives way only to another file, and only if that then fits. Otherwise a sleeping model on a disk that is always
 //     nearly full would be downloaded at each wake.
 
-import { statfs } from 'node:fs/promises';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { namedFileLimits } from '../../src/model/services/named-files.ts';
+import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
 import type { FilePlan } from '../../src/protocol/agent/named-files.ts';
 import { formatBytes } from '../../src/views/text.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
@@ -32,8 +32,8 @@ export class Cleanup {
   }
 
   async sweep(): Promise<void> {
-    const { bavail, blocks, bsize } = await statfs(this.#options.store.directory);
-    const bytes = (blocks * fileLimits.freeShare - bavail) * bsize;
+    const { freeBytes, sizeBytes } = await readDiskSpace(this.#options.store.directory);
+    const bytes = sizeBytes * fileLimits.freeShare - freeBytes;
     if (bytes <= 0) return;
     const files = await this.#removable(['unused']);
     await this.#remove(firstThatFree(files, bytes) ?? files);

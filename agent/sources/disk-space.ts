@@ -1,14 +1,14 @@
 // The disk space available for service files. A reserve stays free for other uses.
 
-import { statfs } from 'node:fs/promises';
 import { OrionError } from '../../src/lib/errors.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
+import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
 import { sourceLimits } from './limits.ts';
 
 /** Negative once the reserve is in use. */
 export async function freeBytesIn(directory: string): Promise<number> {
-  const { bavail, blocks, bsize } = await statfs(directory);
-  return bavail * bsize - Math.min(sourceLimits.reserveBytes, (blocks * bsize) / 10);
+  const { freeBytes, sizeBytes } = await readDiskSpace(directory);
+  return freeBytes - Math.min(sourceLimits.reserveBytes, sizeBytes / 10);
 }
 
 /** `bytes` is the minimum needed. */

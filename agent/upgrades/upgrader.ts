@@ -10,6 +10,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { type UpgradeOrder, type UpgradeReport, upgradeTextChars } from '../../src/model/upgrade.ts';
 import { version } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
+import { readDiskSpaceSync } from '../../src/platform/fs/disk-space.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { InstalledReleases, programIn, releaseInfoIn } from '../../src/platform/fs/installed-releases.ts';
 import { builtPath, helperPath } from '../../src/platform/helper-programs.ts';
@@ -116,8 +117,8 @@ export class Upgrader {
     { build, archive }: { readonly build: string; readonly archive: NonNullable<UpgradeOrder['archive']> },
     staged: string,
   ): Promise<void> {
-    const { bavail, bsize } = fs.statfsSync(staged);
-    if (bavail * bsize < freeBytesMin) throw new Error('a release needs 1 GiB of free space in /opt');
+    if (readDiskSpaceSync(staged).freeBytes < freeBytesMin)
+      throw new Error('a release needs 1 GiB of free space in /opt');
     const file = join(staged, '../release.tar.gz');
     await fetchArchive(archive, file, {
       archives: this.#options.archives,

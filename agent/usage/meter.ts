@@ -9,6 +9,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { GpuUsage } from '../../src/model/scheduling/machine-facts.ts';
+import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { Disk, MeasuredReplica } from '../../src/protocol/agent/usage.ts';
 import { createLoadMeter } from '../fingerprint/node-facts.ts';
@@ -177,16 +178,13 @@ export class UsageMeter {
 
   /** Reads in the background for the next sample, so a hanging disk blocks nothing. */
   #readDisk(): void {
-    fs.statfs(this.#options.directory, (error, found) => {
-      if (error !== null) return;
-      const { bsize, blocks, bfree, bavail, files, ffree } = found;
-      const hasInodes = ffree > 0 || files === 0; // btrfs has no limit, and reports 0 of 0
-      this.#disk = {
-        used: (blocks - bfree) * bsize,
-        size: blocks * bsize,
-        free: hasInodes ? bavail * bsize : 0,
-      };
-    });
+    void readDiskSpace(this.#options.directory).then(
+      ({ usedBytes, sizeBytes, freeBytes, inodes, freeInodes }) => {
+        const hasInodes = freeInodes > 0 || inodes === 0;
+        this.#disk = { used: usedBytes, size: sizeBytes, free: hasInodes ? freeBytes : 0 };
+      },
+      () => {},
+    );
     void this.#options.volumeDisks?.().then(
       (disks) => (this.#volumeDisks = disks),
       () => {},

@@ -13,6 +13,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { volumeEpochSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
+import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { bulkTool, run, tryRun } from '../../src/platform/process/run.ts';
 import { type VolumeMarker, volumeMarkerSchema } from '../../src/protocol/agent/agent-directory.ts';
 import { isErrno, readWhole, writeWhole } from '../files.ts';
@@ -77,8 +78,8 @@ export class VolumeDirectories {
     writeWhole(join(directory, markerName), marker);
     fs.chmodSync(directory, 0o700);
     fs.renameSync(directory, this.pathOf(name));
-    syncDirectory(this.#root);
-    syncDirectory(dirname(directory));
+    fsyncDirectorySync(this.#root);
+    fsyncDirectorySync(dirname(directory));
     for (const entry of fs.readdirSync(this.pathOf(name)))
       if (entry !== dataName && entry !== markerName)
         fs.rmSync(join(this.pathOf(name), entry), { recursive: true });
@@ -98,7 +99,7 @@ export class VolumeDirectories {
     await this.stage(name, async (staged) => {
       writeWhole(join(staged, markerName), await fill(staged));
       fs.renameSync(staged, this.pathOf(name));
-      syncDirectory(this.#root);
+      fsyncDirectorySync(this.#root);
     });
   }
 
@@ -106,7 +107,7 @@ export class VolumeDirectories {
   async stage(name: string, work: (directory: string) => Promise<void>): Promise<void> {
     this.#place?.use();
     if (fs.mkdirSync(this.#root, { recursive: true, mode: 0o700 }) !== undefined)
-      syncDirectory(join(this.#root, '..'));
+      fsyncDirectorySync(join(this.#root, '..'));
     await this.#removeStaged(name);
     try {
       this.#place?.use();
@@ -122,7 +123,7 @@ export class VolumeDirectories {
     if (obstacle !== undefined) throw new Error(obstacle);
     if (this.markerOf(name)?.uid !== uid) return;
     fs.renameSync(this.pathOf(name), this.pathOf(`.deleted.${uid}`));
-    syncDirectory(this.#root);
+    fsyncDirectorySync(this.#root);
   }
 
   purge({ uid }: VolumeId): Promise<void> {
@@ -167,13 +168,4 @@ export async function removeAll(path: string): Promise<void> {
   // Only root can empty a read-only directory. If this fails, rm reports why.
   if (process.getuid?.() !== 0) await tryRun(['chmod', '-R', 'u+rwX', path], bulkTool);
   await run(['rm', '-rf', '--', path], bulkTool);
-}
-
-export function syncDirectory(path: string): void {
-  const directory = fs.openSync(path, 'r');
-  try {
-    fs.fsyncSync(directory);
-  } finally {
-    fs.closeSync(directory);
-  }
 }

@@ -15,9 +15,10 @@ import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
 import { volumeIdSchema, type VolumeId } from '../../src/model/services/volume-schema.ts';
 import { type Kept, type KeptCause, keptSchema } from '../../src/model/volumes/status-schema.ts';
+import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import { LeaderClock } from './clocks.ts';
-import { entriesIn, removeAll, syncDirectory } from './directories.ts';
+import { entriesIn, removeAll } from './directories.ts';
 import { dataName, volumesDirectoryOf } from './paths.ts';
 import type { PlaceGuard } from './places/guard.ts';
 
@@ -65,10 +66,10 @@ export function writeKeptRecord(directory: string, record: KeptRecord): void {
 /** Y1, for the copier, which knows only directories. `from` has a durable `data` and record, and `to` is in the area `kept`. */
 export function moveToKept(from: string, to: string): void {
   if (fs.mkdirSync(dirname(to), { recursive: true, mode: 0o700 }) !== undefined)
-    syncDirectory(dirname(dirname(to)));
+    fsyncDirectorySync(dirname(dirname(to)));
   fs.renameSync(from, to);
-  syncDirectory(dirname(to));
-  syncDirectory(dirname(from));
+  fsyncDirectorySync(dirname(to));
+  fsyncDirectorySync(dirname(from));
 }
 
 export class VolumeLayout {
@@ -91,8 +92,8 @@ export class VolumeLayout {
   prepare(area: Area, entry = ''): string {
     this.#place?.use();
     if (fs.mkdirSync(this.pathOf(area), { recursive: true, mode: 0o700 }) !== undefined) {
-      syncDirectory(this.#root);
-      syncDirectory(dirname(this.#root));
+      fsyncDirectorySync(this.#root);
+      fsyncDirectorySync(dirname(this.#root));
     }
     return this.pathOf(area, entry);
   }
@@ -120,8 +121,8 @@ export class VolumeLayout {
   move(from: string, area: Area, entry: string): void {
     const to = this.prepare(area, entry);
     fs.renameSync(from, to);
-    syncDirectory(dirname(to));
-    syncDirectory(dirname(from));
+    fsyncDirectorySync(dirname(to));
+    fsyncDirectorySync(dirname(from));
   }
 
   /** Y1. `path` is gone when this returns; the promise is for its files. */

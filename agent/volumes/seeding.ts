@@ -9,6 +9,7 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { VolumeMount } from '../../src/model/services/volume-schema.ts';
+import { fsyncDirectorySync } from '../../src/platform/fs/durable-file.ts';
 import { bulkTool, run } from '../../src/platform/process/run.ts';
 import type { VolumeMarker } from '../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
@@ -16,7 +17,7 @@ import type { Runtime } from '../runtimes/runtime.ts';
 import type { SystemUser } from '../users/users.ts';
 import { createDataDirectory, isOnBtrfs } from './copier/subvolumes.ts';
 import { removeDeviceFiles } from './device-files.ts';
-import { isDirectory, isEmpty, removeAll, syncDirectory, type VolumeDirectories } from './directories.ts';
+import { isDirectory, isEmpty, removeAll, type VolumeDirectories } from './directories.ts';
 import { dataName } from './paths.ts';
 
 const isRoot = (): boolean => process.getuid?.() === 0;
@@ -88,7 +89,7 @@ export async function seedLate(
       await runtime.createMountSource(assigned, join(staged, dataName));
       if (!(await copyImage(seeder, staged))) return;
       fs.renameSync(join(staged, dataName), incoming);
-      syncDirectory(dirname(incoming));
+      fsyncDirectorySync(dirname(incoming));
     });
   }
   if (isDirectory(incoming)) await moveInto(data, incoming);
@@ -105,6 +106,6 @@ async function moveInto(data: string, incoming: string): Promise<void> {
     if (fs.lstatSync(within(data), { throwIfNoEntry: false }) === undefined)
       fs.renameSync(within(incoming), within(data));
   }
-  syncDirectory(data);
+  fsyncDirectorySync(data);
   await removeAll(incoming);
 }

@@ -10,7 +10,7 @@ import type { Duplex } from 'node:stream';
 import { messageOf, OrionError } from '../../../src/lib/errors.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { KeptCause } from '../../../src/model/volumes/status-schema.ts';
-import { syncDirectory } from '../directories.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { keptRecordOf } from '../layout.ts';
 import { Access } from './access.ts';
 import { Channel, type Purpose } from './channel.ts';
@@ -172,10 +172,10 @@ export class Copies {
       const files = filesOf(this.#options.directory, uid);
       this.#store.add({ name, uid, epoch: generation.epoch, whole: { generation, key, digest } }, () => {
         fs.linkSync(file, files.index);
-        syncDirectory(files.home);
+        fsyncDirectorySync(files.home);
         fs.renameSync(data, files.data);
-        syncDirectory(files.home);
-        syncDirectory(dirname(data));
+        fsyncDirectorySync(files.home);
+        fsyncDirectorySync(dirname(data));
       });
       isAdopted = true;
     });

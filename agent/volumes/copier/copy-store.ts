@@ -5,7 +5,8 @@ import { join } from 'node:path';
 import { isOrionError } from '../../../src/lib/errors.ts';
 import { randomHex } from '../../../src/lib/hash.ts';
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
-import { isDirectory, removeAll, syncDirectory } from '../directories.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { isDirectory, removeAll } from '../directories.ts';
 import { keptIdOf, type KeptRecord, moveToKept, writeKeptRecord } from '../layout.ts';
 import { type Commit, Journal, journalPrefix } from './journal.ts';
 import { Keeper } from './keeper.ts';
@@ -61,7 +62,7 @@ export class CopyStore {
   /** Creates the directory of a copy. `fill` adds what must be durable before the copy counts. */
   add(record: CopyRecord, fill: () => void = () => {}): void {
     fs.mkdirSync(filesOf(this.directory, record.uid).home, { recursive: true, mode: 0o700 });
-    syncDirectory(this.directory);
+    fsyncDirectorySync(this.directory);
     writeRecord(this.directory, record);
     fill();
     this.records.set(record.uid, record);
@@ -140,7 +141,7 @@ export class CopyStore {
     this.#beforeDamage.delete(uid);
     if (!fs.existsSync(home)) return;
     fs.renameSync(home, removed);
-    syncDirectory(this.directory);
+    fsyncDirectorySync(this.directory);
     await removeAll(removed);
   }
 

@@ -13,8 +13,9 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { entriesIn, removeAll, syncDirectory } from '../directories.ts';
+import { entriesIn, removeAll } from '../directories.ts';
 import { moveToKept } from '../layout.ts';
 import { applyPass } from './applier.ts';
 import { decodeChange } from './changes.ts';
@@ -62,7 +63,7 @@ export class Journal {
     for (const id of entriesIn(this.keptDirectory(uid))) {
       if (fs.existsSync(join(home, peaksName))) {
         fs.renameSync(join(home, peaksName), join(this.path, `${uid}.${peaksName}`));
-        syncDirectory(home);
+        fsyncDirectorySync(home);
       }
       moveToKept(join(this.keptDirectory(uid), id), join(this.#keptDirectory, id));
     }
@@ -113,7 +114,7 @@ export class Journal {
     for (const { record } of commit) this.releaseKept(record.uid);
     // First, since rm might remove a pass that has failed before it.
     fs.rmSync(join(this.path, 'commit.json'), { force: true });
-    syncDirectory(this.path);
+    fsyncDirectorySync(this.path);
     await removeAll(this.path);
     work.warnings.forEach(warn);
     return records;

@@ -5,7 +5,8 @@ import * as fs from 'node:fs';
 import { dirname, join, sep } from 'node:path';
 import { present } from '../../../src/lib/assert.ts';
 import { OrionError } from '../../../src/lib/errors.ts';
-import { removeAll, syncDirectory } from '../directories.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
+import { removeAll } from '../directories.ts';
 import { applyPass, claiming } from './applier.ts';
 import { newKey } from './blocks.ts';
 import { cloneFile, CloneRefused, hasReflinks } from './capture-methods.ts';
@@ -65,7 +66,7 @@ async function copyLocally(
         key: present(sources[position], 'each volume is a source').key,
       });
     }
-    for (const { to } of volumes) syncDirectory(dirname(to));
+    for (const { to } of volumes) fsyncDirectorySync(dirname(to));
     return captured;
   } catch (error) {
     for (const { to } of volumes) await removeAll(to);

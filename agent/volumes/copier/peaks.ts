@@ -9,8 +9,9 @@ import * as fs from 'node:fs';
 import { basename, join } from 'node:path';
 import { z } from 'zod';
 import { randomHex } from '../../../src/lib/hash.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { entriesIn, removeAll, syncDirectory, unlessUnreadable } from '../directories.ts';
+import { entriesIn, removeAll, unlessUnreadable } from '../directories.ts';
 import type { Extent, Peak } from './collapse.ts';
 import { keySchema, type Sealed } from './records.ts';
 
@@ -64,7 +65,7 @@ export class Peaks {
     if (same === undefined) {
       fs.mkdirSync(join(era, 'saved'), { recursive: true, mode: 0o700 });
       fs.linkSync(file, join(era, 'index'));
-      for (const path of [era, this.#directory, join(this.#directory, '..')]) syncDirectory(path);
+      for (const path of [era, this.#directory, join(this.#directory, '..')]) fsyncDirectorySync(path);
     }
     const [bytes, files] = [
       Math.max(extent.bytes, same?.bytes ?? 0),
@@ -83,7 +84,7 @@ export class Peaks {
       if (isOpen(era)) continue;
       fs.rmSync(join(era, recordName));
       fs.rmSync(file, { force: true });
-      syncDirectory(era);
+      fsyncDirectorySync(era);
     }
     const first = eras.findIndex(isOpen);
     for (const path of first === -1 ? [this.#directory] : eras.slice(0, first)) await removeAll(path);

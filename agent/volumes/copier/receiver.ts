@@ -9,8 +9,9 @@ import * as fs from 'node:fs';
 import { isOrionError, OrionError } from '../../../src/lib/errors.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import type { Origin } from '../../../src/model/volumes/status-schema.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { clockReading } from '../clocks.ts';
-import { isDirectory, removeAll, syncDirectory } from '../directories.ts';
+import { isDirectory, removeAll } from '../directories.ts';
 import { keptRecordOf } from '../layout.ts';
 import type { Access } from './access.ts';
 import type { MessageOf, Offer, Purpose } from './channel.ts';
@@ -104,7 +105,7 @@ async function prepare(offer: Offer, reception: Reception): Promise<Incoming> {
   await store.keeper.expire(uid);
   if (!isDirectory(data)) {
     await createDataDirectory(data);
-    syncDirectory(home);
+    fsyncDirectorySync(home);
   }
   return new Incoming(offer, store.records.get(uid) ?? {}, reception);
 }

@@ -2,6 +2,7 @@
 
 import * as fs from 'node:fs';
 import { dirname } from 'node:path';
+import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { bulkTool } from '../../../src/platform/process/run.ts';
 import { requireTool, tryTool } from './tools.ts';
 
@@ -9,7 +10,7 @@ const btrfsType = 0x9123683e;
 const subvolumeInode = 256;
 
 export const isOnBtrfs = (path: string): boolean =>
-  process.getuid?.() === 0 && fs.statfsSync(path).type >>> 0 === btrfsType;
+  process.getuid?.() === 0 && readDiskSpaceSync(path).type === btrfsType;
 
 export const isSubvolume = (path: string): boolean =>
   isOnBtrfs(path) && fs.statSync(path).ino === subvolumeInode;

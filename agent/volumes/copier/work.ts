@@ -2,10 +2,10 @@
 //
 // The engine calls the file system synchronously, which takes a fraction of the CPU time of the thread pool. So each loop calls `yield`.
 
-import * as fs from 'node:fs';
 import { setImmediate, setTimeout } from 'node:timers/promises';
 import { OrionError } from '../../../src/lib/errors.ts';
 import { MiB } from '../../../src/lib/limits.ts';
+import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { isErrno } from '../../files.ts';
 import { copierLimits } from './limits.ts';
 
@@ -103,18 +103,15 @@ export class Work {
   /** Throws DISK_FULL unless `bytes` and `files` fit next to the reserve. */
   requireSpace(bytes: number, files = 0): void {
     const { reserveShare, reserveFiles } = copierLimits;
-    const disk = fs.statfsSync(this.#directory);
-    const freeBytes = disk.bavail * disk.bsize;
-    const reserve =
-      this.#options.reserveBytes ?? Math.min(this.#reserveBytesMax, disk.blocks * disk.bsize * reserveShare);
+    const { freeBytes, sizeBytes, inodes, freeInodes } = readDiskSpaceSync(this.#directory);
+    const reserve = this.#options.reserveBytes ?? Math.min(this.#reserveBytesMax, sizeBytes * reserveShare);
     const full = (reason: string): Error =>
       new OrionError('DISK_FULL', `not enough space in ${this.#directory}: ${reason}; free some space`);
     if (freeBytes - bytes < reserve)
       throw full(
         `${inMiB(freeBytes)} are free, the copy needs ${inMiB(bytes)} more and leaves ${inMiB(reserve)}`,
       );
-    // btrfs has no fixed number of inodes, and reports 0.
-    if (disk.files > 0 && disk.ffree - files < Math.min(reserveFiles, disk.files * reserveShare))
+    if (inodes > 0 && freeInodes - files < Math.min(reserveFiles, inodes * reserveShare))
       throw full('too few inodes are left');
   }
 }

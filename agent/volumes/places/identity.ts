@@ -4,8 +4,8 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { z } from 'zod';
 import { randomHex } from '../../../src/lib/hash.ts';
+import { fsyncDirectorySync } from '../../../src/platform/fs/durable-file.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { syncDirectory } from '../directories.ts';
 import { type DiskFailure, failureOf, isDiskError, isShortage } from './disk-errors.ts';
 import type { PlaceGuard } from './guard.ts';
 
@@ -35,7 +35,7 @@ export function findIdentity(root: string): Found {
 }
 
 export function createIdentity(root: string): void {
-  if (fs.mkdirSync(root, { recursive: true, mode: 0o700 }) !== undefined) syncDirectory(dirname(root));
+  if (fs.mkdirSync(root, { recursive: true, mode: 0o700 }) !== undefined) fsyncDirectorySync(dirname(root));
   writeWhole(identityFileOf(root), { format: 1, id: randomHex(8) });
 }
 

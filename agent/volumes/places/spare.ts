@@ -2,6 +2,7 @@
 
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
+import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
 import { makePrivate } from '../../private-directory.ts';
 import { copierLimits } from '../copier/limits.ts';
 import { readSent } from '../copier/lineage.ts';
@@ -75,9 +76,10 @@ export class Senders {
 /** With more than the reserve of an owner, so that a copy does not begin where it cannot end. */
 function isUsable(directory: string, file?: string): boolean {
   const { ownerReserveBytes, reserveShare } = copierLimits;
-  const { bavail, blocks, bsize, files, ffree } = fs.statfsSync(directory);
-  const hasSpace = bavail * bsize >= 1.5 * Math.min(ownerReserveBytes, blocks * bsize * reserveShare);
-  const hasInodes = files === 0 || ffree >= 1.5 * Math.min(copierLimits.reserveFiles, files * reserveShare);
+  const { freeBytes, sizeBytes, inodes, freeInodes } = readDiskSpaceSync(directory);
+  const hasSpace = freeBytes >= 1.5 * Math.min(ownerReserveBytes, sizeBytes * reserveShare);
+  const hasInodes =
+    inodes === 0 || freeInodes >= 1.5 * Math.min(copierLimits.reserveFiles, inodes * reserveShare);
   return hasSpace && hasInodes && findFailure(directory, file) === undefined;
 }
 

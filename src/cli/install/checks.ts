@@ -9,6 +9,7 @@ import { apiAddress, isLoopback } from '../../lib/address.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { version } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
+import { readDiskSpaceSync } from '../../platform/fs/disk-space.ts';
 import { CredentialFile } from '../../platform/pki/credentials.ts';
 import { type Check, type Examined, type Finding, good, runChecks } from './finding.ts';
 import { agentDirectory, peerDirectory } from './machine.ts';
@@ -75,11 +76,11 @@ const clock: Check<Examined> = ({ neighbours }) => {
 
 const disk: Check<Examined> = ({ directory }) => {
   const place = existing(directory);
-  const { bavail, bsize } = fs.statfsSync(place);
-  const free = `${((bavail * bsize) / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
+  const { freeBytes } = readDiskSpaceSync(place);
+  const free = `${(freeBytes / 1024 ** 3).toFixed(1)} GiB free in ${place}`;
   const ms = syncedWriteMs(place);
   const found = `${free}, ${ms.toFixed(1)} ms for a synced write`;
-  if (bavail * bsize < freeBytesMin)
+  if (freeBytes < freeBytesMin)
     return { state: 'warning', found, remedy: 'free up space: a full disk stops writes' };
   if (ms < slowMs) return good(found);
   const remedy = 'keep the data on an SSD (--data-dir): each change of the cluster waits for such a write';

@@ -13,6 +13,8 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import { Sha256 } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
+import { readDiskSpace } from '../../platform/fs/disk-space.ts';
+import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import { archiveLimits } from './limits.ts';
 import { PacedWrites } from './paced-writes.ts';
@@ -187,8 +189,7 @@ export class ArchiveStore {
   async #freeBytes(): Promise<number> {
     const { freeBytes, directory } = this.#options;
     if (freeBytes !== undefined) return freeBytes();
-    const { bavail, bsize } = await fs.statfs(directory);
-    return bavail * bsize;
+    return (await readDiskSpace(directory)).freeBytes;
   }
 
   async #receive(
@@ -250,7 +251,7 @@ export class ArchiveStore {
     }
     try {
       await fs.rename(this.#pathOf(digest, 'part'), this.#pathOf(digest));
-      await this.#syncDirectory();
+      await fsyncDirectory(this.#options.directory);
     } catch (error) {
       await this.#remove(digest); // The hash is finalised, so the next upload starts over.
       throw error;
@@ -307,15 +308,6 @@ export class ArchiveStore {
 
   #pathOf(digest: string, kind: 'tar' | 'part' = 'tar'): string {
     return join(this.#options.directory, `${digest.slice(prefix.length)}.${kind}`);
-  }
-
-  async #syncDirectory(): Promise<void> {
-    const directory = await fs.open(this.#options.directory);
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
   }
 
   /** One at a time for each archive. Throws BUSY. */

@@ -7,6 +7,7 @@ import type { Clock } from '../../lib/clock.ts';
 import type { Backup } from '../../model/objects.ts';
 import { mebibytes } from '../../model/quantity.ts';
 import { batched, saveBackupFile } from '../../platform/fs/backup-file.ts';
+import { readDiskSpace } from '../../platform/fs/disk-space.ts';
 import { archiveLimits } from '../archives/limits.ts';
 import { PacedWrites } from '../archives/paced-writes.ts';
 import { overSizeLimit, stateBackupLimits } from './limits.ts';
@@ -49,8 +50,8 @@ export class BackupFiles {
   }
 
   async #append(file: fs.FileHandle, piece: Uint8Array): Promise<void> {
-    const { bavail, bsize } = await fs.statfs(this.#directory);
-    if (bavail * bsize - piece.length < this.#reserveBytes)
+    const { freeBytes } = await readDiskSpace(this.#directory);
+    if (freeBytes - piece.length < this.#reserveBytes)
       throw new Error(
         `it would leave less than ${mebibytes(this.#reserveBytes)} free in ${this.#directory}: free some space`,
       );

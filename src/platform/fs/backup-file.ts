@@ -5,6 +5,7 @@ import { dirname } from 'node:path';
 import { present } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type BackupHeader, readBackup } from '../../protocol/backup.ts';
+import { fsyncDirectory } from './durable-file.ts';
 
 export interface SavedBackup {
   readonly header: BackupHeader;
@@ -36,12 +37,7 @@ export async function saveBackupFile(
     }
     await file.sync();
     await rename(partial, path);
-    const directory = await open(dirname(path));
-    try {
-      await directory.sync();
-    } finally {
-      await directory.close();
-    }
+    await fsyncDirectory(dirname(path));
     return { header: present(header, 'a backup begins with its header'), bytes };
   } finally {
     await file.close();

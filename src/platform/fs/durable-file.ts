@@ -1,6 +1,15 @@
 // Atomic file replacement: write a temporary file, then rename it. A failed write leaves the old file and nothing else.
 
-import { closeSync, fchmodSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  fchmodSync,
+  fsyncSync,
+  openSync,
+  promises,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname } from 'node:path';
 
 /** Suffix of the default temporary file, which remains only if the process dies while writing. */
@@ -40,7 +49,22 @@ export function replaceFile(path: string, data: string | Uint8Array, options: Re
 /** Durable when it returns. */
 export function writeDurably(path: string, text: string): void {
   replaceFile(path, text, { flush: true });
-  const directory = openSync(dirname(path), 'r');
+  fsyncDirectorySync(dirname(path));
+}
+
+/** Makes the entries of a directory durable: those that were created, renamed or removed. */
+export async function fsyncDirectory(path: string): Promise<void> {
+  const directory = await promises.open(path, 'r');
+  try {
+    await directory.sync();
+  } finally {
+    await directory.close();
+  }
+}
+
+/** As {@link fsyncDirectory}, but blocks the thread. */
+export function fsyncDirectorySync(path: string): void {
+  const directory = openSync(path, 'r');
   try {
     fsyncSync(directory);
   } finally {

@@ -6,7 +6,7 @@
 //     new agent does not repeat a program that runs at most once.
 
 import { createReadStream, readFileSync } from 'node:fs';
-import { open, readdir, rename, rm } from 'node:fs/promises';
+import { readdir, rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { makeGenesis } from '../../../raft/genesis.ts';
 import { asPeerId, type Member } from '../../../raft/types.ts';
@@ -20,6 +20,7 @@ import type { SecurityRow } from '../../model/security/security.ts';
 import { uidOf } from '../../model/uid.ts';
 import { loadCluster } from '../../platform/config/cluster.ts';
 import { makeDirectories } from '../../platform/fs/directories.ts';
+import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
 import type { Issue } from '../../platform/pki/issuing.ts';
 import { type BackupChunk, type BackupHeader, readBackup } from '../../protocol/backup.ts';
 import type { BackupFiles, CheckedBackup, Restored, RestoreOptions } from '../../protocol/recovery.ts';
@@ -104,7 +105,7 @@ async function restoreDirectory(options: RestoreOptions, issue?: Issue): Promise
       await storage.close();
       await rm(directory, { recursive: true, force: true }); // empty, if it exists
       await rename(partial, directory); // V2
-      await syncDirectory(dirname(directory));
+      await fsyncDirectory(dirname(directory));
       const access =
         token === undefined
           ? undefined
@@ -207,14 +208,5 @@ async function* readFileBytes(file: string): AsyncGenerator<Uint8Array, void, un
     yield* createReadStream(file) as AsyncIterable<Uint8Array>;
   } catch (error) {
     throw new OrionError('USAGE', `${file} cannot be read: ${messageOf(error)}`);
-  }
-}
-
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }

@@ -2,6 +2,8 @@
 
 import { constants, promises as fs } from 'node:fs';
 import { dirname } from 'node:path';
+import { readDiskSpace } from '../../platform/fs/disk-space.ts';
+import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
 import type { Disk, DiskFile } from './disk.ts';
 
 const isErrno = (error: unknown, code: string): boolean => (error as NodeJS.ErrnoException).code === code;
@@ -59,15 +61,6 @@ class NodeFile implements DiskFile {
   }
 }
 
-async function syncDirectory(directory: string): Promise<void> {
-  const handle = await fs.open(directory, constants.O_RDONLY);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
-}
-
 /** One level at a time: Node's `recursive` loops forever where nothing can be created (below /proc). */
 async function makeDirectory(path: string): Promise<void> {
   try {
@@ -80,7 +73,7 @@ async function makeDirectory(path: string): Promise<void> {
     if (isErrno(error, 'EEXIST') && (await fs.stat(path)).isDirectory()) return;
     throw error;
   }
-  await syncDirectory(dirname(path));
+  await fsyncDirectory(dirname(path));
 }
 
 export const nodeDisk: Disk = {
@@ -108,10 +101,9 @@ export const nodeDisk: Disk = {
 
   rename: (from, to) => fs.rename(from, to),
 
-  syncDirectory,
+  syncDirectory: fsyncDirectory,
 
   async freeBytes(directory) {
-    const { bavail, bsize } = await fs.statfs(directory);
-    return bavail * bsize;
+    return (await readDiskSpace(directory)).freeBytes;
   },
 };
