@@ -2,6 +2,7 @@
 
 import * as fs from 'node:fs';
 import { OrionError, messageOf } from '../src/lib/errors.ts';
+import { parseJson } from '../src/lib/json.ts';
 import { makeDirectories } from '../src/platform/fs/directories.ts';
 import { writeDurably } from '../src/platform/fs/durable-file.ts';
 
@@ -63,6 +64,9 @@ export function readBeginning(path: string): string {
   }
 }
 
+/** A missing file has the size 0. */
+export const fileSize = (path: string): number => fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
+
 export function isWritable(path: string): boolean {
   try {
     fs.accessSync(path, fs.constants.W_OK);
@@ -74,12 +78,4 @@ export function isWritable(path: string): boolean {
 
 export function isErrno(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -2,8 +2,9 @@
 
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn, readStat } from '../agent/runtimes/process/process-table.ts';
+import { readStat } from '../agent/runtimes/process/process-table.ts';
 import { OrionClient } from '../src/client/index.ts';
+import { namesIn } from '../src/platform/fs/directories.ts';
 import { Cluster } from '../test/e2e/cluster.ts';
 import { freePorts } from '../test/e2e/ports.ts';
 import { mainFile } from '../test/e2e/program.ts';

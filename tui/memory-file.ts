@@ -4,6 +4,8 @@
 import { readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { parseJson } from '../src/lib/json.ts';
+import { isRaw } from '../src/model/documents/raw.ts';
 import { kinds } from '../src/model/kinds.ts';
 import { makeDirectories } from '../src/platform/fs/directories.ts';
 import { replaceFile } from '../src/platform/fs/durable-file.ts';
@@ -38,12 +40,12 @@ export function writeMemory(path: string, memory: Memory): void {
 
 /** Invalid fields fall back to their defaults. */
 export function parseMemory(text: string): Memory {
-  const value = jsonOf(text);
-  if (value === undefined) return emptyMemory;
+  const value = parseJson(text);
+  if (!isRaw(value)) return emptyMemory;
   const { view, sorts, commands, wrap } = value;
   return {
     view: viewIds.find((id) => id === view) ?? emptyMemory.view,
-    sorts: isRecord(sorts) ? Object.fromEntries(Object.entries(sorts).flatMap(sortEntry)) : {},
+    sorts: isRaw(sorts) ? Object.fromEntries(Object.entries(sorts).flatMap(sortEntry)) : {},
     commands: Array.isArray(commands)
       ? commands.filter((one) => typeof one === 'string').slice(-commandsMax)
       : [],
@@ -52,18 +54,7 @@ export function parseMemory(text: string): Memory {
 }
 
 function sortEntry([view, sort]: [string, unknown]): [string, Sort][] {
-  if (!isRecord(sort) || typeof sort['column'] !== 'string') return [];
+  if (!isRaw(sort) || typeof sort['column'] !== 'string') return [];
   return [[view, { column: sort['column'], descending: sort['descending'] === true }]];
 }
 
-function jsonOf(text: string): Readonly<Record<string, unknown>> | undefined {
-  try {
-    const value: unknown = JSON.parse(text);
-    return isRecord(value) ? value : undefined;
-  } catch {
-    return undefined;
-  }
-}
-
-const isRecord = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -8,7 +8,7 @@
 
 import * as fs from 'node:fs';
 import { notePrefix } from '../../src/model/services/output.ts';
-import { isErrno } from '../files.ts';
+import { fileSize, isErrno } from '../files.ts';
 import { lengthOf, moveToFront, planCut, type CutPlan } from './cut.ts';
 import { countLines, linesOf, offsetOfLast } from './lines.ts';
 import { LogMarks } from './marks.ts';
@@ -38,7 +38,7 @@ export class LogFile {
   constructor(path: string, bytesMax: number) {
     this.#path = path;
     this.#bytesMax = bytesMax;
-    this.#marks = new LogMarks(`${path}.times`, sizeOf(path));
+    this.#marks = new LogMarks(`${path}.times`, fileSize(path));
   }
 
   get path(): string {
@@ -71,7 +71,7 @@ export class LogFile {
 
   /** Returns true if the file has grown. */
   poll(nowMs: number): boolean {
-    const size = sizeOf(this.path);
+    const size = fileSize(this.path);
     if (size === this.#marks.end) return false;
     if (size < this.#marks.end) this.#beginAgain(); // Another process truncated it.
     if (size > 0) this.#marks.add({ end: size, timeMs: nowMs });
@@ -197,10 +197,6 @@ function offsetAfter({ kept, size }: CutPlan, offset: number): number {
     end += lengthOf(range);
   }
   return end + Math.max(0, offset - size);
-}
-
-function sizeOf(path: string): number {
-  return fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
 }
 
 /** Does nothing if the file does not exist, because its replica has not started yet. */

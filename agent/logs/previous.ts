@@ -6,7 +6,7 @@
 import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { limits } from '../../src/lib/limits.ts';
-import { makeDirectory } from '../files.ts';
+import { fileSize, makeDirectory } from '../files.ts';
 import { LogFile } from './file.ts';
 import { keepLog, secretFreeSuffix } from './secret-free.ts';
 
@@ -64,7 +64,7 @@ export class PreviousLogs {
   prune(nowMs: number): void {
     let left = this.#options.bytesMax ?? limits.logPreviousBytesMax;
     for (const { path, endMs } of this.#kept().toReversed()) {
-      left -= sizeOf(path) + sizeOf(`${path}.times`);
+      left -= fileSize(path) + fileSize(`${path}.times`);
       if (left >= 0 && nowMs - endMs < limits.logPreviousMs) continue;
       left = Math.min(left, 0); // Once one is removed, so are all older ones.
       for (const gone of [path + secretFreeSuffix, path, `${path}.times`]) fs.rmSync(gone, { force: true });
@@ -82,5 +82,3 @@ export class PreviousLogs {
     return kept.toSorted((a, b) => a.endMs - b.endMs || a.index - b.index);
   }
 }
-
-const sizeOf = (path: string): number => fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;

@@ -1,11 +1,12 @@
 // The proxy's access logs in the agent's directory (src/proxy/access-log.ts). They are limited in size, and read like replica
 // logs.
 
-import { appendFileSync, mkdirSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { appendFileSync, mkdirSync, rmSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
+import { namesIn } from '../../src/platform/fs/directories.ts';
 import { accessLogDirectory, accessLogOf } from '../../src/protocol/agent/access-logs.ts';
 import { agentLimits } from '../limits.ts';
 import { LogFile } from '../logs/file.ts';
@@ -72,13 +73,5 @@ export class AccessLogs {
     } catch (error) {
       this.#log({ error: messageOf(error) }, 'cannot shorten the access logs');
     }
-  }
-}
-
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return []; // No proxy has written one yet.
   }
 }

@@ -4,8 +4,8 @@
 import { basename } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Log } from '../../src/lib/log.ts';
+import { namesIn } from '../../src/platform/fs/directories.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
-import { namesIn } from '../../src/platform/process/proc-files.ts';
 import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
 import type { Users } from '../users/users.ts';
 import { isInRunDirectory, ownUid } from './proxy-socket.ts';

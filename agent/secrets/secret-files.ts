@@ -9,6 +9,7 @@
 import { createHash } from 'node:crypto';
 import * as fs from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
+import { namesIn } from '../../src/platform/fs/directories.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import { makePrivate } from '../private-directory.ts';
 import { removeTree, takeDirectory } from '../users/ownership.ts';
@@ -59,15 +60,6 @@ export function pruneSecretFiles(own: string, isAssigned: (assignmentId: string)
     } catch {
       // Another agent that starts at the same time removes it, too. The next start removes what is left.
     }
-  }
-}
-
-/** Empty if the directory is missing or belongs to another user. */
-function namesIn(directory: string): readonly string[] {
-  try {
-    return fs.readdirSync(directory);
-  } catch {
-    return [];
   }
 }
 

@@ -14,6 +14,7 @@
 import * as fs from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { z } from 'zod';
+import { parseJson } from '../../src/lib/json.ts';
 import { mebibytes } from '../../src/model/quantity.ts';
 import { type BackupReason, inOrderOfCreation } from '../../src/model/volumes/retention.ts';
 import { replacedHint } from '../../src/model/volumes/targets.ts';
@@ -267,12 +268,4 @@ async function jsonOf(restic: Restic, args: readonly string[], signal: AbortSign
   let last = '';
   await restic([...args, '--json', '--no-lock'], { signal, onLine: (line) => (last = line) });
   return parseJson(last);
-}
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

@@ -3,8 +3,9 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
-import { namesIn, readOr, readStat } from '../../agent/runtimes/process/process-table.ts';
+import { readOr, readStat } from '../../agent/runtimes/process/process-table.ts';
 import type { VolumeSpec } from '../../src/model/volumes/spec-schema.ts';
+import { namesIn } from '../../src/platform/fs/directories.ts';
 import { helperPrograms } from '../../src/platform/helper-programs.ts';
 import { VolumeRig } from '../../test/volumes/rig.ts';
 import { memoryMiB } from '../process-use.ts';

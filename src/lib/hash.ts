@@ -20,7 +20,7 @@ export function digest128(text: string): bigint {
   return BigInt(`0x${hash128(text)}`);
 }
 
-export function hmacSha256(key: string | Uint8Array, data: Uint8Array): Buffer {
+export function hmacSha256(key: string | Uint8Array, data: string | Uint8Array): Buffer {
   return createHmac('sha256', key).update(data).digest();
 }
 

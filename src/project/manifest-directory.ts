@@ -7,6 +7,7 @@ import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { isOrionError, OrionError } from '../lib/errors.ts';
 import { parseDocuments } from '../model/documents/document.ts';
+import { isRaw } from '../model/documents/raw.ts';
 import { manifestFile } from '../model/manifest/file-names.ts';
 import { foreignKind } from '../model/manifest/foreign-files.ts';
 import { textOfFile } from './input-text.ts';
@@ -62,7 +63,7 @@ function otherKind(file: string): string | undefined {
     const documents = parseDocuments(isJson ? withoutComments(text) : text, isJson ? 'json' : 'yaml');
     const [kind] = documents.map(({ value }) => foreignKind(value));
     if (documents.every(({ value }) => foreignKind(value) !== undefined)) return kind;
-    const keys = documents.flatMap(({ value }) => (isMap(value) ? Object.keys(value) : ['apiVersion']));
+    const keys = documents.flatMap(({ value }) => (isRaw(value) ? Object.keys(value) : ['apiVersion']));
     const isNearly = keys.some((key) => ['kind', 'metadata', 'spec', 'services'].includes(key));
     if (keys.includes('apiVersion') || (isNearly && !isJson)) return undefined;
     return isJson && !isNearly ? '' : 'not a manifest, as it has no apiVersion';
@@ -71,9 +72,6 @@ function otherKind(file: string): string | undefined {
     throw error;
   }
 }
-
-const isMap = (value: unknown): value is object =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Accepts comments and trailing commas, as in tsconfig.json. */
 function withoutComments(text: string): string {

@@ -2,17 +2,15 @@
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { parseJson } from '../lib/json.ts';
 import { decodeText } from '../lib/text-encoding.ts';
+import { isRaw, type Raw } from '../model/documents/raw.ts';
 import { leavesCheckout } from './checkout.ts';
 
 /** Invalid JSON is ignored. */
-export function packageIn(directory: string): Readonly<Record<string, unknown>> {
-  try {
-    const value: unknown = JSON.parse(textOf(join(directory, 'package.json')));
-    return isMap(value) ? value : {};
-  } catch {
-    return {};
-  }
+export function packageIn(directory: string): Raw {
+  const value = parseJson(textOf(join(directory, 'package.json')));
+  return isRaw(value) ? value : {};
 }
 
 export function textOf(file: string): string {
@@ -24,6 +22,3 @@ export function textOf(file: string): string {
     return '';
   }
 }
-
-export const isMap = (value: unknown): value is Readonly<Record<string, unknown>> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);

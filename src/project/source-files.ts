@@ -9,6 +9,7 @@ import { closeSync, openSync, readSync, realpathSync, statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { isOrionError, messageOf, OrionError } from '../lib/errors.ts';
 import { MiB } from '../lib/limits.ts';
+import { isRaw } from '../model/documents/raw.ts';
 import type { ServiceSpec } from '../model/objects.ts';
 import type { Source } from '../model/services/source-schema.ts';
 import { checkOut, type GitPlace, gitPlaceOf } from '../platform/git/checkout.ts';
@@ -23,7 +24,7 @@ import {
 import type { FileUpload } from '../protocol/agent/named-files.ts';
 import { assertInCheckout, checkoutRoot, inCheckout } from './checkout.ts';
 import { textOfFile, unreadable } from './input-text.ts';
-import { isMap, packageIn } from './project.ts';
+import { packageIn } from './project.ts';
 import { ignoreFiles } from './sent-files.ts';
 
 type Place = Pick<SourceOptions, 'dockerfile'> &
@@ -163,7 +164,7 @@ export class SourceFiles {
       const options = this.#options(checkoutRoot() === undefined ? 'directory' : 'git', place);
       const packed = await packSource(place.directory, options);
       const { dependencies } = packageIn(place.directory);
-      const needsPackages = isMap(dependencies) && Object.keys(dependencies).length > 0;
+      const needsPackages = isRaw(dependencies) && Object.keys(dependencies).length > 0;
       if (needsPackages && !packed.hasPackages) this.#bare.add(packed.source.digest);
       return packed;
     }

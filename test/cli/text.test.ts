@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { renderTable } from '../../src/cli/output/table.ts';
-import { ageOf, formatBytes, clipped, printable, widthOf } from '../../src/views/text.ts';
+import { ageOf, clipped, formatBytes, formatDuration, printable, widthOf } from '../../src/views/text.ts';
 
 const anyText = fc.string({ unit: 'binary', maxLength: 12 });
 
@@ -77,4 +77,9 @@ test('what is cut has ASCII dots at its end, and fits: a locale may say nothing 
     '.',
   ]);
   expect(clipped('日本語', 5)).toBe('日...');
+});
+
+test('a duration has at most two units, and omits a second one that is zero', () => {
+  const texts = [undefined, 1.54, 60, 90.7, 3_600, 5_430, 86_400].map(formatDuration);
+  expect(texts).toEqual(['', '1.5s', '1m', '1m30s', '1h', '1h30m', '24h']);
 });

@@ -3,10 +3,10 @@
 import './pipeline.css';
 import type { VNode } from 'preact';
 import type { Job, Run } from '../../src/model/objects.ts';
-import { runSeconds, secondsText } from '../../src/views/explain/job-text.ts';
+import { runSeconds } from '../../src/views/explain/job-text.ts';
 import { runSpan } from '../../src/views/model/job-state.ts';
 import { pipelineOf, type PipelineStep } from '../../src/views/model/pipeline.ts';
-import { printable } from '../../src/views/text.ts';
+import { formatDuration, printable } from '../../src/views/text.ts';
 import { store } from '../live/store.ts';
 import { type Wire, Wires } from '../map/wires.tsx';
 import { Panel } from '../ui/parts.tsx';
@@ -49,7 +49,7 @@ function Step({ job, run, isCurrent }: PipelineStep & { readonly isCurrent: bool
       {run && (
         <p class="row spread small">
           <Link to={{ kind: 'Run', name: run.metadata.name }} />
-          <span class="dim">{secondsText(runSeconds(run, store.context().now.wallMs))}</span>
+          <span class="dim">{formatDuration(runSeconds(run, store.context().now.wallMs))}</span>
         </p>
       )}
       {job.spec.after && <p class="small dim">after {printable(job.spec.after.join(', '))}</p>}

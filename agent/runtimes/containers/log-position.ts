@@ -6,6 +6,7 @@
 //     finds the first version derives from the size how many bytes were written before the crash.
 
 import * as fs from 'node:fs';
+import { fileSize } from '../../files.ts';
 import type { FilePlace } from './log-entries.ts';
 
 export interface LogPosition {
@@ -42,7 +43,7 @@ export class LogPositionFile {
     try {
       const { size, ...position } = JSON.parse(fs.readFileSync(this.#path, 'utf8')) as Note;
       // The log may have been shortened since.
-      return { position, arrived: size === undefined ? 0 : Math.max(0, sizeOf(logFile) - size) };
+      return { position, arrived: size === undefined ? 0 : Math.max(0, fileSize(logFile) - size) };
     } catch {
       return { position: logStart, arrived: 0 };
     }
@@ -50,7 +51,7 @@ export class LogPositionFile {
 
   /** Appends `data`, the output between two positions, to `logFile`. */
   append(logFile: string, data: Buffer, from: LogPosition, to: LogPosition): void {
-    this.#write({ ...from, size: sizeOf(logFile) });
+    this.#write({ ...from, size: fileSize(logFile) });
     fs.appendFileSync(logFile, data, { mode: 0o600 });
     this.#write(to);
   }
@@ -62,5 +63,3 @@ export class LogPositionFile {
 
 /** All notes have the same length, so that one write replaces the last one. */
 const textOf = (note: Note): string => `${JSON.stringify(note).padEnd(200)}\n`;
-
-const sizeOf = (path: string): number => fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;

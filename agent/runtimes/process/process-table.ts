@@ -14,6 +14,7 @@
 
 import * as fs from 'node:fs';
 import { digest128 } from '../../../src/lib/hash.ts';
+import { namesIn } from '../../../src/platform/fs/directories.ts';
 import { quickTool, tryRunSync } from '../../../src/platform/process/run.ts';
 import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
 
@@ -268,14 +269,6 @@ function queryPs(pid: number, field: 'lstart' | 'pgid'): string | undefined {
   const { stdout, error } = tryRunSync(['ps', '-o', `${field}=`, '-p', String(pid)], quickTool);
   if (error?.kind === 'timedOut') throw error;
   return (error === undefined && stdout.trim()) || undefined;
-}
-
-export function namesIn(directory: string): string[] {
-  try {
-    return fs.readdirSync(directory);
-  } catch {
-    return [];
-  }
 }
 
 /** A file that may be gone, or not ours to read, at any moment. */

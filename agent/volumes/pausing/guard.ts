@@ -11,10 +11,10 @@ import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Readable, Writable } from 'node:stream';
 import { randomHex } from '../../../src/lib/hash.ts';
-import { makeDirectories } from '../../../src/platform/fs/directories.ts';
+import { makeDirectories, namesIn } from '../../../src/platform/fs/directories.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import type { Cgroups } from '../../runtimes/process/cgroups.ts';
-import { namesIn, readOr } from '../../runtimes/process/process-table.ts';
+import { readOr } from '../../runtimes/process/process-table.ts';
 import { cgroupTarget, processTarget, type Target } from './targets.ts';
 
 const script = `

@@ -5,9 +5,10 @@
 
 import * as fs from 'node:fs';
 import { join } from 'node:path';
+import { namesIn } from '../../../src/platform/fs/directories.ts';
 import { isErrno, isWritable } from '../../files.ts';
 import type { Freezer } from '../../runtimes/process/cgroups.ts';
-import { namesIn, readOr, readStat } from '../../runtimes/process/process-table.ts';
+import { readOr, readStat } from '../../runtimes/process/process-table.ts';
 import { foreignProcess } from './processes.ts';
 
 export interface Target {

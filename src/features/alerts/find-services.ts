@@ -1,13 +1,12 @@
 // Finds crash loops, failed rollouts and unavailable services. These often have one cause, so the first to fire stands for the
 // others. The exception is a service that stops serving after a mere warning.
 
-import type { Condition } from '../../model/metadata.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { isOfPreview } from '../../model/preview-mark.ts';
 import { boundNode } from '../../model/services/binding.ts';
 import { dependencyMissing } from '../../model/services/dependencies.ts';
 import { awaitingSwap, wakeSecondsOf, wokeAt } from '../../model/services/models.ts';
-import { isRevert, progressingType } from '../../model/services/progress.ts';
+import { conditionOf, isRevert, progressingType } from '../../model/services/progress.ts';
 import { isEnded, isLive, isPastStartup, isReady, isWaiting } from '../../model/services/replica.ts';
 import { isAsleep } from '../../model/services/sleep.ts';
 import type { View } from '../../server/state/view.ts';
@@ -71,9 +70,6 @@ export const reachableReplicas = (view: View, { metadata }: Service): readonly A
   view
     .assignmentsOfService(metadata.name)
     .filter((one) => isLive(one) && !isEnded(one) && isNodeReady(view, one.spec.node));
-
-const conditionOf = ({ status }: Service, type: string): Condition | undefined =>
-  status.conditions.find((one) => one.type === type);
 
 /** It waits for a restart, or has just had one of several. `startedAt` is by the node's clock, which may be ahead. */
 function isCrashing({ status }: Assignment, nowMs: number): boolean {

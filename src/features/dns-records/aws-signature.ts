@@ -1,7 +1,8 @@
 // AWS Signature Version 4, which authenticates requests to Amazon's APIs.
 // https://docs.aws.amazon.com/IAM/latest/UserGuide/create-signed-request.html
 
-import { createHash, createHmac } from 'node:crypto';
+import { createHash } from 'node:crypto';
+import { hmacSha256 } from '../../lib/hash.ts';
 
 export interface AwsCredentials {
   readonly accessKeyId: string;
@@ -52,17 +53,16 @@ export function signedHeaders(
   const scope = `${day}/${region}/${service}/aws4_request`;
   const text = ['AWS4-HMAC-SHA256', time, scope, sha256(canonical)].join('\n');
   const key = [day, region, service, 'aws4_request'].reduce<string | Buffer>(
-    (last, part) => hmac(last, part),
+    (last, part) => hmacSha256(last, part),
     `AWS4${credentials.secretAccessKey}`,
   );
-  const signature = hmac(key, text).toString('hex');
+  const signature = hmacSha256(key, text).toString('hex');
   const credential = `${credentials.accessKeyId}/${scope}`;
   const authorization = `AWS4-HMAC-SHA256 Credential=${credential}, SignedHeaders=${names}, Signature=${signature}`;
   return { ...sent, authorization };
 }
 
 const sha256 = (text: string): string => createHash('sha256').update(text).digest('hex');
-const hmac = (key: string | Buffer, text: string): Buffer => createHmac('sha256', key).update(text).digest();
 
 /** By code units, then by the value. */
 function byName(a: readonly [string, string], b: readonly [string, string]): number {

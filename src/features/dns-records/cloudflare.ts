@@ -3,8 +3,9 @@
 // A record is a row of its own, and a batch of changes is one transaction.
 
 import { z } from 'zod';
+import { parseJson } from '../../lib/json.ts';
 import { dnsRecordLimits } from './limits.ts';
-import { jsonOf, type LinkRequest, type ProviderLink } from './provider-link.ts';
+import type { LinkRequest, ProviderLink } from './provider-link.ts';
 import { ProviderError, type RecordSet } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
 import { RowProvider } from './row-provider.ts';
@@ -110,7 +111,7 @@ export class Cloudflare extends RowProvider {
 
   async #ask(request: LinkRequest): Promise<Reply> {
     const response = await this.link.ask({ ...request, headers: this.headers });
-    const parsed = responseSchema.safeParse(jsonOf(response.text));
+    const parsed = responseSchema.safeParse(parseJson(response.text));
     if (response.status === 200 && parsed.data?.success === true) return parsed.data;
     const errors = parsed.data?.errors ?? [];
     const words = errors.map(({ code, message }) => `${message} (${code})`).join(', ');

@@ -4,8 +4,9 @@
 // addresses in between.
 
 import { z } from 'zod';
+import { parseJson } from '../../lib/json.ts';
 import { dnsRecordLimits } from './limits.ts';
-import { jsonOf, type LinkRequest, type ProviderLink } from './provider-link.ts';
+import type { LinkRequest, ProviderLink } from './provider-link.ts';
 import type { RecordSet } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
 import { RowProvider } from './row-provider.ts';
@@ -67,7 +68,7 @@ export class Digitalocean extends RowProvider {
     const rows: RecordRow[] = [];
     for (let page = 1; ; page += 1) {
       const text = await this.#ask({ path: `${this.#path()}?per_page=${pageSize}&page=${page}${filter}` });
-      const { domain_records: records, links } = this.link.read(pageSchema, jsonOf(text));
+      const { domain_records: records, links } = this.link.read(pageSchema, parseJson(text));
       for (const { id, name, type, data, ttl } of records) {
         rows.push({
           id: String(id),
@@ -100,7 +101,7 @@ export class Digitalocean extends RowProvider {
     const response = await this.link.ask({ ...request, headers: this.headers });
     const isGone = request.method === 'DELETE' && response.status === 404;
     if (isGone || (response.status >= 200 && response.status < 300)) return response.text;
-    const failure = failureSchema.safeParse(jsonOf(response.text));
+    const failure = failureSchema.safeParse(parseJson(response.text));
     throw this.link.failure(response, failure.data?.message ?? '');
   }
 }

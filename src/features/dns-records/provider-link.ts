@@ -166,12 +166,3 @@ function retryAfter({ status, headers }: LinkResponse, nowMs: number): number | 
   if (!Number.isFinite(seconds)) return undefined;
   return seconds > 1_000_000_000 ? Math.max(0, seconds * 1_000 - nowMs) : seconds * 1_000;
 }
-
-/** Of a JSON text; undefined for any other. */
-export function jsonOf(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}

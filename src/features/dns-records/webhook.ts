@@ -1,7 +1,8 @@
 // A provider that calls a user's program; docs/guides/network/dns.md, describes the requests.
 
 import { z } from 'zod';
-import { jsonOf, type ProviderLink } from './provider-link.ts';
+import { parseJson } from '../../lib/json.ts';
+import type { ProviderLink } from './provider-link.ts';
 import { type DnsProvider, type RecordSet, type RecordType, recordTypes } from './provider.ts';
 
 const responseSchema = z.object({
@@ -49,7 +50,7 @@ export class Webhook implements DnsProvider {
 
   async #records(filter: object): Promise<readonly RecordSet[]> {
     const text = await this.#ask({ action: 'list', ...filter });
-    const { records } = this.#link.read(responseSchema, jsonOf(text));
+    const { records } = this.#link.read(responseSchema, parseJson(text));
     return records.flatMap(({ name, type, values, ttl }) => {
       const known = recordTypes.find((one) => one === type);
       return known === undefined || values.length === 0
@@ -71,7 +72,7 @@ export class Webhook implements DnsProvider {
     });
     if (response.status >= 200 && response.status < 300) return response.text;
     if (response.status === 409) throw this.#link.conflict(name);
-    throw this.#link.failure(response, failureSchema.safeParse(jsonOf(response.text)).data?.message ?? '');
+    throw this.#link.failure(response, failureSchema.safeParse(parseJson(response.text)).data?.message ?? '');
   }
 }
 

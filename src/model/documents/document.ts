@@ -142,7 +142,7 @@ function issuesIn(text: string, format: DocumentFormat, tags: Tags): readonly Is
 
 function parsed(text: string, format: DocumentFormat, tags: Tags, size: TreeSize): readonly SourceDocument[] {
   try {
-    return format === 'json' ? [{ ...nothing, value: parseJson(text) }] : parseYaml(text, tags, size);
+    return format === 'json' ? [{ ...nothing, value: parseStrictJson(text) }] : parseYaml(text, tags, size);
   } catch (error) {
     if (isOrionError(error)) throw error;
     const fault = format === 'json' ? jsonFault(text) : undefined;
@@ -151,7 +151,7 @@ function parsed(text: string, format: DocumentFormat, tags: Tags, size: TreeSize
   }
 }
 
-function parseJson(text: string): unknown {
+function parseStrictJson(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (isNestedTooDeeply(value)) {
     const message = `has more than ${jsonNestingMax} levels of nesting: send such data as a string`;

@@ -8,11 +8,10 @@
 // G5. A replica that has ended for good stays in its slot when the app moves, so a one-shot step does not run again.
 
 import { jobNameOf } from '../jobs/jobs.ts';
-import type { Condition } from '../metadata.ts';
 import type { Assignment, Job, Node, Service } from '../objects.ts';
 import { activeBindings } from '../services/binding.ts';
 import { dependencyFailed } from '../services/dependencies.ts';
-import { progressingType } from '../services/progress.ts';
+import { conditionOf, progressingType } from '../services/progress.ts';
 import {
   holdsSlot,
   isEnded,
@@ -109,12 +108,9 @@ export function obstacleInApp(app: App, node: string): string | undefined {
   return other && `${other.spec.service} has to end on ${other.spec.node} first`;
 }
 
-const progressingOf = ({ status }: Service): Condition | undefined =>
-  status.conditions.find(({ type }) => type === progressingType);
-
 /** Whether its new revision does not work. A revision that only lacks a node recovers by a move. */
 function isBroken(member: Service): boolean {
-  const reason = progressingOf(member)?.reason;
+  const reason = conditionOf(member, progressingType)?.reason;
   const lacksNode = member.status.conditions.some(
     ({ type, status }) => type === 'Placed' && status === 'False',
   );
@@ -130,7 +126,7 @@ export function obstacleToMove({ members, replicas }: App, node: string): string
   const haltedReasons = new Set(['Paused', 'Canary', ...(members.some(isBroken) ? [dependencyFailed] : [])]);
   for (const member of members) {
     const { metadata, status } = member;
-    const progressing = progressingOf(member);
+    const progressing = conditionOf(member, progressingType);
     if (progressing === undefined || !(isBroken(member) || haltedReasons.has(progressing.reason))) continue;
     if (leaving.some(({ spec }) => spec.service === metadata.name && spec.revision !== status.revision))
       return `the rollout of ${metadata.name} has halted: ${progressing.message}`;

@@ -2,11 +2,15 @@
 // reconciler uses them to report progress, and apply to start revisions and record their outcome.
 
 import type { Condition } from '../metadata.ts';
+import type { Service } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';
 
 type Statement = Omit<Condition, 'lastTransitionTime'>;
 
 export const progressingType = 'Progressing';
+
+export const conditionOf = ({ status }: Service, type: string): Condition | undefined =>
+  status.conditions.find((one) => one.type === type);
 
 /** Set by the entry that begins a revision, because the previous condition described another revision. */
 export function rollingOut(revision: number): Statement {

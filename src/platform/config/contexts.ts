@@ -4,6 +4,7 @@
 // X1. A change rewrites only the lines that it concerns. Comments, order and spelling of the others are preserved.
 
 import { OrionError } from '../../lib/errors.ts';
+import { isRaw } from '../../model/documents/raw.ts';
 import { parseToml } from '../../model/documents/toml.ts';
 import { type TomlStatement, tomlStatements } from './toml-statements.ts';
 
@@ -27,12 +28,12 @@ export function parseContexts(text: string, file: string): Contexts {
   const { current, context = {}, ...others } = document.value;
   const [unknown] = Object.keys(others);
   if (unknown !== undefined) throw invalid(`unknown key "${unknown}"`);
-  if (!isTable(context)) throw invalid('"context" must be a table, as in [context.home]');
+  if (!isRaw(context)) throw invalid('"context" must be a table, as in [context.home]');
   const peers = new Map(
     Object.entries(context).map(([name, one]) => {
-      const { peers: urls, ...rest } = isTable(one) ? one : {};
-      const [stray] = isTable(one) ? Object.keys(rest) : name === 'current' ? [name] : [];
-      if (stray !== undefined) throw invalid(strayKey(stray, isTable(one) ? `context.${name}` : 'context'));
+      const { peers: urls, ...rest } = isRaw(one) ? one : {};
+      const [stray] = isRaw(one) ? Object.keys(rest) : name === 'current' ? [name] : [];
+      if (stray !== undefined) throw invalid(strayKey(stray, isRaw(one) ? `context.${name}` : 'context'));
       if (!isUrls(urls)) throw invalid(`[context.${name}] needs peers = ["http://HOST:6060", ...]`);
       return [name, urls];
     }),
@@ -119,7 +120,7 @@ function withCurrent(text: string, current: string | undefined, eol: string): st
 function inlineContexts(text: string, { start, end }: TomlStatement): Readonly<Record<string, unknown>> {
   const document = parseToml(text.slice(start, end));
   const context = document.kind === 'table' ? document.value['context'] : undefined;
-  return isTable(context) ? context : {};
+  return isRaw(context) ? context : {};
 }
 
 function replaced(text: string, { valueStart, valueEnd }: TomlStatement, value: string): string {
@@ -129,15 +130,12 @@ function replaced(text: string, { valueStart, valueEnd }: TomlStatement, value: 
 /** A value on one line. A string of JSON is one of TOML, too. */
 function inline(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(inline).join(', ')}]`;
-  if (!isTable(value)) return JSON.stringify(value);
+  if (!isRaw(value)) return JSON.stringify(value);
   const pairs = Object.entries(value).map(([key, one]) => `${keyText(key)} = ${inline(one)}`);
   return pairs.length === 0 ? '{}' : `{ ${pairs.join(', ')} }`;
 }
 
 const keyText = (key: string): string => (/^[A-Za-z0-9_-]+$/.test(key) ? key : JSON.stringify(key));
-
-const isTable = (value: unknown): value is Record<string, unknown> =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 const isUrls = (value: unknown): value is readonly string[] =>
   Array.isArray(value) &&

@@ -1,11 +1,11 @@
-// Creates a directory and its parents one by one. Node's `recursive` loops forever where nothing can be created, such as below
-// /proc.
+// Creates and lists directories.
 
-import { existsSync, mkdirSync, statSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 
 /**
  * Makes `path` and the parents that it lacks, each with `mode` (default 0777, less the umask); one that exists is fine.
+ * It creates them one by one: Node's `recursive` loops forever where nothing can be created, such as below /proc.
  * Throws what the system says: `ENOENT` where nothing can be made, `EACCES`, `EEXIST` for what is no directory, …
  */
 export function makeDirectories(path: string, mode = 0o777): void {
@@ -18,5 +18,14 @@ export function makeDirectories(path: string, mode = 0o777): void {
     if (code !== 'ENOENT' || existsSync(parent)) throw error;
     makeDirectories(parent, mode);
     makeDirectories(path, mode);
+  }
+}
+
+/** Returns the names in a directory, and none if it is missing or unreadable. */
+export function namesIn(directory: string): string[] {
+  try {
+    return readdirSync(directory);
+  } catch {
+    return [];
   }
 }

@@ -1,6 +1,7 @@
 // Finds the process that listens on a TCP port, for "port in use" errors.
 
-import { linkOr, namesIn, readOr } from '../process/proc-files.ts';
+import { namesIn } from '../fs/directories.ts';
+import { linkOr, readOr } from '../process/proc-files.ts';
 
 /** `proc(5)`, `/proc/net/tcp`: the state of a socket that listens. */
 const listenState = '0A';

@@ -9,6 +9,7 @@ import * as fs from 'node:fs';
 import * as net from 'node:net';
 import { basename, dirname } from 'node:path';
 import { randomHex } from '../../lib/hash.ts';
+import { namesIn } from '../fs/directories.ts';
 
 /** Where to connect for the socket called `path`; undefined if no process ever listened. */
 export function soleSocketOf(path: string): string | undefined {
@@ -63,14 +64,6 @@ function numbersOf(path: string): readonly number[] {
     .filter((name) => name.startsWith(prefix) && /^\d+$/.test(name.slice(prefix.length)))
     .map((name) => Number(name.slice(prefix.length)))
     .toSorted((a, b) => a - b);
-}
-
-function namesIn(directory: string): readonly string[] {
-  try {
-    return fs.readdirSync(directory);
-  } catch {
-    return [];
-  }
 }
 
 function tryLink(from: string, to: string): boolean {

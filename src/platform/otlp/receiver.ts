@@ -5,6 +5,7 @@ import * as http from 'node:http';
 import * as https from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { messageOf } from '../../lib/errors.ts';
+import { parseJson } from '../../lib/json.ts';
 import { version } from '../../model/version.ts';
 import { exportErrorChars, type Signal } from '../../protocol/agent/otel.ts';
 import { otlpLimits } from './limits.ts';
@@ -114,11 +115,3 @@ const summary = (text: string): string =>
 
 const fieldsOf = (value: unknown): Readonly<Record<string, unknown>> =>
   typeof value === 'object' ? { ...value } : {};
-
-function parseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
-}

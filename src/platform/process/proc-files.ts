@@ -2,14 +2,6 @@
 
 import * as fs from 'node:fs';
 
-export function namesIn(directory: string): string[] {
-  try {
-    return fs.readdirSync(directory);
-  } catch {
-    return [];
-  }
-}
-
 export function linkOr(path: string): string {
   try {
     return fs.readlinkSync(path);

@@ -1,8 +1,9 @@
 // Finds the proxies that run in this network namespace, also those whose socket file was deleted. The kernel still lists such a socket
 // under the name that it was bound to (sole-socket.ts). Linux only.
 
+import { namesIn } from '../fs/directories.ts';
 import { soleSocketOf } from '../net/sole-socket.ts';
-import { linkOr, namesIn, readOr } from './proc-files.ts';
+import { linkOr, readOr } from './proc-files.ts';
 
 /** One socket at which a proxy listens for agents. A proxy that only finishes its connections after a handover has none. */
 export interface ProxyProcess {

@@ -2,7 +2,8 @@
 
 import { existsSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { isMap, packageIn } from '../project.ts';
+import { isRaw } from '../../model/documents/raw.ts';
+import { packageIn } from '../project.ts';
 import { isSent } from '../sent-files.ts';
 
 interface Manager {
@@ -135,6 +136,6 @@ export class NodePackage {
 
   #map(field: string): Readonly<Record<string, unknown>> {
     const value = this.fields[field];
-    return isMap(value) ? value : {};
+    return isRaw(value) ? value : {};
   }
 }

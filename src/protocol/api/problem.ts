@@ -1,6 +1,7 @@
 // Converts a peer's problem document to an OrionError.
 
 import { OrionError } from '../../lib/errors.ts';
+import { parseJson } from '../../lib/json.ts';
 import type { Problem } from './api.ts';
 
 /** An error response of a peer. Its parts are also kept separately, because the CLI gives its own hints. */
@@ -42,11 +43,7 @@ function sentences({ detail, help, operation }: Problem): string {
 
 /** The problem document in `body`; undefined when it is none. */
 export function parsedProblem(body: string): Problem | undefined {
-  try {
-    const value: unknown = JSON.parse(body);
-    if (typeof value !== 'object' || value === null || !('code' in value)) return undefined;
-    return typeof value.code === 'string' ? (value as Problem) : undefined;
-  } catch {
-    return undefined;
-  }
+  const value = parseJson(body);
+  if (typeof value !== 'object' || value === null || !('code' in value)) return undefined;
+  return typeof value.code === 'string' ? (value as Problem) : undefined;
 }

@@ -4,6 +4,7 @@
 // The model's server validates the values.
 
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { parseJson } from '../../lib/json.ts';
 import { invalidRequest, type ModelError } from './errors.ts';
 import { gatewayLimits } from './limits.ts';
 
@@ -24,11 +25,7 @@ const invalidForm = (): ModelError => invalidRequest('The request body is not a 
 /** Undefined if the value is absent, invalid or too long. */
 export function decodeJson(value: Buffer | undefined): unknown {
   if (value === undefined || value.length > fieldBytesMax) return undefined;
-  try {
-    return JSON.parse(value.toString());
-  } catch {
-    return undefined;
-  }
+  return parseJson(value.toString());
 }
 
 /** The first `countMax` members of an object, or elements of an array. Other values have none. */

@@ -3,6 +3,7 @@
 import type { Alert, Incident } from '../../features/alerts/schema.ts';
 import { type BuiltInName, peerAlertNames } from '../../model/alerts/names.ts';
 import type { ClusterView } from '../../protocol/api/api.ts';
+import { formatDuration } from '../text.ts';
 
 type PeerProblem = ClusterView['alarms'][number];
 
@@ -41,14 +42,9 @@ export function ruleText({ spec }: Alert): string {
     above !== undefined && `> ${above}`,
     below !== undefined && `< ${below}`,
     (http ?? tcp) !== undefined && 'down',
-    job !== undefined && `no success of job/${job} in ${secondsText(noSuccessSeconds)}`,
-    forSeconds > 0 && `for ${secondsText(forSeconds)}`,
+    job !== undefined && `no success of job/${job} in ${formatDuration(noSuccessSeconds)}`,
+    forSeconds > 0 && `for ${formatDuration(forSeconds)}`,
   ]
     .filter(Boolean)
     .join(' ');
-}
-
-function secondsText(seconds: number): string {
-  if (seconds % 3_600 === 0) return `${seconds / 3_600}h`;
-  return seconds % 60 === 0 ? `${seconds / 60}m` : `${seconds}s`;
 }

@@ -4,7 +4,7 @@ import type { Attempt, MissedTick, Payload } from '../../model/jobs/job-schema.t
 import { isActive, jobDefaults, missedWords, overlapOf } from '../../model/jobs/jobs.ts';
 import type { Job, Run } from '../../model/objects.ts';
 import { plural } from '../model/wording.ts';
-import { clipped, printable } from '../text.ts';
+import { clipped, formatDuration, printable } from '../text.ts';
 import { timeText } from '../time.ts';
 
 export interface Statement {
@@ -46,16 +46,6 @@ export function runSeconds(run: Run, nowMs: number): number | undefined {
   return Math.max(0, Math.floor((nowMs - Date.parse(startedAt)) / 1_000));
 }
 
-/** `0.4s`, `3m12s`, `2h5m`. */
-export function secondsText(seconds: number | undefined): string {
-  if (seconds === undefined) return '';
-  if (seconds < 60) return `${Number(seconds.toFixed(1))}s`;
-  const minutes = Math.floor(seconds / 60);
-  return minutes < 60
-    ? `${minutes}m${Math.floor(seconds % 60)}s`
-    : `${Math.floor(minutes / 60)}h${minutes % 60}m`;
-}
-
 const missedShown = 5;
 
 export function jobStatements(job: Job): readonly Statement[] {
@@ -68,12 +58,12 @@ export function jobStatements(job: Job): readonly Statement[] {
     { title: 'Starts', text: causesText(job) },
     { title: 'Time zone', text: spec.schedule === undefined ? '' : timeZoneOf(job) },
     { title: 'Next tick', text: timeText(status.nextTick) },
-    { title: 'Start within', text: secondsText(spec.startWithinSeconds) },
+    { title: 'Start within', text: formatDuration(spec.startWithinSeconds) },
     { title: 'Missed ticks', text: status.missedCount === 0 ? '' : missed.join('\n') },
     { title: 'Overlap', text: overlapOf(spec) },
     { title: 'Parallel', text: String(spec.parallel ?? '') },
     { title: 'Retries', text: String(spec.retries ?? '') },
-    { title: 'Timeout', text: secondsText(spec.timeoutSeconds) },
+    { title: 'Timeout', text: formatDuration(spec.timeoutSeconds) },
     {
       title: 'History',
       text: `${plural(status.runs, 'run')}, ${status.active} active; keeps the last ${spec.keep ?? jobDefaults.keep}`,
@@ -95,7 +85,7 @@ export function runStatements(run: Run, nowMs: number): readonly Statement[] {
     { title: 'Cancelled by', text: spec.cancelledBy ?? '' },
     { title: 'Tick', text: timeText(spec.tick) },
     { title: 'Started', text: timeText(status.startedAt) },
-    { title: 'Duration', text: secondsText(runSeconds(run, nowMs)) },
+    { title: 'Duration', text: formatDuration(runSeconds(run, nowMs)) },
     { title: 'Arguments', text: spec.args?.join(' ') ?? '' },
     { title: 'Variables', text: Object.keys(spec.env ?? {}).join(', ') },
     { title: 'Input', text: payloadText(spec.input) },

@@ -6,12 +6,12 @@ import {
   nodesText,
   runReason,
   runSeconds,
-  secondsText,
   shownRunState,
   starterText,
   runStatements,
 } from '../explain/job-text.ts';
 import { runSpan } from '../model/job-state.ts';
+import { formatDuration } from '../text.ts';
 import { nameColumn, ageColumn, countColumn } from './columns.ts';
 import { factOf } from './facts.ts';
 import { runActions } from './job-actions.ts';
@@ -33,7 +33,7 @@ export const runView: KindView<Run> = {
     { ...countColumn('ATTEMPTS', (one: Run) => one.status.attempts, 100), leaves: 4 },
     {
       title: 'DURATION',
-      cell: (one, { nowMs }) => secondsText(runSeconds(one, nowMs)),
+      cell: (one, { nowMs }) => formatDuration(runSeconds(one, nowMs)),
       leaves: 2,
       ui: { sort: (one, { now }) => runSeconds(one, now.wallMs) ?? -1, align: 'right', from: 60 },
     },

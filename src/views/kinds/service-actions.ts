@@ -1,9 +1,8 @@
 // The actions on services. Those that stop replicas ask for confirmation.
 
 import type { RolloutAction } from '../../model/command.ts';
-import type { Condition } from '../../model/metadata.ts';
 import type { Service } from '../../model/objects.ts';
-import { progressingType } from '../../model/services/progress.ts';
+import { conditionOf, progressingType } from '../../model/services/progress.ts';
 import { go, openLogs, type Outcome, say } from '../model/outcome.ts';
 import { ask, deleteAction, line, send, write } from '../model/questions.ts';
 import { plural } from '../model/wording.ts';
@@ -126,13 +125,10 @@ const isStopped = (service: Service | undefined): boolean => service?.spec.stopp
 
 const isPaused = (service: Service | undefined): boolean => service?.status.rollout?.paused === true;
 
-const progressOf = ({ status }: Service): Condition | undefined =>
-  status.conditions.find(({ type }) => type === progressingType);
-
-const isCanary = (service: Service): boolean => progressOf(service)?.reason === 'Canary';
+const isCanary = (service: Service): boolean => conditionOf(service, progressingType)?.reason === 'Canary';
 
 function isRollingOut(service: Service): boolean {
-  const progress = progressOf(service);
+  const progress = conditionOf(service, progressingType);
   return progress?.status === 'True' && progress.reason !== 'Complete' && !isStopped(service);
 }
 

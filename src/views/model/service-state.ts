@@ -1,12 +1,11 @@
 // Summarises a service as one word, and one line about its problem or what it waits for.
 
-import type { Condition } from '../../model/metadata.ts';
 import type { Assignment, Service } from '../../model/objects.ts';
 import { spreadWarning } from '../../model/scheduling/spread.ts';
 import { dependencyFailed, dependencyMissing } from '../../model/services/dependencies.ts';
 import { isExternalModel } from '../../model/services/models.ts';
 import { awaitingSwap } from '../../model/services/models.ts';
-import { isRevert, progressingType } from '../../model/services/progress.ts';
+import { conditionOf, isRevert, progressingType } from '../../model/services/progress.ts';
 import { isEnded, isLive, isReady, isUnknown, isDetected } from '../../model/services/replica.ts';
 import { isAsleep, sleepText } from '../../model/services/sleep.ts';
 import {
@@ -44,9 +43,6 @@ const failing = (word: State, failure: Failure): ServiceState => ({
   ...state(word, failureLine(failure)),
   failure,
 });
-
-export const conditionOf = ({ status }: Service, type: string): Condition | undefined =>
-  status.conditions.find((one) => one.type === type);
 
 export const stateIn = (world: World, service: Service): ServiceState =>
   serviceState(service, world.assignmentsOfService(service.metadata.name));

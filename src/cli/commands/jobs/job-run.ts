@@ -11,8 +11,8 @@ import { isActive } from '../../../model/jobs/jobs.ts';
 import { payloadOf } from '../../../model/jobs/payload.ts';
 import type { Run } from '../../../model/objects.ts';
 import { unreadable } from '../../../project/input-text.ts';
-import { runReason, secondsText } from '../../../views/explain/job-text.ts';
-import { printable } from '../../../views/text.ts';
+import { runReason } from '../../../views/explain/job-text.ts';
+import { formatDuration, printable } from '../../../views/text.ts';
 import { parseVariables } from '../../arguments.ts';
 import { exitFailed, exitInterrupted, exitOk } from '../../exit.ts';
 import { interruptible } from '../../interruptible.ts';
@@ -144,7 +144,7 @@ const verbs: Partial<Record<Run['status']['state'], string>> = {
 
 function resultText(run: Run): string {
   const { state, durationSeconds, attempts } = run.status;
-  const effort = [secondsText(durationSeconds), attempts > 1 ? `${attempts} attempts` : '']
+  const effort = [formatDuration(durationSeconds), attempts > 1 ? `${attempts} attempts` : '']
     .filter(Boolean)
     .join(' and ');
   const reason = runReason(run);

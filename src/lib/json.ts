@@ -1,0 +1,10 @@
+// Reads JSON that may be invalid.
+
+/** Returns undefined if `text` is not JSON. */
+export function parseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
