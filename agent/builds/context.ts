@@ -6,11 +6,11 @@
 import { createReadStream } from 'node:fs';
 import { posix } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { invalid } from '../../src/platform/engine/dockerfile.ts';
 import { contextFilter, dockerIgnoreFiles } from '../../src/platform/tar/docker-ignore.ts';
 import { EntryFilter } from '../../src/platform/tar/entry-filter.ts';
 import { blockBytes, encodeHeader, paddedBytes, type TarEntry } from '../../src/platform/tar/tar-header.ts';
 import { sourceLimits } from '../sources/limits.ts';
-import { invalid } from './instructions.ts';
 import { buildLimits } from './limits.ts';
 
 /** Begins the names of the files that orion adds. Only BuildKit lets COPY see them, and gets no secrets this way. */

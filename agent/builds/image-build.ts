@@ -7,6 +7,7 @@ import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { mayUseLayerCache } from '../../src/model/security/privileges.ts';
 import { engineNameOf, type StoredImage } from '../../src/model/services/stored-image.ts';
+import { invalid } from '../../src/platform/engine/dockerfile.ts';
 import type { Engine } from '../../src/platform/engine/engine.ts';
 import { storeImage } from '../../src/platform/engine/store-image.ts';
 import { nameImage } from '../images/fetch-image.ts';
@@ -17,7 +18,6 @@ import { fetchArchive } from '../sources/fetching.ts';
 import { type BaseOptions, obtainBase } from './base-images.ts';
 import { runBuildProcess } from './build-process.ts';
 import { BuildContext } from './context.ts';
-import { invalid } from './instructions.ts';
 import { shortId } from './layer-cache.ts';
 import { type Base, recipeOf } from './recipe.ts';
 

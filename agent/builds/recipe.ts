@@ -7,9 +7,15 @@
 
 import { hash128 } from '../../src/lib/hash.ts';
 import type { Dockerfile } from '../../src/model/services/dockerfile-schema.ts';
+import {
+  type Instruction,
+  invalid,
+  parseDockerfile,
+  wordsOf,
+  writeDockerfile,
+} from '../../src/platform/engine/dockerfile.ts';
 import { type EngineKind, isPodmanBefore } from '../../src/platform/engine/engine.ts';
 import { withRegistry } from '../../src/platform/engine/image-references.ts';
-import { type Instruction, invalid, parseDockerfile, wordsOf, writeDockerfile } from './instructions.ts';
 
 /** A base image in the engine. */
 export interface Base {

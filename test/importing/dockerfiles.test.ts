@@ -16,6 +16,13 @@ test.each([
   ['FROM --platform=$BUILDPLATFORM a AS base\nEXPOSE 81\nFROM base', 81],
   ['ARG P=82\nFROM a\nARG P\nENV A=b PORT="$P"\nEXPOSE ${PORT}', 82],
   ['FROM a\nEXPOSE 99999 ${PORT:-83}', 83],
+  ['\uFEFFFROM nginx:alpine', 80],
+  ['FROM a\nEXPOSE 80\\\n\n84', 8084],
+  ['# syntax=b\r\n # escape=`\r\nFROM a\r\nWORKDIR C:\\\r\nEXPOSE `\r\n 85', 85],
+  ['# unknown=b\n# escape=`\nFROM a\nEXPOSE \\\n 86', 86],
+  ['FROM a\nEXPOSE 87\nRUN python3 <<END\nfrom os import path\nEND', 87],
+  ['FROM a\nONBUILD EXPOSE 1\nENV A="b P=1" P=88\nEXPOSE $P', 88],
+  ['FROM a\nEXPOSE 89\nRUM true', undefined],
   ['FROM nginx:alpine', 80],
   ['FROM a\nCMD serve $PORT', 'PORT'],
 ])('the port of %j is %s', (Containerfile, port) => {

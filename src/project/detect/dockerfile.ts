@@ -2,8 +2,10 @@
 
 import { basename, join } from 'node:path';
 import { portOfImage } from '../../importing/image-ports.ts';
+import { isOrionError } from '../../lib/errors.ts';
 import { nameFrom } from '../../model/names.ts';
 import type { Job, Service } from '../../model/objects.ts';
+import { type Instruction, parseDockerfile, wordsOf } from '../../platform/engine/dockerfile.ts';
 import { tcpPortsIn } from '../../platform/engine/image-config.ts';
 import { textOf } from '../project.ts';
 import type { Program } from './program.ts';
@@ -21,7 +23,7 @@ export function dockerfileProgram(directory: string, file: string, asProcess: Pr
     name: asProcess?.name ?? nameFrom(basename(directory)),
     fields: { source: directory, dockerfile: file },
     description: `the image that its ${file} builds`,
-    port: exposedPort(text) ?? (/\$\{?PORT\b/.test(text) ? 'PORT' : asProcess?.port),
+    port: exposedPort(readInstructions(file, text)) ?? (/\$\{?PORT\b/.test(text) ? 'PORT' : asProcess?.port),
     notes: [],
   };
 }
@@ -49,14 +51,13 @@ interface Stage {
 }
 
 /** The first TCP port that the last stage exposes, else that of its base. */
-function exposedPort(dockerfile: string): number | undefined {
+function exposedPort(instructions: readonly Instruction[]): number | undefined {
   const global: Stage = { variables: new Map(), inheritedPort: undefined };
   const stages = new Map<string, Stage>();
   let stage = global;
-  for (const [instruction = '', ...written] of instructionsIn(dockerfile)) {
-    const keyword = instruction.toUpperCase();
+  for (const { keyword, text } of instructions) {
     const { variables } = keyword === 'FROM' ? global : stage;
-    const words = written.filter((word) => !word.startsWith('--')).map((word) => expand(word, variables));
+    const words = wordsOf(text).map((word) => expand(word, variables));
     const [first = '', second = '', third] = words;
     if (keyword === 'FROM') {
       const base = stages.get(first.toLowerCase());
@@ -75,12 +76,15 @@ function exposedPort(dockerfile: string): number | undefined {
 
 const portOf = ({ port, inheritedPort }: Stage): number | undefined => port ?? inheritedPort;
 
-const instructionsIn = (dockerfile: string): readonly string[][] =>
-  dockerfile
-    .replaceAll(/^[ \t]*#.*\r?\n/gm, '')
-    .replaceAll(/\\[ \t]*\r?\n/g, ' ')
-    .split('\n')
-    .map((line) => line.trim().split(/\s+/));
+/** An invalid Dockerfile has none. Its build reports the error. */
+function readInstructions(file: string, text: string): readonly Instruction[] {
+  try {
+    return parseDockerfile(file, text).instructions;
+  } catch (error) {
+    if (isOrionError(error, 'INVALID')) return [];
+    throw error;
+  }
+}
 
 /** Enough for an image name. Variables that repeat each other would grow without bound. */
 const wordCharsMax = 512;

@@ -1,7 +1,7 @@
 // Splits a Dockerfile into instructions, and writes them in a form that every engine reads alike: one line each, without comments,
-// and with flags free of quotes and escapes.
+// and with flags free of quotes and escapes. It follows Docker's syntax, but refuses what engines may read differently.
 
-import { OrionError } from '../../src/lib/errors.ts';
+import { OrionError } from '../../lib/errors.ts';
 
 export interface Instruction {
   /** `FILE:LINE`. */
@@ -22,6 +22,10 @@ export interface ParsedDockerfile {
 const keywordPattern =
   /^(ONBUILD\s+)?(ADD|ARG|CMD|COPY|ENTRYPOINT|ENV|EXPOSE|FROM|HEALTHCHECK|LABEL|MAINTAINER|RUN|SHELL|STOPSIGNAL|USER|VOLUME|WORKDIR)\s+/i;
 
+/** Parser directives end at the first other line, and Docker takes an unknown one for a comment. */
+const backtickDirective =
+  /^\uFEFF?(?:[ \t]*#[ \t]*(?:syntax|check)[ \t]*=.*\r?\n)*[ \t]*#[ \t]*escape[ \t]*=[ \t]*`/i;
+
 export const invalid = (place: string, problem: string): OrionError =>
   new OrionError('INVALID', `${place}: ${problem}`);
 
@@ -32,9 +36,7 @@ export const wordsOf = (text: string): readonly string[] =>
 /** Throws INVALID. */
 export function parseDockerfile(file: string, content: string): ParsedDockerfile {
   const lines = content.split(/\r?\n/);
-  const escape = /^\uFEFF?(?:#[ \t]*\w+[ \t]*=.*\r?\n)*#[ \t]*escape[ \t]*=[ \t]*`/i.test(content)
-    ? '`'
-    : '\\';
+  const escape = backtickDirective.test(content) ? '`' : '\\';
   const instructions: Instruction[] = [];
   const rest = lines.entries();
   let joined = '';
@@ -45,17 +47,17 @@ export function parseDockerfile(file: string, content: string): ParsedDockerfile
     const trimmed = line.trimEnd();
     joined += trimmed.endsWith(escape) ? trimmed.slice(0, -1) : trimmed;
     if (trimmed.endsWith(escape)) continue;
-    instructions.push(instructionOf(place, joined.trim(), () => rest.next().value?.[1]));
+    instructions.push(parseInstruction(place, joined.trim(), () => rest.next().value?.[1]));
     joined = '';
   }
-  if (joined !== '') instructions.push(instructionOf(place, joined.trim(), () => undefined));
+  if (joined !== '') instructions.push(parseInstruction(place, joined.trim(), () => undefined));
   const unclear = instructions.find(({ text }) => text.includes('<<') && !isPlain(text));
   if (unclear !== undefined && instructions.some(({ heredocs }) => heredocs.length > 0))
     throw invalid(unclear.place, 'move this use of << into a heredoc');
   return { escape, instructions };
 }
 
-function instructionOf(place: string, line: string, nextLine: () => string | undefined): Instruction {
+function parseInstruction(place: string, line: string, nextLine: () => string | undefined): Instruction {
   const [start] = keywordPattern.exec(line) ?? [];
   if (start === undefined) throw invalid(place, `unknown or empty instruction: ${line.slice(0, 60)}`);
   if (/[\0\r\u0085]/.test(line)) throw invalid(place, 'remove the control character');
