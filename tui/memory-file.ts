@@ -57,4 +57,3 @@ function sortEntry([view, sort]: [string, unknown]): [string, Sort][] {
   if (!isRaw(sort) || typeof sort['column'] !== 'string') return [];
   return [[view, { column: sort['column'], descending: sort['descending'] === true }]];
 }
-

@@ -69,6 +69,11 @@ export class Ownership {
     return this.#options.orders().groups.filter(({ owner }) => owner === this.#options.nodeId);
   }
 
+  /** Returns the owned group that has the volume, if any. */
+  groupOf(uid: string): GroupOrder | undefined {
+    return this.owned.find(({ volumes }) => volumes.some((one) => one.uid === uid));
+  }
+
   /** Whether its directory is here, with this epoch. */
   has({ name, uid, epoch }: VolumeEpoch): boolean {
     const marker = this.#markerOf(name);

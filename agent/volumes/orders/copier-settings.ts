@@ -1,0 +1,58 @@
+// Derives from the orders and the disk which volumes the copier sends and holds, and which others need to be measured.
+
+import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
+import type { CredentialFile } from '../../../src/platform/pki/credentials.ts';
+import type { Members } from '../../../src/platform/pki/members.ts';
+import type { VolumeParts } from './parts.ts';
+
+export interface CopierIdentity {
+  readonly nodeId: string;
+  readonly credentials: CredentialFile;
+  readonly members: () => Members | undefined;
+  readonly insecure: boolean;
+}
+
+/** Returns whether the copier must run. */
+export function configureCopier(
+  { place, layout, directories, orders, ownership, faults, copier, sizes }: VolumeParts,
+  { nodeId, credentials, members, insecure }: CopierIdentity,
+): boolean {
+  const { groups, discard } = orders.current;
+  const owned = ownership.owned.filter((group) => faults.stampsOf(group) !== undefined);
+  const unusable = ownership.owned.filter((group) => !owned.includes(group));
+  const takesCopies = place.problem === undefined;
+  const held = groups.filter(
+    ({ owner, holders }) => takesCopies && owner !== nodeId && holders.some(({ node }) => node === nodeId),
+  );
+  const sent = owned.filter(({ holders }) => holders.length > 0);
+  const hasFiles = layout.entriesOf('copies').length + layout.entriesOf('sending').length > 0;
+  const isWanted = sent.length + held.length > 0 || (hasFiles && takesCopies);
+  const elsewhere = groups.filter((group) => !owned.includes(group));
+  copier.process.configure(
+    {
+      owned,
+      held,
+      discard,
+      awaited: elsewhere.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
+      stamps: Object.fromEntries(owned.flatMap((group) => Object.entries(faults.stampsOf(group) ?? {}))),
+      handedOver: [
+        ...directories.list().flatMap(({ uid, handedOver }) => (handedOver ? uid : [])),
+        ...unusable.flatMap(({ volumes }) => volumes.map(({ uid }) => uid)),
+      ],
+      credentials: credentials.current,
+      members: members(),
+      insecure,
+    },
+    isWanted,
+  );
+  const isMeasured = ({ uid, epoch }: VolumeEpoch): boolean =>
+    copier.state?.directories.some(
+      (one) => one.uid === uid && one.epoch === epoch && one.sizeBytes !== undefined,
+    ) === true;
+  sizes.want(
+    owned.flatMap(({ volumes, holders }) =>
+      volumes.filter((one) => !one.isCopied || holders.length === 0 || !isMeasured(one)),
+    ),
+  );
+  return isWanted;
+}

@@ -1,0 +1,101 @@
+// Builds the state of this node's volumes, as the leader gets it.
+//
+// F1. A node acknowledges the fence of a group, which allows an automatic failover, only if every replica that mounts the group has
+//     `onIsolation: stop`. That must hold both in the saved assignments and in the supervisor, which starts its guard in the turn in
+//     which it learns of that. The next agent then stops it, too.
+
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { mountsVolume } from '../../../src/model/services/volumes.ts';
+import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import { hasProc } from '../../runtimes/process/process-table.ts';
+import type { DesiredSet } from '../../session/desired.ts';
+import { collapseNotices } from '../history/collapses.ts';
+import type { ExtensionState } from './extension.ts';
+import type { VolumeParts } from './parts.ts';
+
+export interface StateOptions {
+  readonly desired: DesiredSet;
+  /** All replicas on this node, running or not. */
+  readonly assigned: () => readonly Assigned[];
+  /** Whether the peer of the last session records places. */
+  readonly recordsPlaces: () => boolean;
+}
+
+/** `work` has the states of the tasks and of the extensions. */
+export function buildNodeState(
+  parts: VolumeParts,
+  work: readonly ExtensionState[],
+  { desired, assigned, recordsPlaces }: StateOptions,
+): VolumeState {
+  const { place, layout, directories, orders, ownership, faults } = parts;
+  const { state: copier, problem } = parts.copier;
+  const { missing, warnings } = ownership.state();
+  const states: Partial<VolumeState>[] = [copier ?? {}, { warnings }, ...work];
+  const ordered = orders.current.groups.flatMap(({ volumes }) => volumes);
+  if (problem !== undefined) states.push({ warnings: ordered.map(({ uid }) => ({ uid, message: problem })) });
+  const mayFence = hasProc && orders.isSaved && desired.unsaved === undefined; // Guards need /proc.
+  const fenced = ownership.owned.filter(({ fence }) => mayFence && fence !== undefined);
+  // A copy on a disk that fails can be neither promoted nor restored.
+  const copyEntries = place.problem === undefined ? layout.entriesOf('copies') : [];
+  const faulty = faults.state();
+  const unusable = faulty.map(({ name, uid, epoch }) => ({ name, uid, epoch }));
+  // A leader before 0.4.0 knows no faults. It must not take such a volume for a served one.
+  const listed = directories
+    .list()
+    .filter(({ uid }) => recordsPlaces() || faulty.every((one) => one.uid !== uid));
+  const kept = layout.kept();
+  const notices = [...states.flatMap((one) => one.notices ?? []), ...collapseNotices(kept)];
+  states.push({
+    warnings: notices.filter(({ kind }) => kind !== 'repair').map(({ uid, message }) => ({ uid, message })),
+  });
+  const isKnown = recordsPlaces(); // Notices and causes came with the same release.
+  return {
+    ...(copier?.port !== undefined && { port: copier.port }),
+    directories: listed.map((directory) => describeDirectory(parts, directory, isKnown)),
+    missing: [...unusable, ...missing.filter(({ uid }) => unusable.every((one) => one.uid !== uid))],
+    ...(recordsPlaces() && { places: [place.report()], faults: faulty }),
+    copies: copier?.copies.filter(({ uid }) => copyEntries.includes(uid)) ?? [],
+    kept: kept.map(({ name, uid, id, reason, cause, time, path }) => ({
+      name,
+      uid,
+      id,
+      reason,
+      time,
+      path,
+      cause: isKnown ? cause : undefined,
+    })),
+    ...(isKnown && notices.length > 0 && { notices }),
+    fences: fenced.length === 0 ? [] : acknowledgedFences(fenced, [...(desired.set ?? []), ...assigned()]),
+    progress: states.flatMap((one) => one.progress ?? []),
+    warnings: states.flatMap((one) => one.warnings ?? []),
+    results: states.flatMap((one) => one.results ?? []),
+  };
+}
+
+function describeDirectory(
+  { ownership, faults, copier, sizes }: VolumeParts,
+  { name, uid, epoch, isNew }: VolumeMarker & VolumeId,
+  recordsPlaces: boolean,
+): VolumeState['directories'][number] {
+  const stats = copier.state?.directories.find((one) => one.uid === uid && one.epoch === epoch);
+  const volume = { name, uid, epoch };
+  const hasLineage = recordsPlaces && ownership.groupOf(uid) !== undefined;
+  return {
+    ...stats,
+    ...sizes.of(uid),
+    ...volume,
+    ...(isNew !== undefined && { isNew }),
+    ...(hasLineage && { lineage: faults.inspector.lineageOf(volume) }),
+  };
+}
+
+/** `replicas` are the saved ones, and those of the supervisor (F1). */
+function acknowledgedFences(owned: readonly GroupOrder[], replicas: readonly Assigned[]): string[] {
+  const unguarded = replicas.filter(({ onIsolation }) => onIsolation !== 'stop');
+  return owned.flatMap(({ fence, volumes }) => {
+    const isOpen = unguarded.some(({ workload }) => volumes.some(({ name }) => mountsVolume(workload, name)));
+    return fence === undefined || isOpen ? [] : [fence];
+  });
+}

@@ -1,0 +1,51 @@
+// Gives backups, exports and copies access to the data of volumes, unless the disk or the files have a fault (C6 of reconciler.ts).
+
+import { join } from 'node:path';
+import { OrionError } from '../../../src/lib/errors.ts';
+import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
+import { dataName } from '../paths.ts';
+import type { VolumeHost } from './extension.ts';
+import type { VolumeParts } from './parts.ts';
+
+/** Reads the files again, and throws CONFLICT for a fault. `mustWrite`: a move also marks the directory. */
+export function assertReadable(
+  { place, ownership, faults }: VolumeParts,
+  volumes: readonly VolumeId[],
+  mustWrite = false,
+): void {
+  place.use();
+  faults.review();
+  for (const group of volumes.flatMap(({ uid }) => ownership.groupOf(uid) ?? [])) {
+    const fault = faults.faultOf(group);
+    if (fault !== undefined && (mustWrite || faults.stampsOf(group) === undefined))
+      throw new OrionError('CONFLICT', `${fault.message}: see \`orion describe volume ${fault.name}\``);
+  }
+}
+
+/** Implements {@link VolumeHost.withGenerations}. */
+export function createGenerationReader(
+  parts: VolumeParts,
+  run: VolumeHost['run'],
+): VolumeHost['withGenerations'] {
+  const { layout, ownership, copier } = parts;
+  return async (volumes, work, read) => {
+    assertReadable(parts, volumes);
+    const owned = ownership.owned
+      .flatMap((group) => group.volumes)
+      .filter((one) => volumes.some(({ uid }) => uid === one.uid));
+    if (owned.length < volumes.length) return copier.borrow('hold', volumes, work, read);
+    return layout.withScratch(async (directory) => {
+      const outdated = owned.find((volume) => !ownership.has(volume));
+      if (outdated !== undefined) throw new Error(`the data of ${outdated.name} is not on this node`);
+      const { time } = await run('copyLocally', { volumes, directory }, work);
+      // No holder has this generation, so its number means nothing.
+      const held = owned.map(({ name, uid, epoch }) => ({
+        name,
+        uid,
+        data: join(directory, uid, dataName),
+        generation: { epoch, number: 1, time },
+      }));
+      return read(held, work.signal);
+    });
+  };
+}
