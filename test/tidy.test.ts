@@ -143,6 +143,8 @@ interface Ban {
 
 const replicated = (file: string): boolean => /^(raft|src\/server\/state)\//.test(ruledAs(file));
 const product = (file: string): boolean => !/^(test|bench)\//.test(file);
+/** The dashboard and its transport run in a browser, which secures connections itself. */
+const runsInNode = (file: string): boolean => product(file) && !/^(web\/|src\/lib\/http\.ts)/.test(file);
 
 /** Files that rename for another purpose than replacing a small file. */
 const renamers = [
@@ -237,18 +239,15 @@ const bans: readonly Ban[] = [
   },
   { where: product, pattern: /\bMath\.random\(/, instead: 'take a generator as an argument' },
   {
-    // Health checks, hooks, webhooks, scrapes and proxies connect to the programs of users, containers have an engine on their machine, and a machine that joins
-    // has nothing yet to prove who it is. A browser secures its WebSockets itself. Copiers call other agents, not peers.
-    // An ACME CA, the assistant's model and a file's origin are outside the cluster. The dashboard's route calls peers with a protocol of its own. `orion ui` only tests whether a port is open.
-    // A hub relays requests over connections that are already open.
-    where: (file) =>
-      product(file) &&
-      !/^(src\/lib\/http|src\/platform\/(engine\/engine|notify\/(http|smtp)|otlp\/receiver|net\/(node-http|sockets)|pki\/(peer-call|dialling))|src\/proxy\/(connect|reachability|http\/upstreams\/(peer-link|upstream))|src\/cli\/commands\/inspect\/dashboard-url|src\/proxy\/http\/upstreams\/(upstream|peer-link)|web\/session\/session|src\/features\/(assistant\/completion|federation\/relay|metrics\/scraper|certificates\/renewal-info)|agent\/(checks\/(loopback-probes|outside-check)|runtimes\/containers\/secret-call-main|tunnels\/loopback|network\/node-transport|llm\/range-request|git\/forge-request|hooks\/request|network\/proxy-link))\.ts$/.test(
-        file,
-      ),
+    where: (file) => runsInNode(file) && !/^src\/(platform|proxy)\//.test(file),
     pattern:
-      /(?<![.#\w])(fetch|connect|createConnection)\(|\bnew WebSocket\(|\b(get|request)\b.* from 'node:https?'/,
-    instead: 'open it by its endpoint (src/lib/endpoint.ts)',
+      /(?<![.#\w]|async )(fetch|connect|createConnection)\(|\bnew WebSocket\(|\b(net|tls|https?|http2)\.(connect|createConnection|get|request)\(|\b(connect|get|request|ClientRequest)\b.* from 'node:(net|tls|https?|http2)'/,
+    instead: 'use request.ts, sockets.ts or peer-sockets.ts in src/platform/net/',
+  },
+  {
+    where: (file) => file.startsWith('web/'),
+    pattern: /(?<![.#\w])fetch\(/,
+    instead: 'send it to its endpoint (src/lib/http.ts)',
   },
   {
     where: (file) => product(file) && file !== 'src/platform/pki/key-pairs.ts',

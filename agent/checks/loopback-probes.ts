@@ -1,37 +1,36 @@
-// HTTP and TCP probes. They try IPv4 loopback first, then IPv6, since a program that listens on `localhost` may use either.
+// HTTP and TCP probes of a port on loopback.
 
-import { get, type IncomingMessage } from 'node:http';
-import { connect, type Socket } from 'node:net';
+import type { Socket } from 'node:net';
+import { formatAddress } from '../../src/lib/address.ts';
+import { requestStream, UnexpectedUpgrade } from '../../src/platform/net/request.ts';
+import { connectLoopback } from '../../src/platform/net/sockets.ts';
 import { isErrno } from '../files.ts';
 import type { Answer, Probe } from './probe.ts';
 
-type Settle = (result: Answer | Error) => void;
-
-/** Probes one address. Returns a function that cancels the probe. */
-type Attempt = (host: string, settle: Settle) => () => void;
-
-/** How long a connection to a container has to last, in milliseconds. */
+/** A connection to a container must last this long. */
 const forwardedMs = 100;
+/** Enough of a response body is read for an ordinary response to finish cleanly. */
+const bodyBytesMax = 64 * 1024;
+const bodyMs = 1_000;
+
+const failed = (words: string): Answer => ({ passed: false, words });
 
 /** `isForwarded`: Docker accepts connections for a container before anything listens in it, and closes them at once. */
 export function tcpProbe(port: number, isForwarded = false, preface?: string): Probe {
-  return loopbackProbe(`port ${port}`, 'refused the connection', (host, settle) => {
-    const socket = open(host, port, preface);
-    const accept = (): void => {
-      socket.destroySoon();
-      settle({ passed: true, words: 'accepted a connection' });
-    };
-    socket.once('connect', () => {
-      if (!isForwarded) return accept();
-      const timer = setTimeout(accept, forwardedMs);
-      socket.once('close', () => clearTimeout(timer));
-      socket.once('data', accept);
-      socket.once('end', () => settle({ passed: false, words: 'closed the connection at once' }));
-    });
-    socket.on('error', settle);
-    return () => socket.destroy();
+  const target = { subject: `port ${port}`, refused: 'refused the connection', port, preface };
+  return loopbackProbe(target, async (socket) => {
+    if (isForwarded && !(await staysOpen(socket))) return failed('closed the connection at once');
+    socket.destroySoon();
+    return { passed: true, words: 'accepted a connection' };
   });
 }
+
+const staysOpen = (socket: Socket): Promise<boolean> =>
+  new Promise((resolve, reject) => {
+    const timer = setTimeout(() => resolve(true), forwardedMs);
+    socket.once('close', () => clearTimeout(timer)).once('error', reject);
+    socket.once('data', () => resolve(true)).once('end', () => resolve(false));
+  });
 
 export function httpProbe(options: {
   readonly port: number;
@@ -42,63 +41,57 @@ export function httpProbe(options: {
   readonly failsFrom?: number;
 }): Probe {
   const { port, path, headers, preface, failsFrom = 400 } = options;
-  return loopbackProbe(`GET ${path} on port ${port}`, 'could not connect', (host, settle) => {
-    // A dedicated connection: one that stayed open could keep the replica from exiting.
-    const createConnection = (): Socket => open(host, port, preface);
-    const request = get({ host, port, defaultPort: 80, path, headers, createConnection }, (response) => {
-      const { statusCode = 0 } = response;
-      settle({ passed: statusCode >= 200 && statusCode < failsFrom, words: `answered ${statusCode}` });
-      discard(response);
-    });
-    request.on('error', settle);
-    return () => request.destroy();
+  const target = { subject: `GET ${path} on port ${port}`, refused: 'could not connect', port, preface };
+  return loopbackProbe(target, async (connection, signal) => {
+    const host = formatAddress({ host: connection.remoteAddress ?? '127.0.0.1', port }).replace(/:80$/, '');
+    const { status, body } = await requestStream(
+      { connection, path },
+      { headers: { host, ...headers }, signal, bytesMax: bodyBytesMax },
+    );
+    // A connection that stayed open could keep the replica from exiting.
+    const timer = setTimeout(() => body.destroy(), bodyMs);
+    body.resume().once('close', () => clearTimeout(timer));
+    return { passed: status >= 200 && status < failsFrom, words: `answered ${status}` };
   });
 }
 
-/** Sends `preface` before anything else. */
-function open(host: string, port: number, preface: string | undefined): Socket {
-  const socket = connect({ host, port });
-  if (preface !== undefined) socket.write(preface);
-  return socket;
+interface Target {
+  readonly subject: string;
+  /** These words describe a port on which nothing listens. */
+  readonly refused: string;
+  readonly port: number;
+  /** It is sent before anything else. */
+  readonly preface: string | undefined;
 }
 
-/** `refused` is the message for a port on which nothing listens. */
-function loopbackProbe(subject: string, refused: string, attempt: Attempt): Probe {
-  const responseOf = (result: Answer | Error): Answer =>
-    result instanceof Error ? failureOf(result, refused) : result;
+function loopbackProbe(
+  { subject, refused, port, preface }: Target,
+  examine: (socket: Socket, signal: AbortSignal) => Promise<Answer>,
+): Probe {
+  const run = async (signal: AbortSignal): Promise<Answer> => {
+    const socket = await connectLoopback(port, { signal });
+    if (preface !== undefined) socket.write(preface);
+    return examine(socket, signal);
+  };
   return {
     subject,
     ask: (settle) => {
-      let cancel = attempt('127.0.0.1', (result) => {
-        if (isErrno(result, 'ECONNREFUSED')) cancel = attempt('::1', (second) => settle(responseOf(second)));
-        else settle(responseOf(result));
-      });
-      return () => cancel();
+      const cancelled = new AbortController();
+      void run(cancelled.signal)
+        .catch((error: Error) =>
+          failed(isErrno(error, 'ECONNREFUSED', 'EADDRNOTAVAIL') ? refused : explain(error)),
+        )
+        .then((answer) => (cancelled.signal.aborted ? undefined : settle(answer)));
+      return () => cancelled.abort();
     },
   };
 }
 
-const failed = (words: string): Answer => ({ passed: false, words });
-
-function failureOf(result: Error, refused: string): Answer {
-  // Without IPv6, the second address does not exist.
-  if (isErrno(result, 'ECONNREFUSED', 'EADDRNOTAVAIL', 'EAFNOSUPPORT')) return failed(refused);
-  if (isErrno(result, 'ECONNRESET', 'EPIPE')) return failed('closed the connection without an answer');
-  if ('code' in result && String(result.code).startsWith('HPE_')) return failed('did not answer in HTTP');
-  return failed(`failed with ${'code' in result ? String(result.code) : result.message}`);
-}
-
-/** Enough of a response body is read for an ordinary response to finish cleanly. */
-const bodyBytesMax = 64 * 1024;
-const bodyMs = 1_000;
-
-function discard(response: IncomingMessage): void {
-  let bytes = 0;
-  const timer = setTimeout(() => response.destroy(), bodyMs);
-  response.once('close', () => clearTimeout(timer));
-  response.on('error', () => {}); // The result is already decided.
-  response.on('data', (data: Buffer) => {
-    bytes += data.length;
-    if (bytes > bodyBytesMax) response.destroy();
-  });
+function explain(error: Error): string {
+  if (error instanceof UnexpectedUpgrade) return 'answered 101';
+  if (isErrno(error, 'ECONNRESET', 'EPIPE')) return 'closed the connection without an answer';
+  if (!('code' in error)) return `failed with ${error.message}`;
+  return String(error.code).startsWith('HPE_')
+    ? 'did not answer in HTTP'
+    : `failed with ${String(error.code)}`;
 }

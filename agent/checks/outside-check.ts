@@ -1,12 +1,12 @@
 // Checks a target outside the cluster once. The result has only a status or an error code, so a rule cannot read from the target.
 
-import { get as httpGet } from 'node:http';
-import { get as httpsGet } from 'node:https';
-import { connect, type LookupFunction } from 'node:net';
+import type { LookupFunction } from 'node:net';
 import { parseAddress } from '../../src/lib/address.ts';
 import { assert } from '../../src/lib/assert.ts';
 import type { Clock } from '../../src/lib/clock.ts';
 import { type CheckResult, type CheckTarget, outsideCheckLimits } from '../../src/model/outside-check.ts';
+import { requestStream, UnexpectedUpgrade } from '../../src/platform/net/request.ts';
+import { connectTcp } from '../../src/platform/net/sockets.ts';
 
 interface Connection {
   readonly lookup: LookupFunction;
@@ -16,7 +16,6 @@ interface Connection {
 const untrusted = 'untrusted certificate, which `verify: false` accepts';
 
 const reasons: Readonly<Record<string, string>> = {
-  ABORT_ERR: `no response within ${outsideCheckLimits.timeoutMs / 1000} s`,
   ECONNREFUSED: 'connection refused',
   ECONNRESET: 'connection closed without a response',
   EHOSTUNREACH: 'host unreachable',
@@ -45,42 +44,34 @@ export async function checkOutside(
   try {
     return await ('tcp' in target ? checkTcp(target.tcp, connection) : checkHttp(target, connection));
   } catch (error) {
-    const { code = 'unknown error' } = error as NodeJS.ErrnoException;
-    return { passed: false, reason: reasons[code] ?? code };
+    const late = `no response within ${outsideCheckLimits.timeoutMs / 1000} s`;
+    return { passed: false, reason: timeout.signal.aborted ? late : explain(error) };
   } finally {
     cancel();
   }
 }
 
-function checkTcp(target: string, connection: Connection): Promise<CheckResult> {
-  const address = parseAddress(target);
-  assert(address !== undefined, 'the protocol admits only valid addresses');
-  return new Promise((resolve, reject) => {
-    const socket = connect({ ...address, ...connection }, () => {
-      resolve({ passed: true, reason: 'connected' });
-      socket.destroy();
-    });
-    socket.on('error', reject);
-  });
+function explain(error: unknown): string {
+  if (error instanceof UnexpectedUpgrade) return 'unexpected protocol upgrade';
+  const { code = 'unknown error' } = error as NodeJS.ErrnoException;
+  return reasons[code] ?? code;
 }
 
-function checkHttp(
+async function checkTcp(target: string, connection: Connection): Promise<CheckResult> {
+  const address = parseAddress(target);
+  assert(address !== undefined, 'the protocol admits only valid addresses');
+  (await connectTcp(address, connection)).destroy();
+  return { passed: true, reason: 'connected' };
+}
+
+async function checkHttp(
   { http: url, verify }: Extract<CheckTarget, { http: string }>,
-  connection: Connection,
+  { lookup, signal }: Connection,
 ): Promise<CheckResult> {
-  return new Promise((resolve, reject) => {
-    const request = (url.startsWith('https:') ? httpsGet : httpGet)(url, {
-      ...connection,
-      agent: false,
-      headers: { 'user-agent': 'orion-check' },
-      rejectUnauthorized: verify !== false,
-    });
-    request.on('response', ({ statusCode = 0 }) => {
-      resolve({ passed: statusCode >= 200 && statusCode < 400, reason: `status ${statusCode}` });
-      request.destroy();
-    });
-    request.on('error', reject);
-    // After a protocol upgrade that it did not request, Node emits neither a response nor an error.
-    request.on('close', () => resolve({ passed: false, reason: 'unexpected protocol upgrade' }));
-  });
+  const { status, body } = await requestStream(
+    { url, lookup, tls: { rejectUnauthorized: verify !== false } },
+    { headers: { 'user-agent': 'orion-check' }, signal, bytesMax: 0 },
+  );
+  body.destroy();
+  return { passed: status >= 200 && status < 400, reason: `status ${status}` };
 }

@@ -1,10 +1,12 @@
 // Reports commit statuses to GitHub, GitLab and Gitea or Forgejo.
 
+import { lookup } from 'node:dns';
 import type { ForgeKind, GitRemote, GitUrl } from '../../src/model/git-remote.ts';
+import { type BufferedResponse, request } from '../../src/platform/net/request.ts';
 import type { CommitStatus, ReportResult } from '../../src/protocol/agent/git.ts';
-import { webOriginOf } from './access.ts';
+import { trustedCertificates, webOriginOf } from './access.ts';
 import { basicAuthOf, type Login } from './credentials.ts';
-import { askForge, type ForgeResponse } from './forge-request.ts';
+import { gitLimits } from './limits.ts';
 
 interface Forge {
   readonly kind: ForgeKind;
@@ -14,16 +16,22 @@ interface Forge {
   readonly project: string;
 }
 
+interface ForgeRequest {
+  readonly ca: string | undefined;
+  /** Without it, the request is a GET without credentials. */
+  readonly post?: { readonly authorization: string; readonly body: object } | undefined;
+}
+
 const publicForges: readonly (readonly [RegExp, ForgeKind])[] = [
   [/^https:\/\/(github\.com|[\w-]+\.ghe\.com)$/, 'github'],
   [/^https:\/\/gitlab\.com$/, 'gitlab'],
 ];
 
 /** A forge that requires a login still refuses in JSON. */
-const isApi = ({ status, headers }: ForgeResponse): boolean =>
+const isApi = ({ status, headers }: BufferedResponse): boolean =>
   [200, 401, 403].includes(status) && headers['content-type']?.includes('json') === true;
 
-const probes: readonly (readonly [ForgeKind, string, (response: ForgeResponse) => boolean])[] = [
+const probes: readonly (readonly [ForgeKind, string, (response: BufferedResponse) => boolean])[] = [
   ['github', '/api/v3/meta', ({ headers }) => 'x-github-enterprise-version' in headers],
   ['gitlab', '/api/v4/version', isApi],
   ['gitea', '/api/v1/version', isApi],
@@ -54,14 +62,16 @@ export async function reportStatus(
   const authorization = kind === 'gitea' ? `Basic ${basicAuthOf(login)}` : `Bearer ${login.token}`;
   const endpoint = new URL(`${projectApiOf(forge)}/statuses/${status.commit}`);
   const response = await askForge(endpoint, { ca: remote.ca, post: { authorization, body } });
-  const isRepeated = kind === 'gitlab' && response.body.includes('Cannot transition status');
+  const isRepeated = kind === 'gitlab' && response.text.includes('Cannot transition status');
   if (response.status < 300 || isRepeated) return { kind: 'reported' };
-  throw new Error(`${home} refused the commit status with HTTP ${response.status}: ${reasonOf(response)}`);
+  throw new Error(
+    `${home} refused the commit status with HTTP ${response.status}: ${explainRefusal(response)}`,
+  );
 }
 
-function reasonOf({ status, headers, body }: ForgeResponse): string {
+function explainRefusal({ status, headers, text }: BufferedResponse): string {
   if (status < 400) return `it redirects to ${headers.location}; follow that address instead`;
-  return [401, 403, 404].includes(status) ? 'the token must be allowed to write commit statuses' : body;
+  return [401, 403, 404].includes(status) ? 'the token must be allowed to write commit statuses' : text;
 }
 
 export function projectApiOf({ kind, home, project }: Forge): string {
@@ -103,4 +113,27 @@ async function probe(home: string, ca: string | undefined): Promise<ForgeKind | 
     if (response.status >= 500) throw new Error(`${home} responds with HTTP ${response.status}`);
   }
   return undefined;
+}
+
+/** Follows redirects, as for a renamed repository, but never to another origin. */
+async function askForge(url: URL, { ca, post }: ForgeRequest, redirects = 0): Promise<BufferedResponse> {
+  const response = await request(
+    { url, lookup, tls: { ca: trustedCertificates(ca) } },
+    {
+      method: post === undefined ? 'GET' : 'POST',
+      headers: {
+        accept: 'application/json',
+        'user-agent': 'orion',
+        ...(post && { authorization: post.authorization, 'content-type': 'application/json' }),
+      },
+      body: post && JSON.stringify(post.body),
+      signal: AbortSignal.timeout(gitLimits.forgeMs),
+      bytesMax: gitLimits.forgeResponseBytesMax,
+      keepsStart: 'if-too-large',
+    },
+  );
+  const { status, headers } = response;
+  const next = [301, 307, 308].includes(status) ? new URL(headers.location ?? '', url) : undefined;
+  const isFollowed = next?.origin === url.origin && redirects < gitLimits.forgeRedirectsMax;
+  return isFollowed ? askForge(next, { ca, post }, redirects + 1) : response;
 }

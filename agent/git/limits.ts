@@ -15,6 +15,10 @@ export const gitLimits = {
   /** A connection ends after this long without data. */
   silenceSeconds: 60,
   connectSeconds: 15,
+  /** One request to the API of a forge takes at most this long, and only this much of its response is read. */
+  forgeMs: 30_000,
+  forgeResponseBytesMax: 65_536,
+  forgeRedirectsMax: 3,
   planMs: 5 * 60_000,
   plannerHeapMiB: 1_024,
   /** Leaves space for the rest of its message. */

@@ -4,10 +4,10 @@
 // K2. Hooks run independently of each other and of the agent, each with a timeout.
 // K3. Hooks are killed when the agent stops.
 
+import type { LookupFunction } from 'node:net';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
-import type { LookupFunction } from '../../src/platform/net/sockets.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Machine } from '../fingerprint/machine.ts';
 import type { Logs } from '../logs/logs.ts';

@@ -1,22 +1,21 @@
 // Sends a hook's HTTP request. Redirects are not followed, so its content reaches only the configured address.
 
-import { request as requestHttp, type IncomingMessage } from 'node:http';
-import { request as requestHttps } from 'node:https';
+import type { LookupFunction } from 'node:net';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { type HookRequest, methodDefault } from '../../src/model/services/hooks.ts';
-import type { LookupFunction } from '../../src/platform/net/sockets.ts';
+import { request } from '../../src/platform/net/request.ts';
 import { type Answer, failed } from './command.ts';
 
 export interface RequestContext {
-  /** For `${NAME}`. */
+  /** These replace `${NAME}`. */
   readonly variables: Readonly<Record<string, string>>;
-  /** The body, unless the hook has one. */
+  /** These are the body, unless the hook has its own. */
   readonly facts: object;
   readonly lookup: LookupFunction;
 }
 
-/** For display. The rest of the URL may be secret. */
+/** Names only the host, because the rest of the URL may be secret. */
 export const subjectOf = ({ url, method = methodDefault }: HookRequest): string =>
   `${method} ${URL.canParse(url) ? new URL(url).host : 'request'}`;
 
@@ -36,30 +35,31 @@ export async function sendRequest(
   const url = filled(hook.url);
   const isJson = hook.body === undefined || /^\s*[[{]/.test(hook.body);
   const hasBody = method !== 'GET' && method !== 'HEAD';
-  const text =
+  const body =
     hook.body === undefined
       ? JSON.stringify(facts)
       : filled(hook.body, isJson ? (value) => JSON.stringify(value).slice(1, -1) : undefined);
   const headers = {
     ...(hasBody && { 'content-type': isJson ? 'application/json' : 'text/plain; charset=utf-8' }),
     ...lowerCased(hook.headers, filled),
-    ...(hasBody && { 'content-length': String(Buffer.byteLength(text)) }),
   };
   if (missing.size > 0) {
     return failed(`was not sent: the replica has no variable ${[...missing].join(', ')}`);
   }
   try {
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      const send = url.startsWith('https:') ? requestHttps : requestHttp;
-      // A dedicated connection, so that none stays open afterwards.
-      const request = send(url, { method, headers, signal, lookup, agent: false }, resolve);
-      request.once('error', reject);
-      request.end(hasBody ? text : undefined);
-    });
-    const { statusCode = 0 } = response;
-    const hasPassed = statusCode >= 200 && statusCode < 300;
-    const output = await startOf(response);
-    return { hasPassed, words: `answered ${statusCode}`, output: hasPassed ? '' : output };
+    const { status, text } = await request(
+      { url, lookup },
+      {
+        method,
+        headers,
+        body: hasBody ? body : undefined,
+        signal,
+        bytesMax: limits.hookReportChars,
+        keepsStart: 'always', // The status alone decides the result.
+      },
+    );
+    const hasPassed = status >= 200 && status < 300;
+    return { hasPassed, words: `answered ${status}`, output: hasPassed ? '' : text.trimEnd() };
   } catch (error) {
     return failed(`failed: ${messageOf(error)}`);
   }
@@ -72,17 +72,3 @@ const lowerCased = (
   Object.fromEntries(
     Object.entries(headers ?? {}).map(([name, value]) => [name.toLowerCase(), filled(value)]),
   );
-
-/** Returns the partial body if it breaks off, since the status already decides the result. */
-async function startOf(response: IncomingMessage): Promise<string> {
-  let text = '';
-  try {
-    for await (const data of response.setEncoding('utf8')) {
-      text += String(data);
-      if (text.length >= limits.hookReportChars) break;
-    }
-  } catch {
-    // Timed out, or the server closed the connection.
-  }
-  return text.slice(0, limits.hookReportChars).trimEnd();
-}

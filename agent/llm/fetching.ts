@@ -33,7 +33,7 @@ export class Fetch {
   readonly url: string | undefined;
   readonly #transfer: Transfer;
   readonly #options: FetchOptions;
-  /** F3. The reason, by node. */
+  /** Holds the reason for each node that has failed (F3). */
   readonly #skipped = new Map<string, string>();
   #usesOrigin = false;
 
@@ -106,14 +106,14 @@ export class Fetch {
     const transfer = this.#transfer;
     const { sha256, offset, signal } = transfer;
     const socket = source.kind === 'node' ? await transport.connect(source) : undefined;
-    const url = socket === undefined ? this.#origin : new URL(`http://node/${sha256}`);
-    const connection = socket === undefined ? { lookup, agent: false } : { createConnection: () => socket };
+    const from =
+      socket === undefined ? { url: this.#origin, lookup } : { connection: socket, path: `/${sha256}` };
     const done = new AbortController();
     const end = (): void => done.abort();
     signal.addEventListener('abort', end);
     try {
       signal.throwIfAborted();
-      await transfer.append(activity, await requestFrom(url, offset, { ...connection, signal: done.signal }));
+      await transfer.append(activity, await requestFrom(from, offset, done.signal));
     } finally {
       signal.removeEventListener('abort', end);
       end();

@@ -1,56 +1,43 @@
 // Requests the rest of a file over HTTP, from its origin or from another node.
 
-import { get as httpGet, type IncomingMessage, type RequestOptions } from 'node:http';
-import { get as httpsGet } from 'node:https';
+import { type Destination, requestStream, type StreamedResponse } from '../../src/platform/net/request.ts';
 import { isErrno } from '../files.ts';
 import { fileLimits } from './limits.ts';
 import type { Content } from './transfer.ts';
 
-/** The caller must abort `options.signal` when it is done, which closes the connection. */
-export async function requestFrom(first: URL, offset: number, options: RequestOptions): Promise<Content> {
+/** The caller must abort `signal` when it is done, which closes the connection. */
+export async function requestFrom(first: Destination, offset: number, signal: AbortSignal): Promise<Content> {
   const headers = {
     'user-agent': 'orion',
     'accept-encoding': 'identity',
     ...(offset > 0 && { range: `bytes=${offset}-` }),
   };
-  let url = first;
+  // The transfer limits the size, by the announced length and the free space.
+  const options = { headers, signal, bytesMax: Infinity, idleMs: fileLimits.idleMs };
+  let to = first;
   for (let redirects = 0; redirects <= fileLimits.redirectsMax; redirects++) {
-    const response = await get(url, { ...options, headers });
+    const response = await requestStream(to, options);
     const { location } = response.headers;
-    if (location === undefined || ![301, 302, 303, 307, 308].includes(response.statusCode ?? 0))
-      return contentOf(response, offset);
-    response.destroy();
-    url = new URL(location, url);
+    if (!('url' in to) || location === undefined || ![301, 302, 303, 307, 308].includes(response.status))
+      return toContent(response, offset);
+    response.body.destroy();
+    to = { ...to, url: new URL(location, to.url) };
   }
   throw new Error(`more than ${fileLimits.redirectsMax} redirects`);
 }
 
-function get(url: URL, options: RequestOptions): Promise<IncomingMessage> {
-  return new Promise((resolve, reject) => {
-    const request = (url.protocol === 'https:' ? httpsGet : httpGet)(url, options, resolve);
-    request.on('socket', (socket) =>
-      socket.setTimeout(fileLimits.idleMs, () =>
-        request.destroy(new Error(`no response within ${fileLimits.idleMs / 1_000} s`)),
-      ),
-    );
-    request.on('error', reject);
-    request.on('close', () => reject(new Error('the connection was closed')));
-  });
-}
-
-function contentOf(response: IncomingMessage, offset: number): Content {
-  const { statusCode, headers } = response;
-  if (statusCode === 416 && offset > 0) return { chunks: [], totalBytes: offset };
+function toContent({ status, headers, body }: StreamedResponse, offset: number): Content {
+  if (status === 416 && offset > 0) return { chunks: [], totalBytes: offset };
   // A server that does not support ranges sends the whole file.
-  if (statusCode === 200)
-    return { chunks: after(response, offset), totalBytes: sizeOf(headers['content-length']) };
-  if (statusCode !== 206) throw new Error(`status ${statusCode}`);
+  if (status === 200)
+    return { chunks: after(body, offset), totalBytes: parseSize(headers['content-length']) };
+  if (status !== 206) throw new Error(`status ${status}`);
   const [, start, total] = /^bytes (\d+)-\d+\/(\d+|\*)$/.exec(headers['content-range'] ?? '') ?? [];
   if (Number(start) !== offset) throw new Error('the response has the wrong range');
-  return { chunks: after(response, 0), totalBytes: sizeOf(total) };
+  return { chunks: after(body, 0), totalBytes: parseSize(total) };
 }
 
-const sizeOf = (text = ''): number | undefined => (/^\d{1,15}$/.test(text) ? Number(text) : undefined);
+const parseSize = (text = ''): number | undefined => (/^\d{1,15}$/.test(text) ? Number(text) : undefined);
 
 async function* after(
   body: AsyncIterable<Buffer>,
@@ -63,6 +50,8 @@ async function* after(
       position += chunk.length;
     }
   } catch (error) {
-    throw isErrno(error, 'ECONNRESET') ? new Error('the connection was lost', { cause: error }) : error;
+    throw isErrno(error, 'ECONNRESET', 'ETIMEDOUT')
+      ? new Error('the connection was lost', { cause: error })
+      : error;
   }
 }

@@ -6,13 +6,17 @@
 // N3. A node listens only while it has something to serve.
 
 import { once } from 'node:events';
-import { connect, createServer, type Server, type Socket } from 'node:net';
-import { connect as connectWithTls } from 'node:tls';
+import { createServer, type Server, type Socket } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import { isLoopback } from '../../src/lib/address.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
-import { type DiallingSecurity, diallingWith } from '../../src/platform/pki/agent-dialling.ts';
+import { openTcp } from '../../src/platform/net/sockets.ts';
+import {
+  type DiallingSecurity,
+  diallingWith,
+  openUnverified,
+} from '../../src/platform/pki/agent-dialling.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { isAmong, MemberConnections, type Members, noMember } from '../../src/platform/pki/members.ts';
 import { TlsListener } from '../../src/platform/pki/tls-listener.ts';
@@ -87,9 +91,8 @@ export class NodeTransport {
       );
     const to = { host: address, port };
     // N1: `refusalOf` verifies the certificate.
-    const secure =
-      security && connectWithTls({ ...to, secureContext: security.context, rejectUnauthorized: false });
-    const socket = (secure ?? connect(to)).setNoDelay(true);
+    const secure = security && openUnverified(security, to);
+    const socket = (secure ?? openTcp(to)).setNoDelay(true);
     const unreachable = new Error(`no response from port ${port} of ${address}: check its firewall`);
     const timer = setTimeout(() => socket.destroy(unreachable), connectMs);
     await once(socket, secure ? 'secureConnect' : 'connect').finally(() => clearTimeout(timer));

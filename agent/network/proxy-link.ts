@@ -166,13 +166,13 @@ export class ProxyLink {
   /** Undefined if no proxy of the right user responds, on this agent's socket or another (Y4). */
   async #connect(): Promise<net.Socket | undefined> {
     const path = this.#options.path();
-    const connect = (to: string): Promise<net.Socket | undefined> => connectTo(soleSocketOf(to), this.#uid);
-    let socket = await connect(path);
+    const attempt = (to: string): Promise<net.Socket | undefined> => connectTo(soleSocketOf(to), this.#uid);
+    let socket = await attempt(path);
     if (socket !== undefined) return socket;
     const others = hasProc
       ? this.#proxies().filter(({ uid }) => uid === this.#uid)
       : [{ path: releasedSocketOf(path) }];
-    for (const other of others) socket ??= await connect(other.path);
+    for (const other of others) socket ??= await attempt(other.path);
     return socket;
   }
 

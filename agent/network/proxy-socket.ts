@@ -6,11 +6,12 @@
 // X3. Root opens no file in another user's directory, except a socket of that user.
 
 import * as fs from 'node:fs';
-import * as net from 'node:net';
+import type * as net from 'node:net';
 import { hostname, tmpdir, userInfo } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { hash128 } from '../../src/lib/hash.ts';
 import { makeDirectories } from '../../src/platform/fs/directories.ts';
+import { connectPaused } from '../../src/platform/net/sockets.ts';
 import { makePrivate } from '../private-directory.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import type { SystemUser } from '../users/users.ts';
@@ -75,11 +76,8 @@ export async function connectTo(file: string | undefined, uid: number): Promise<
     if (hasProc) descriptor = fs.openSync(file, pathOnly | fs.constants.O_NOFOLLOW);
     const found = descriptor === undefined ? fs.lstatSync(file) : fs.fstatSync(descriptor);
     if (!found.isSocket() || found.uid !== uid) return undefined;
-    // Paused, because a takeover passes the connection on unread.
-    const socket = net.connect(descriptor === undefined ? file : `/proc/self/fd/${descriptor}`).pause();
-    return await new Promise((resolve, reject) =>
-      socket.once('connect', () => resolve(socket)).on('error', reject),
-    );
+    // A takeover passes the connection on unread.
+    return await connectPaused(descriptor === undefined ? file : `/proc/self/fd/${descriptor}`);
   } catch {
     return undefined;
   } finally {

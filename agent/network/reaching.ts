@@ -1,7 +1,7 @@
 // Waits until a replica's dependencies are reachable at their URLs. On a new node, the proxy may be starting at the same time.
 
-import * as net from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isListening } from '../../src/platform/net/sockets.ts';
 
 /** After this long the replica starts anyway. The proxy reports what it cannot serve. */
 const patienceMs = 15_000;
@@ -27,19 +27,8 @@ async function areReached(urls: readonly string[]): Promise<boolean> {
   const listening = await Promise.all(
     urls.map(async (url) => {
       const { protocol, hostname, port } = new URL(url);
-      return protocol === 'udp:' || isListening(hostname, Number(port || 80));
+      return protocol === 'udp:' || isListening({ host: hostname, port: Number(port || 80) });
     }),
   );
   return listening.every(Boolean);
 }
-
-const isListening = (host: string, port: number): Promise<boolean> =>
-  new Promise((resolve) => {
-    const socket = net.connect({ host, port });
-    const settle = (isThere: boolean): void => {
-      socket.destroy();
-      resolve(isThere);
-    };
-    socket.once('connect', () => settle(true));
-    socket.once('error', () => settle(false));
-  });

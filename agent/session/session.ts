@@ -26,7 +26,7 @@ import {
 import { supportedLevel } from '../../src/model/level.ts';
 import { version } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
-import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
 import { agentDownSchema, type AgentDown, type AgentUp } from '../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../limits.ts';
 import { bootSeconds } from '../replicas/lease.ts';

@@ -17,7 +17,8 @@ import { messageOf, OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { relayHeader, tunnelHeader } from '../../src/model/capabilities.ts';
-import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
+import { connectLoopback } from '../../src/platform/net/sockets.ts';
 import { FrameSocket, writeTo } from '../../src/platform/tunnels/frame-socket.ts';
 import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { type TunnelFrame } from '../../src/protocol/agent/tunnel-frames.ts';
@@ -29,7 +30,6 @@ import type { LiveReplica } from '../replicas/supervisor.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import type { Pausing } from '../volumes/pausing/pausing.ts';
-import { openOnLoopback } from './loopback.ts';
 
 type Message = Extract<AgentDown, { type: 'tunnel' }>;
 type RequestOf<Kind extends TunnelRequest['kind']> = Extract<TunnelRequest, { kind: Kind }>;
@@ -238,7 +238,13 @@ async function connectPort(
   { port }: RequestOf<'forward'>,
 ): Promise<End> {
   const number = portOf({ assigned, ports }, port);
-  const socket = await openOnLoopback(number);
+  const socket = await connectLoopback(number, { allowHalfOpen: true, noDelay: true }).catch(
+    (cause: unknown) => {
+      throw new OrionError('CONFLICT', `Nothing is listening on port ${number}: ${messageOf(cause)}`, {
+        cause,
+      });
+    },
+  );
   const preface = prefaceOf(number, { assigned, ports });
   if (preface !== undefined) socket.write(preface);
   return socketEnd(socket, frames);

@@ -18,7 +18,7 @@ export function isPassing(error: unknown, canRepeat: boolean): boolean {
   return isTimeout(error);
 }
 
-/** `node:http` wraps the timeout of a stream in an AbortError. */
+/** A timeout may be the cause of another error. */
 const isTimeout = (error: unknown): boolean =>
   error instanceof Error && (error.name === 'TimeoutError' || isTimeout(error.cause));
 

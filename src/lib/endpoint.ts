@@ -1,7 +1,7 @@
 // A server to connect to: a peer's API by URL, or its Raft listener by address.
 //
 // Every connection of the client, CLI, terminal UI, agents and peers is opened from an endpoint, in one of three modules: http.ts
-// (`fetch`), node-http.ts (requests in Node) and sockets.ts (Raft links, probes, agents' WebSockets).
+// (`fetch`), node-http.ts (requests in Node) and peer-sockets.ts (Raft links, probes, agents' WebSockets).
 
 import type { Address } from './address.ts';
 

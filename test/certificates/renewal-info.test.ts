@@ -3,11 +3,12 @@
 import 'reflect-metadata';
 import { AuthorityKeyIdentifierExtension, X509CertificateGenerator } from '@peculiar/x509';
 import { webcrypto } from 'node:crypto';
+import * as dns from 'node:dns';
 import { once } from 'node:events';
 import { createServer } from 'node:https';
-import type { AddressInfo } from 'node:net';
+import type { AddressInfo, LookupFunction } from 'node:net';
 import { text } from 'node:stream/consumers';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { certificateIdOf } from '../../src/features/certificates/certificate-id.ts';
 import { orderHere } from '../../src/features/certificates/ordering.ts';
 import { renewalInfoReader } from '../../src/features/certificates/renewal-info.ts';
@@ -62,7 +63,7 @@ test('the id of a certificate keeps the leading zero of its serial number (RFC 9
 
 test('a reader returns valid windows only, and fetches the directory once', async () => {
   const { options, bodiesAt } = await startCa({ hasAri: true });
-  const read = renewalInfoReader(options);
+  const read = renewalInfoReader(options, dns.lookup);
   expect(await read('good')).toEqual({
     startMs: Date.parse(start),
     endMs: Date.parse(end),
@@ -72,7 +73,15 @@ test('a reader returns valid windows only, and fetches the directory once', asyn
   await expect(read('large')).rejects.toThrow('is too large');
   await expect(read('unknown')).rejects.toThrow('status 404');
   expect(bodiesAt('/directory')).toHaveLength(1);
-  expect(await renewalInfoReader((await startCa({ hasAri: false })).options)('good')).toBeUndefined();
+  const plain = await startCa({ hasAri: false });
+  expect(await renewalInfoReader(plain.options, dns.lookup)('good')).toBeUndefined();
+});
+
+test('a reader finds the CA through the resolver of the peer', async () => {
+  const { options } = await startCa({ hasAri: true });
+  const lookup = vi.fn<LookupFunction>((_name, wanted, done) => dns.lookup('127.0.0.1', wanted, done));
+  await renewalInfoReader(options, lookup)('good');
+  expect(lookup.mock.calls[0]?.[0]).toBe('localhost');
 });
 
 test.each([

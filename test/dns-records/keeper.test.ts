@@ -1,3 +1,4 @@
+import { lookup } from 'node:dns';
 import { expect, test } from 'vitest';
 import {
   DnsRecordController,
@@ -42,7 +43,7 @@ function cluster() {
       get: () => ({ metadata: { resourceVersion: state.secretVersion } }),
     }),
   } as unknown as DnsRecordControllerOptions['view'];
-  const zones = new DnsZones({ view, secret: () => 'token', clock: systemClock });
+  const zones = new DnsZones({ view, secret: () => 'token', lookup, clock: systemClock });
   const peer = (): DnsRecordController =>
     new DnsRecordController({
       view,

@@ -1,3 +1,4 @@
+import { lookup } from 'node:dns';
 import { afterEach, describe, expect, test } from 'vitest';
 import { signedHeaders } from '../../src/features/dns-records/aws-signature.ts';
 import { dnsRecordLimits } from '../../src/features/dns-records/limits.ts';
@@ -90,7 +91,7 @@ function zonesWith(text: string, secret: string): DnsZones {
   const settings = { get: () => setting, size: 1, values: () => [] } as unknown as ConstructorParameters<
     typeof DnsZones
   >[0]['view']['settings'];
-  return new DnsZones({ view: { settings }, secret: () => secret, clock });
+  return new DnsZones({ view: { settings }, secret: () => secret, lookup, clock });
 }
 
 const settingFor = (provider: string, url: string): string =>

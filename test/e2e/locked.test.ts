@@ -7,7 +7,7 @@ import { WebSocket } from 'ws';
 import { ProxyCredentials } from '../../agent/network/proxy-credentials.ts';
 import { OrionClient } from '../../src/client/index.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
 import { CredentialFile, type Credentials } from '../../src/platform/pki/credentials.ts';
 import { fingerprintOf } from '../../src/platform/pki/trust.ts';
 import { testCluster } from '../security/test-cluster.ts';

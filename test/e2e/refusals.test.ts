@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { OrionClient } from '../../src/client/index.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { nodeHttp } from '../../src/platform/net/node-http.ts';
-import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';

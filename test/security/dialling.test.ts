@@ -4,7 +4,7 @@ import { lookup } from 'node:dns';
 import { once } from 'node:events';
 import { type AddressInfo, createServer, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
-import { openWebSocket } from '../../src/platform/net/sockets.ts';
+import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
 import { testCluster } from './test-cluster.ts';
 
 test('a peer that takes the connection and says nothing, as a paused one does, is given up in time', async () => {

@@ -2,20 +2,20 @@
 // as JSON from standard input, and writes a line with the status followed by the response.
 
 import { chmodSync, writeFileSync } from 'node:fs';
-import { type IncomingMessage, request } from 'node:http';
 import { dirname } from 'node:path';
+import { requestStream, type StreamedResponse } from '../../../src/platform/net/request.ts';
 import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
 import { makePrivate } from '../../private-directory.ts';
 import { lineOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
 
 await serveHelper(async function* (call: SecretCall): AsyncGenerator<string | Buffer> {
-  const response = await send(call);
-  yield `${response.statusCode}\n`;
-  yield* response;
+  const { status, body } = await send(call);
+  yield `${status}\n`;
+  yield* body;
 });
 
-function send(call: SecretCall): Promise<IncomingMessage> {
+function send(call: SecretCall): Promise<StreamedResponse> {
   const opening = readRequest(call.opening);
   const secretOf = openAll(opening);
   const { headers, body } = withSecrets(call, secretOf, () =>
@@ -25,18 +25,18 @@ function send(call: SecretCall): Promise<IncomingMessage> {
       throw new Error(`a secret in the variable ${name} is no text: a container gets it as a file`);
     }),
   );
-  return new Promise((resolve, reject) => {
-    request({ socketPath: call.socket, method: 'POST', path: call.path, headers }, resolve)
-      .once('error', reject)
-      .end(body);
-  });
+  // The agent reads the response at its own pace, and cancels the request by ending this process.
+  return requestStream(
+    { socketPath: call.socket, path: call.path },
+    { method: 'POST', headers, body, signal: new AbortController().signal, bytesMax: Infinity },
+  );
 }
 
 function withSecrets(
   call: SecretCall,
   secretOf: (name: string) => Buffer,
   variables: () => readonly string[],
-): { readonly headers: Record<string, string | number>; readonly body?: string } {
+): { readonly headers: Record<string, string>; readonly body?: string } {
   if (call.kind === 'pull')
     return { headers: { 'x-registry-auth': registryAuth(call.credentials, secretOf) } };
   for (const { secret, file } of call.files) {
@@ -45,10 +45,7 @@ function withSecrets(
     chmodSync(file, 0o644); // The program may run as any user. On the node, its directory keeps others out.
   }
   const body = JSON.stringify({ ...call.body, Env: [...call.body.Env, ...variables()] });
-  return {
-    headers: { 'content-type': 'application/json', 'content-length': Buffer.byteLength(body) },
-    body,
-  };
+  return { headers: { 'content-type': 'application/json' }, body };
 }
 
 /** Docker's form: JSON in base64 for URLs, with its padding. */

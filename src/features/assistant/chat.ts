@@ -1,17 +1,17 @@
 // Sends conversations from the leader to a model: through a tunnel to the gateway of a node, or to the `url` of `orion-ai`.
 // Neither prompts nor replies are logged.
 
-import type { IncomingMessage } from 'node:http';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { type AiOptions, aiSetting } from '../../model/ai-options.ts';
 import { assistantUse } from '../../model/security/secret-uses.ts';
+import type { StreamedResponse } from '../../platform/net/request.ts';
 import type { FeatureHost } from '../../server/feature.ts';
-import { replyOf, requestCompletion } from './completion.ts';
+import { readReply, requestCompletion } from './completion.ts';
 import { assistantLimits } from './limits.ts';
 import type { ChatBody, ChatMessage } from './schema.ts';
 import { cut } from './sections.ts';
 
-type Send = (body: ChatBody, signal: AbortSignal) => Promise<IncomingMessage>;
+type Send = (body: ChatBody, signal: AbortSignal) => Promise<StreamedResponse>;
 
 /** Throws NOT_FOUND, CONFLICT or BUSY at once. The request starts with the iteration. The caller must abort `signal` after it. */
 export function chat(
@@ -29,7 +29,7 @@ export function chat(
   const send = url === undefined ? toGateway(host, model) : toUrl(host, url, key);
   return (async function* () {
     try {
-      yield* replyOf(await send({ model, messages }, signal));
+      yield* readReply(await send({ model, messages }, signal));
     } catch (error) {
       const reason = signal.aborted ? 'it did not finish in time' : reasonOf(error);
       const shown = cut(
@@ -47,7 +47,8 @@ const reasonOf = (error: unknown): string =>
 
 function toUrl({ lookup }: FeatureHost, url: string, key: string | undefined): Send {
   const headers = key === undefined ? {} : { authorization: `Bearer ${key}` };
-  return (body, signal) => requestCompletion(url, body, { headers, lookup, signal, agent: false });
+  return (body, signal) =>
+    requestCompletion({ url: `${url}/chat/completions`, lookup }, body, { headers, signal });
 }
 
 function toGateway({ peer: { view }, dispatcher: { tunnels } }: FeatureHost, model: string): Send {
@@ -63,10 +64,7 @@ function toGateway({ peer: { view }, dispatcher: { tunnels } }: FeatureHost, mod
       signal.throwIfAborted();
       try {
         const connection = await tunnels.openGateway(node, signal);
-        return await requestCompletion('http://localhost/v1', body, {
-          signal,
-          createConnection: () => connection,
-        });
+        return await requestCompletion({ connection, path: '/v1/chat/completions' }, body, { signal });
       } catch (error) {
         failure = error;
       }

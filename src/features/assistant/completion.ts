@@ -1,10 +1,16 @@
 // One streamed chat completion from an OpenAI-compatible server. It follows no redirects.
 
-import { type IncomingMessage, request as plainRequest, type RequestOptions, STATUS_CODES } from 'node:http';
-import { request as secureRequest } from 'node:https';
+import { STATUS_CODES } from 'node:http';
 import { z } from 'zod';
 import { serverEvents } from '../../client/event-stream.ts';
 import { textOf } from '../../lib/http.ts';
+import {
+  type Destination,
+  limitBody,
+  type RequestOptions,
+  requestStream,
+  type StreamedResponse,
+} from '../../platform/net/request.ts';
 import { assistantLimits } from './limits.ts';
 import type { ChatBody } from './schema.ts';
 
@@ -23,33 +29,29 @@ const eventSchema = z.object({
 });
 
 /** Resolves when the response begins. */
-export function requestCompletion(
-  baseUrl: string,
+export const requestCompletion = (
+  to: Destination,
   body: ChatBody,
-  options: RequestOptions,
-): Promise<IncomingMessage> {
-  const request = baseUrl.startsWith('https:') ? secureRequest : plainRequest;
-  return new Promise((resolve, reject) => {
-    request(`${baseUrl}/chat/completions`, { ...options, method: 'POST' }, resolve)
-      .setHeader('content-type', 'application/json')
-      .setHeader('user-agent', 'orion')
-      .on('error', reject)
-      .on('close', () => reject(new Error('the connection closed without a response')))
-      .end(JSON.stringify({ ...body, stream: true }));
+  { headers, signal }: Pick<RequestOptions, 'headers' | 'signal'>,
+): Promise<StreamedResponse> =>
+  requestStream(to, {
+    method: 'POST',
+    headers: { ...headers, 'content-type': 'application/json', 'user-agent': 'orion' },
+    body: JSON.stringify({ ...body, stream: true }),
+    signal,
+    bytesMax: assistantLimits.responseBytesMax,
   });
-}
 
-/** The pieces of the reply. Throws if it is an error or incomplete. */
-export async function* replyOf(response: IncomingMessage): AsyncGenerator<string> {
-  const { statusCode: status = 0 } = response;
+/** Yields the pieces of the reply. Throws if it is an error or incomplete. */
+export async function* readReply({ status, body }: StreamedResponse): AsyncGenerator<string> {
   // The text of such an error often quotes a part of the key.
   if (status === 401 || status === 403) throw new Error(`HTTP ${status}: check the secret with its API key`);
   if (status !== 200) {
-    const text = await textOf(bounded(response, assistantLimits.errorBytesMax)).catch(() => '');
+    const text = await textOf(limitBody(body, assistantLimits.errorBytesMax)).catch(() => '');
     throw new Error(`HTTP ${status}: ${parseEvent(text)?.error ?? STATUS_CODES[status]}`);
   }
   let isFinished = false;
-  for await (const { data } of serverEvents(bounded(response, assistantLimits.responseBytesMax))) {
+  for await (const { data } of serverEvents(body)) {
     const { error, choices } = parseEvent(data) ?? {};
     if (error) throw new Error(error);
     const [choice] = choices ?? [];
@@ -64,14 +66,5 @@ function parseEvent(text: string): z.infer<typeof eventSchema> | undefined {
     return eventSchema.parse(JSON.parse(text));
   } catch {
     return undefined;
-  }
-}
-
-async function* bounded(body: AsyncIterable<Buffer>, bytesMax: number): AsyncGenerator<Buffer> {
-  let bytes = 0;
-  for await (const chunk of body) {
-    bytes += chunk.length;
-    if (bytes > bytesMax) throw new Error('the response is too long');
-    yield chunk;
   }
 }

@@ -29,7 +29,7 @@ function certificateController(host: FeatureHost, texts: KeptTexts): Certificate
     propose: (term, body) => peer.proposeAsLeader(term, body),
     wallMs: () => clock.wallMs(),
     placeOrder: orderElsewhere,
-    renewalInfoReader,
+    renewalInfoReader: (options) => renewalInfoReader(options, host.lookup),
     random,
     recordsFor: (hostName, term, signal) =>
       dnsZonesOf(host).challengeRecords(hostName, {

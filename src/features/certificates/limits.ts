@@ -19,5 +19,5 @@ export const certificateLimits = {
   checkRetryMs: 3_600_000,
   /** Timeout and size of one response. */
   renewalInfoMs: 10_000,
-  renewalInfoCharsMax: 65_536,
+  renewalInfoBytesMax: 65_536,
 } as const;

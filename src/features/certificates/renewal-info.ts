@@ -1,10 +1,10 @@
 // Reads ACME Renewal Information (ARI, RFC 9773). It needs no account, so the peer does this without the ACME library.
 
-import type { IncomingMessage } from 'node:http';
-import { get } from 'node:https';
+import type { LookupFunction } from 'node:net';
 import { z } from 'zod';
 import type { AcmeOptions } from '../../model/network/acme-options.ts';
 import { version } from '../../model/version.ts';
+import { request } from '../../platform/net/request.ts';
 import { retryAfterSeconds } from './failures.ts';
 import { certificateLimits } from './limits.ts';
 
@@ -26,13 +26,19 @@ const infoSchema = z.object({
 });
 
 /** The reader fetches the CA's directory once, at its first call. */
-export function renewalInfoReader({ directory, ca }: Pick<AcmeOptions, 'directory' | 'ca'>): ReadRenewalInfo {
+export function renewalInfoReader(
+  { directory, ca }: Pick<AcmeOptions, 'directory' | 'ca'>,
+  lookup: LookupFunction,
+): ReadRenewalInfo {
   let baseUrl: Promise<string | undefined> | undefined;
   return async (id) => {
-    baseUrl ??= getJson(directory, directorySchema, ca).then(({ body }) => body.renewalInfo);
+    baseUrl ??= getJson(directory, directorySchema, { ca, lookup }).then(({ body }) => body.renewalInfo);
     const base = await baseUrl;
     if (base === undefined) return undefined;
-    const { body, retryAfter } = await getJson(`${base.replace(/\/$/, '')}/${id}`, infoSchema, ca);
+    const { body, retryAfter } = await getJson(`${base.replace(/\/$/, '')}/${id}`, infoSchema, {
+      ca,
+      lookup,
+    });
     const { start, end } = body.suggestedWindow;
     return { startMs: start, endMs: end, retryAfterSeconds: retryAfterSeconds(retryAfter) };
   };
@@ -41,20 +47,19 @@ export function renewalInfoReader({ directory, ca }: Pick<AcmeOptions, 'director
 async function getJson<T>(
   url: string,
   schema: z.ZodType<T>,
-  ca: string | undefined,
+  { ca, lookup }: { readonly ca: string | undefined; readonly lookup: LookupFunction },
 ): Promise<{ readonly body: T; readonly retryAfter: string | undefined }> {
-  const signal = AbortSignal.timeout(certificateLimits.renewalInfoMs);
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get(url, { ca, signal, headers: { 'user-agent': `orion/${version}` } }, resolve).on('error', reject);
-  });
-  let text = '';
-  for await (const chunk of response.setEncoding('utf8')) {
-    text += chunk;
-    if (text.length > certificateLimits.renewalInfoCharsMax)
-      throw new Error(`the response of ${url} is too large`);
-  }
-  if (response.statusCode !== 200) throw new Error(`${url} responded with status ${response.statusCode}`);
+  if (new URL(url).protocol !== 'https:') throw new Error(`${url} does not use HTTPS`);
+  const { status, headers, text } = await request(
+    { url, lookup, agent: 'shared', tls: { ca } },
+    {
+      headers: { 'user-agent': `orion/${version}` },
+      signal: AbortSignal.timeout(certificateLimits.renewalInfoMs),
+      bytesMax: certificateLimits.renewalInfoBytesMax,
+    },
+  );
+  if (status !== 200) throw new Error(`${url} responded with status ${status}`);
   const parsed = schema.safeParse(JSON.parse(text));
   if (!parsed.success) throw new Error(`the response of ${url} is invalid`);
-  return { body: parsed.data, retryAfter: response.headers['retry-after'] };
+  return { body: parsed.data, retryAfter: headers['retry-after'] };
 }

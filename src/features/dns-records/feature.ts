@@ -18,7 +18,12 @@ const zonesByHost = new WeakMap<FeatureHost, DnsZones>();
 export function dnsZonesOf(host: FeatureHost): DnsZones {
   const zones =
     zonesByHost.get(host) ??
-    new DnsZones({ view: host.peer.view, secret: (name) => tokenOf(host, name), clock: host.clock });
+    new DnsZones({
+      view: host.peer.view,
+      secret: (name) => tokenOf(host, name),
+      lookup: host.lookup,
+      clock: host.clock,
+    });
   zonesByHost.set(host, zones);
   return zones;
 }

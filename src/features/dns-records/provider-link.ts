@@ -5,10 +5,11 @@
 // L3. `mayWrite` is called right before each write request, and throws if this peer has lost the leadership.
 // L4. Errors become events, which every role reads. They have neither the token, which a provider may quote, nor the path of the URL.
 
+import type { LookupFunction } from 'node:net';
 import type { z } from 'zod';
 import type { Clock } from '../../lib/clock.ts';
-import { type ErrorCode, isOrionError, messageOf } from '../../lib/errors.ts';
-import { nodeHttp } from '../../platform/net/node-http.ts';
+import { type ErrorCode, messageOf } from '../../lib/errors.ts';
+import { type BufferedResponse, request, ResponseTooLarge } from '../../platform/net/request.ts';
 import { dnsRecordLimits } from './limits.ts';
 import { ProviderError } from './provider.ts';
 
@@ -20,6 +21,7 @@ export interface LinkOptions {
   readonly mayWrite: () => void;
   /** Aborts all requests. */
   readonly signal: AbortSignal;
+  readonly lookup: LookupFunction;
   readonly clock: Clock;
 }
 
@@ -34,12 +36,6 @@ export interface LinkRequest {
   readonly isRead?: boolean;
 }
 
-export interface LinkResponse {
-  readonly status: number;
-  readonly text: string;
-  readonly headers: Readonly<Record<string, string | readonly string[] | undefined>>;
-}
-
 export class ProviderLink {
   readonly #options: LinkOptions;
   /** The monotonic time until which earlier requests have used up the rate limit. */
@@ -50,31 +46,41 @@ export class ProviderLink {
   }
 
   /** Returns the response, whatever its status. Throws UNREACHABLE. */
-  async ask({ method = 'GET', isRead = method === 'GET', ...request }: LinkRequest): Promise<LinkResponse> {
-    const { provider, url, mayWrite, signal } = this.#options;
+  async ask({ method = 'GET', isRead = method === 'GET', ...asked }: LinkRequest): Promise<BufferedResponse> {
+    const { provider, url, mayWrite, signal, lookup } = this.#options;
+    const { dnsProviderMs, dnsResponseBytesMax: bytesMax } = dnsRecordLimits;
     await this.#waitForTurn();
     if (!isRead) mayWrite(); // L3
-    const limited = AbortSignal.any([signal, AbortSignal.timeout(dnsRecordLimits.dnsProviderMs)]);
+    const timeout = AbortSignal.timeout(dnsProviderMs);
     try {
-      const response = await nodeHttp.stream({ target: url }, { method, ...request, signal: limited });
-      const { status, headers } = response;
-      const text = await this.#textOf(response.body);
-      return { status, headers, text: status < 300 ? text : withoutCredentials(text, url, request) };
-    } catch (error) {
-      if (isOrionError(error)) throw error;
-      const why = limited.aborted && !signal.aborted ? 'it does not answer in time' : messageOf(error);
-      throw new ProviderError(
-        'UNREACHABLE',
-        `${provider} cannot be reached at ${new URL(url).origin}: ${why}`,
+      // Credentials come only from the secret of the zone, never from the URL.
+      const { origin, pathname, search } = new URL(url + asked.path);
+      const { status, headers, text } = await request(
+        { url: origin + pathname + search, lookup },
         {
-          cause: error,
+          method,
+          headers: asked.headers,
+          body: asked.body,
+          signal: AbortSignal.any([signal, timeout]),
+          bytesMax,
         },
       );
+      return { status, headers, text: status < 300 ? text : withoutCredentials(text, url, asked) };
+    } catch (error) {
+      if (error instanceof ResponseTooLarge)
+        throw new ProviderError('TOO_LARGE', `${provider} answers with more than ${bytesMax} bytes`);
+      const why = timeout.aborted && !signal.aborted ? 'it does not answer in time' : messageOf(error);
+      const message = `${provider} cannot be reached at ${new URL(url).origin}: ${why}`;
+      throw new ProviderError('UNREACHABLE', message, { cause: error });
     }
   }
 
   /** The error for a failed response. `words` is the provider's message; `code` overrides the code for the status. */
-  failure(response: LinkResponse, words: string, code: ErrorCode = codeOf(response.status)): ProviderError {
+  failure(
+    response: BufferedResponse,
+    words: string,
+    code: ErrorCode = codeOf(response.status),
+  ): ProviderError {
     const { status } = response;
     const { provider } = this.#options;
     const said = words === '' ? `status ${status}` : `${status}, ${words.slice(0, wordsMax)}`;
@@ -102,7 +108,7 @@ export class ProviderLink {
     return new ProviderError('CONFLICT', `the records of ${name} at ${provider} were changed concurrently`);
   }
 
-  /** L2. Allows a burst after a pause. */
+  /** Paces the requests, and allows a burst after a pause (L2). */
   async #waitForTurn(): Promise<void> {
     const { clock } = this.#options;
     const nowMs = clock.monotonicMs();
@@ -111,23 +117,9 @@ export class ProviderLink {
     const waitMs = this.#filledMs - nowMs;
     if (waitMs > 0) await new Promise<void>((resolve) => clock.after(waitMs, resolve));
   }
-
-  async #textOf(body: AsyncIterable<Uint8Array>): Promise<string> {
-    const chunks: Uint8Array[] = [];
-    let bytes = 0;
-    for await (const chunk of body) {
-      bytes += chunk.length;
-      if (bytes > dnsRecordLimits.dnsResponseBytesMax) {
-        const message = `${this.#options.provider} answers with more than ${dnsRecordLimits.dnsResponseBytesMax} bytes`;
-        throw new ProviderError('TOO_LARGE', message);
-      }
-      chunks.push(chunk);
-    }
-    return Buffer.concat(chunks).toString();
-  }
 }
 
-/** L4. A request without a path goes to the URL of a webhook, whose path may be a credential. */
+/** A request without a path goes to the URL of a webhook, whose path may be a credential (L4). */
 function withoutCredentials(text: string, url: string, { path, headers }: LinkRequest): string {
   const [, token = ''] = /^Bearer (.+)/.exec(headers?.['authorization'] ?? '') ?? [];
   const { pathname, search } = new URL(url);
@@ -156,8 +148,8 @@ const meanings: Readonly<Partial<Record<ErrorCode, string>>> = {
  * From `Retry-After` (seconds or a date) or `RateLimit-Reset` (seconds since 1970, or from now). DigitalOcean sends the latter
  * with every response, so it counts only when rate limited.
  */
-function retryAfter({ status, headers }: LinkResponse, nowMs: number): number | undefined {
-  const after = String(headers['retry-after'] ?? '');
+function retryAfter({ status, headers }: BufferedResponse, nowMs: number): number | undefined {
+  const after = headers['retry-after'] ?? '';
   if (/^\d+$/.test(after)) return Number(after) * 1_000;
   const date = Date.parse(after);
   if (!Number.isNaN(date)) return Math.max(0, date - nowMs);

@@ -3,9 +3,10 @@
 // Record sets change as a whole. A DELETE names the values that it deletes, and a batch is atomic, so a set that another client
 // changed meanwhile is left alone (P1 of provider.ts).
 
+import type { BufferedResponse } from '../../platform/net/request.ts';
 import { type AwsCredentials, signedHeaders } from './aws-signature.ts';
 import { dnsRecordLimits } from './limits.ts';
-import { type LinkResponse, type LinkRequest, type ProviderLink } from './provider-link.ts';
+import type { LinkRequest, ProviderLink } from './provider-link.ts';
 import { type DnsProvider, isSameSet, ProviderError, type RecordSet, type RecordType } from './provider.ts';
 import { changeBatch, elementsOf, recordSetOf, textOf } from './route53-xml.ts';
 import { tooMany } from './too-many.ts';
@@ -103,8 +104,8 @@ export class Route53 implements DnsProvider {
   /** `toError` maps a failure to the error for the caller. */
   async #ask(
     { method = 'GET', path, body = '' }: LinkRequest,
-    toError: (response: LinkResponse) => ProviderError | undefined = () => undefined,
-  ): Promise<LinkResponse> {
+    toError: (response: BufferedResponse) => ProviderError | undefined = () => undefined,
+  ): Promise<BufferedResponse> {
     const headers = signedHeaders(
       {
         method,

@@ -1,5 +1,6 @@
 // The zones of the setting `orion-dns`, each with the provider that keeps its records.
 
+import type { LookupFunction } from 'node:net';
 import { unreachable } from '../../lib/assert.ts';
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
@@ -18,6 +19,7 @@ export interface DnsZonesOptions {
   readonly view: Pick<View, 'settings'>;
   /** The text of a secret; undefined if it is missing or this peer cannot decrypt it. */
   readonly secret: (name: string) => string | undefined;
+  readonly lookup: LookupFunction;
   readonly clock: Clock;
 }
 
@@ -42,9 +44,9 @@ export class DnsZones {
   /** Undefined for a zone in which nothing is written. Throws NOT_FOUND without its secret, and FORBIDDEN if that is reserved or has another form. */
   open(zone: DnsZone, leading: Leading): DnsProvider | undefined {
     if (zone.provider === 'wildcard' || zone.provider === 'local') return undefined;
-    const { clock } = this.#options;
+    const { lookup, clock } = this.#options;
     const link = (provider: string, url: string): ProviderLink =>
-      new ProviderLink({ provider, url, clock, ...leading });
+      new ProviderLink({ provider, url, lookup, clock, ...leading });
     const { zone: name, provider, options } = zone;
     switch (provider) {
       case 'digitalocean':

@@ -4,7 +4,7 @@ import { WebSocket } from 'ws';
 import { backoffMs } from '../../lib/backoff.ts';
 import { messageOf } from '../../lib/errors.ts';
 import { linkKeySecret } from '../../model/security/own-secrets.ts';
-import { openWebSocket } from '../../platform/net/sockets.ts';
+import { openWebSocket } from '../../platform/net/peer-sockets.ts';
 import { LeaderLoop } from '../../server/control/leader-loop.ts';
 import type { PeerHost } from '../../server/feature.ts';
 import { KeptTexts } from '../../server/security/kept-texts.ts';

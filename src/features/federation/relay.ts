@@ -6,9 +6,10 @@
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
 import { createHash } from 'node:crypto';
-import { type ClientRequest, type IncomingMessage, request as requestHttp } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { Duplex, Writable } from 'node:stream';
 import { OrionError } from '../../lib/errors.ts';
+import { requestStream, type StreamedResponse, type StreamOptions } from '../../platform/net/request.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { problemSchema } from '../../protocol/api/problem-schema.ts';
 import type { Clients } from '../../server/api/clients.ts';
@@ -48,17 +49,15 @@ export async function relayRequest(
 ): Promise<void> {
   const { raw } = request;
   const isWrite = raw.method !== 'GET' && raw.method !== 'HEAD';
-  if (!closeWith(reply.raw, upstream.connection)) return;
+  const signal = closeWith(reply.raw, upstream.connection);
+  if (signal.aborted) return;
   const stream = new ReplyStream(request, reply, clients);
-  const outgoing = send(upstream, raw, {
-    connection: 'keep-alive',
-    ...(isWrite && pickHeaders(raw.headers, bodyHeaders)),
+  const response = await send(upstream, raw, {
+    headers: { connection: 'keep-alive', ...(isWrite && pickHeaders(raw.headers, bodyHeaders)) },
+    body: isWrite ? raw : undefined,
+    signal,
   });
-  if (isWrite) raw.pipe(outgoing).once('close', () => raw.resume());
-  else outgoing.end();
-  const response = await responseTo(outgoing);
-  const status = response?.statusCode ?? 0;
-  if (response === undefined || !isRelayed(status)) {
+  if (response === undefined || !isRelayed(response.status)) {
     if (isWrite) throw new OrionError('OUTCOME_UNKNOWN', 'The link to the member failed during the request.'); // F3
     throw response === undefined ? lost() : invalidResponse();
   }
@@ -69,9 +68,9 @@ export async function relayRequest(
     'content-security-policy': "sandbox; default-src 'none'",
     'x-content-type-options': 'nosniff',
   };
-  stream.start(status, headers, () => {});
+  stream.start(response.status, headers, () => {});
   try {
-    for await (const chunk of response) await stream.write(chunk as Buffer);
+    for await (const chunk of response.body) await stream.write(chunk as Buffer);
     stream.end();
   } catch {
     stream.end(lost());
@@ -86,17 +85,18 @@ export async function relayUpgrade(
 ): Promise<void> {
   const { socket } = request;
   const { connection } = upstream;
-  if (!closeWith(socket, connection)) return;
+  const signal = closeWith(socket, connection);
+  if (signal.aborted) return;
   socket.on('error', () => socket.destroy());
   clients.openStream({ socket, response: socket, onStop: () => socket.destroy() });
-  const outgoing = send(upstream, request, {
-    connection: 'upgrade',
-    ...pickHeaders(request.headers, upgradeHeaders),
+  const response = await send(upstream, request, {
+    headers: { connection: 'upgrade', ...pickHeaders(request.headers, upgradeHeaders) },
+    signal,
+    allowsUpgrade: true,
   });
-  const response = await responseTo(outgoing.end());
-  if (response === undefined || (response.statusCode === 101 && connection.destroyed)) throw lost();
-  if (response.statusCode !== 101) {
-    const problem = await readMessage(response, problemSchema);
+  if (response === undefined || (response.status === 101 && connection.destroyed)) throw lost();
+  if (response.status !== 101) {
+    const problem = await readMessage(response.body, problemSchema);
     const isKnown = problem !== undefined && Object.hasOwn(errorMeanings, problem.code);
     if (!isKnown || !isRelayed(errorMeanings[problem.code].status)) throw invalidResponse();
     throw new OrionError(problem.code, problem.detail);
@@ -115,36 +115,32 @@ const invalidResponse = (): OrionError =>
 const isRelayed = (status: number): boolean =>
   (status >= 200 && status < 300) || status === 304 || (status >= 400 && status < 600 && status !== 401);
 
-/** Sends the request to the member with only the listed headers (F1). */
-function send(
+/** Passes only the listed headers of the client (F1). Resolves to undefined if the connection fails before the response. */
+const send = (
   { connection, path, headers }: Upstream,
   request: IncomingMessage,
-  more: Upstream['headers'],
-): ClientRequest {
-  return requestHttp({
-    createConnection: () => connection,
-    method: request.method,
-    path,
-    headers: { ...pickHeaders(request.headers, requestHeaders), ...more, ...headers },
-  });
-}
+  options: Omit<StreamOptions, 'bytesMax'>,
+): Promise<StreamedResponse | undefined> =>
+  requestStream(
+    { connection, path },
+    {
+      ...options,
+      method: request.method,
+      headers: { ...pickHeaders(request.headers, requestHeaders), ...options.headers, ...headers },
+      bytesMax: Infinity, // The hub buffers nothing, and a watch has no end.
+    },
+  ).catch(() => undefined);
 
-/** Undefined if the connection fails first. */
-function responseTo(outgoing: ClientRequest): Promise<IncomingMessage | undefined> {
-  return new Promise((resolve) => {
-    outgoing.on('error', () => resolve(undefined)).once('close', () => resolve(undefined));
-    outgoing.once('response', resolve).once('upgrade', (response, connection, head) => {
-      connection.unshift(head);
-      resolve(response);
-    });
-  });
-}
-
-/** Closes `connection` when `client` closes. Returns false if it already has. */
-function closeWith(client: Writable, connection: Duplex): boolean {
-  if (client.destroyed) connection.destroy();
-  else client.once('close', () => connection.destroy());
-  return !client.destroyed;
+/** Closes `connection` and aborts the returned signal when `client` closes, or at once if it already has. */
+function closeWith(client: Writable, connection: Duplex): AbortSignal {
+  const closed = new AbortController();
+  const close = (): void => {
+    connection.destroy();
+    closed.abort();
+  };
+  if (client.destroyed) close();
+  else client.once('close', close);
+  return closed.signal;
 }
 
 /** RFC 6455 §4.2.2. The hub selects the subprotocol itself, because the dashboard's list contains its ticket (F1). */

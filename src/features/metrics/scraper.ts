@@ -3,11 +3,12 @@
 // Developers control the response, and the API shares its origin with the dashboard. So only listed headers pass in either
 // direction, and a browser can neither render nor run the body.
 
-import { get, type IncomingHttpHeaders, type IncomingMessage } from 'node:http';
+import type { IncomingHttpHeaders } from 'node:http';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { MiB } from '../../lib/limits.ts';
+import { requestStream, type StreamedResponse } from '../../platform/net/request.ts';
 import { pickHeaders, negotiationHeaders } from '../../server/api/pass-on.ts';
 import type { ReplyStream } from '../../server/api/reply-stream.ts';
 import { textFormat } from './exposition.ts';
@@ -16,7 +17,7 @@ import { scrapeLimits } from './limits.ts';
 export interface Scrape {
   readonly replica: string;
   readonly path: string;
-  /** Of the client's request. */
+  /** The client has sent these. */
   readonly headers: IncomingHttpHeaders;
   readonly connect: (signal: AbortSignal) => Promise<Duplex>;
 }
@@ -42,9 +43,9 @@ export class Scraper {
     const end = new AbortController();
     const cancel = this.#clock.after(scrapeLimits.timeoutMs, () => end.abort());
     try {
-      const response = await request(scrape, end.signal);
+      const response = await requestMetrics(scrape, end.signal);
       sink.start(200, safeHeaders(response.headers), () => end.abort());
-      await copy(response, sink, end.signal);
+      await copy(response.body, sink, end.signal);
     } catch (error) {
       const reason = end.signal.aborted
         ? `no response within ${scrapeLimits.timeoutMs / 1_000} s`
@@ -70,20 +71,17 @@ export class Scraper {
   }
 }
 
-async function request(
-  { connect, path, headers: sent }: Scrape,
-  signal: AbortSignal,
-): Promise<IncomingMessage> {
-  const connection = await connect(signal);
-  const headers = { ...pickHeaders(sent, negotiationHeaders), host: 'localhost', 'user-agent': 'orion' };
-  const response = await new Promise<IncomingMessage>((resolve, reject) => {
-    get({ path, headers, signal, createConnection: () => connection }, resolve)
-      .on('error', reject)
-      .on('close', () => reject(new Error('the connection was closed')));
-  });
-  // Node would treat a lost tunnel as the regular end of a body without a length.
-  connection.prependOnceListener('error', (error) => response.complete || response.destroy(error));
-  if (response.statusCode !== 200) throw new Error(`it responded with status ${response.statusCode}`);
+async function requestMetrics(scrape: Scrape, signal: AbortSignal): Promise<StreamedResponse> {
+  const headers = {
+    ...pickHeaders(scrape.headers, negotiationHeaders),
+    host: 'localhost',
+    'user-agent': 'orion',
+  };
+  const response = await requestStream(
+    { connection: await scrape.connect(signal), path: scrape.path },
+    { headers, signal, bytesMax: scrapeLimits.bytesMax },
+  );
+  if (response.status !== 200) throw new Error(`it responded with status ${response.status}`);
   if (Number(response.headers['content-length']) > scrapeLimits.bytesMax) throw new Error(tooLarge);
   return response;
 }
@@ -98,16 +96,11 @@ function safeHeaders(headers: IncomingHttpHeaders): Record<string, string> {
   };
 }
 
-async function copy(response: AsyncIterable<Buffer>, sink: Sink, signal: AbortSignal): Promise<void> {
+async function copy(body: AsyncIterable<Buffer>, sink: Sink, signal: AbortSignal): Promise<void> {
   const abort = (): void => sink.end(new OrionError('SCRAPE_FAILED', 'The response is incomplete.'));
   signal.addEventListener('abort', abort); // also ends a write that waits for a slow client
-  let bytes = 0;
   try {
-    for await (const chunk of response) {
-      bytes += chunk.length;
-      if (bytes > scrapeLimits.bytesMax) return abort();
-      await sink.write(chunk);
-    }
+    for await (const chunk of body) await sink.write(chunk);
     sink.end();
   } catch {
     abort();

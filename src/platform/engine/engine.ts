@@ -3,10 +3,12 @@
 // E1. Requests name a version of the API, so that a newer engine does not change their meaning. Only features of both Docker 20.10 and Podman 4.3 are used.
 // E2. Each request has its own connection, because the engine may restart at any time.
 
-import { request, type IncomingMessage } from 'node:http';
-import { type Duplex, pipeline, type Readable } from 'node:stream';
+import type { IncomingMessage } from 'node:http';
+import { connect } from 'node:net';
+import type { Duplex, Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { messageOf } from '../../lib/errors.ts';
+import { requestStream } from '../net/request.ts';
 
 /** The engine refused a request. */
 export class EngineError extends Error {
@@ -46,11 +48,6 @@ export function isPodmanBefore({ podman }: EngineKind, major: number, minor: num
   if (podman === undefined) return false;
   const [own = 0, ownMinor = 0] = podman.split('.').map(Number);
   return own === major ? ownMinor < minor : own < major;
-}
-
-interface Reply {
-  readonly response?: IncomingMessage;
-  readonly socket?: Duplex;
 }
 
 interface Negotiated extends EngineKind {
@@ -102,18 +99,26 @@ export class Engine {
 
   /** Returns the response as a stream. Throws EngineError or EngineGone. */
   async open(asked: EngineRequest): Promise<IncomingMessage> {
-    const { response } = await this.#send(asked);
-    if (response === undefined) throw new EngineError(101, 'the engine changed the protocol');
-    return response;
+    if (/^\/(_ping|v\d)/.test(asked.path)) return this.#request(asked);
+    const send = async (): Promise<IncomingMessage> =>
+      this.#request({ ...asked, path: (await this.#negotiate(asked)).prefix + asked.path });
+    try {
+      return await send();
+    } catch (error) {
+      const isReplaced = isStatus(error, 400) && /version \S+ is too (old|new)/.test(messageOf(error));
+      if (isReplaced || error instanceof EngineGone) this.#negotiated = undefined;
+      if ((isReplaced && asked.data === undefined) || hasMetExit(asked, error)) return send();
+      throw error;
+    }
   }
 
   /** Opens a bidirectional connection, such as to a program's streams. Throws EngineError or EngineGone. */
   async upgrade(asked: EngineRequest): Promise<Duplex> {
     const headers = { connection: 'Upgrade', upgrade: 'tcp', ...asked.headers };
-    const { socket, response } = await this.#send({ method: 'POST', ...asked, headers });
-    if (socket !== undefined) return socket;
-    response?.destroy();
-    throw new EngineError(response?.statusCode ?? 500, 'the engine gives no connection to the program');
+    const response = await this.open({ method: 'POST', ...asked, headers });
+    if (response.statusCode === 101) return response.socket;
+    response.destroy();
+    throw new EngineError(response.statusCode ?? 500, 'the engine gives no connection to the program');
   }
 
   /** Asks once for each socket, and again after the engine was replaced. */
@@ -135,82 +140,45 @@ export class Engine {
     return (this.#negotiated = { socket, podman, prefix: minor === undefined ? '' : `/v1.${minor}` });
   }
 
-  async #send(asked: EngineRequest): Promise<Reply> {
-    if (/^\/(_ping|v\d)/.test(asked.path)) return this.#request(asked);
-    const send = async (): Promise<Reply> =>
-      this.#request({ ...asked, path: (await this.#negotiate(asked)).prefix + asked.path });
-    try {
-      return await send();
-    } catch (error) {
-      const isReplaced = isStatus(error, 400) && /version \S+ is too (old|new)/.test(messageOf(error));
-      if (isReplaced || error instanceof EngineGone) this.#negotiated = undefined;
-      if ((isReplaced && asked.data === undefined) || hasMetExit(asked, error)) return send();
-      throw error;
-    }
-  }
-
-  async #request(asked: EngineRequest): Promise<Reply> {
+  async #request(asked: EngineRequest): Promise<IncomingMessage> {
     const {
-      method = 'GET',
+      method,
       path,
-      body,
       data,
       headers,
-      signal,
+      signal = new AbortController().signal,
       timeoutMs = answerMs,
-      isBackground = false,
     } = asked;
-    const socketPath = this.socket;
-    return new Promise((resolve, reject) => {
-      const json = body === undefined ? undefined : JSON.stringify(body);
-      const sent = request({
-        socketPath,
+    const json = asked.body === undefined ? undefined : JSON.stringify(asked.body);
+    const { socket } = this;
+    const connection = connect(socket).once('close', () => data?.destroy()); // E2
+    if (asked.isBackground === true) connection.unref();
+    const onSilence = (): void =>
+      void connection.destroy(new Error(`it has not answered for ${timeoutMs / 1_000} s`));
+    const timer = setTimeout(onSilence, timeoutMs).unref();
+    const { status, body } = await requestStream(
+      { connection, path },
+      {
         method,
-        path,
-        agent: false,
         headers: {
           host: 'engine',
-          ...(json !== undefined && {
-            'content-type': 'application/json',
-            'content-length': String(Buffer.byteLength(json)),
-          }),
+          ...(json !== undefined && { 'content-type': 'application/json' }),
           ...headers,
         },
-        ...(signal !== undefined && { signal }),
-      });
-      const timer = setTimeout(() => {
-        sent.destroy(new Error(`it has not answered for ${timeoutMs / 1_000} s`));
-      }, timeoutMs).unref();
-      if (isBackground) sent.once('socket', (socket) => socket.unref());
-      sent.once('error', (error) => {
-        clearTimeout(timer);
-        reject(
-          new EngineGone(`the container engine at ${socketPath} cannot be reached: ${messageOf(error)}`, {
-            cause: error,
-          }),
-        );
-      });
-      sent.once('upgrade', (_response, socket, head) => {
-        clearTimeout(timer);
-        if (head.length > 0) socket.unshift(head);
-        resolve({ socket });
-      });
-      sent.once('response', (response) => {
-        clearTimeout(timer);
-        const { statusCode = 500 } = response;
-        response.on('error', () => {}); // The reader gets the error from the stream.
-        if (statusCode < 400) {
-          resolve({ response });
-          return;
-        }
-        void text(response).then(
-          (reply) => reject(new EngineError(statusCode, messageIn(reply))),
-          (error: unknown) => reject(new EngineError(statusCode, messageOf(error))),
-        );
-      });
-      if (data === undefined) sent.end(json);
-      else pipeline(data, sent, () => {}); // The request reports errors.
-    });
+        body: data ?? json,
+        signal,
+        bytesMax: Infinity, // Images and logs have any size.
+        allowsUpgrade: headers?.['upgrade'] !== undefined,
+      },
+    )
+      .catch((cause: unknown) => {
+        throw new EngineGone(`the container engine at ${socket} cannot be reached: ${messageOf(cause)}`, {
+          cause,
+        });
+      })
+      .finally(() => clearTimeout(timer));
+    if (status >= 400) throw new EngineError(status, await text(body).then(messageIn, messageOf));
+    return body.on('error', () => {}); // The reader gets the error from the stream.
   }
 }
 

@@ -4,7 +4,7 @@
 import { isIP, type LookupFunction, type Socket } from 'node:net';
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { type MachineProbe, probeIntervalMs, type ProbeOutcome } from '../../model/network/machine-probe.ts';
-import { openSocket } from './sockets.ts';
+import { openTcp } from './sockets.ts';
 
 const silentCodes = new Set(['EHOSTUNREACH', 'EHOSTDOWN', 'ENETUNREACH', 'ENETDOWN', 'ETIMEDOUT']);
 
@@ -20,7 +20,7 @@ export async function probeMachine(
   let outcome: ProbeOutcome | undefined;
   let isResolved = isIP(address) !== 0;
   const attempt = (): Socket =>
-    openSocket({ target: { host: address, port }, security: undefined }, lookup)
+    openTcp({ host: address, port }, { lookup })
       .once('lookup', (error) => (isResolved ||= !(error instanceof Error)))
       .once('connect', () => (outcome = 'responds'))
       .on('error', ({ code = '' }: NodeJS.ErrnoException) => {

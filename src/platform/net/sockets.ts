@@ -1,30 +1,45 @@
-// Opens sockets to an endpoint, for all Raft links, probes and agent sessions.
+// Opens plain connections, for probes, tunnels and transports. It loads neither TLS nor `ws`, since small helper programs use it.
 
+import { once } from 'node:events';
 import { connect, type LookupFunction, type Socket } from 'node:net';
-import { type ClientOptions, WebSocket } from 'ws';
-import { addressOfUrl } from '../../lib/address.ts';
-import type { ApiEndpoint, RaftEndpoint } from '../../lib/endpoint.ts';
-import { connectSecurely } from '../pki/dialling.ts';
+import type { Address } from '../../lib/address.ts';
 
-export type { LookupFunction };
+interface TcpOptions {
+  /** The default, `dns.lookup`, blocks threads that also write files. */
+  readonly lookup?: LookupFunction;
+  /** Destroys the socket, also after it has connected. */
+  readonly signal?: AbortSignal;
+  readonly allowHalfOpen?: boolean;
+  readonly noDelay?: boolean;
+}
 
-// `lookup`: finds the address of a host name.
+/** Returns the socket while it still connects. */
+export const openTcp = (address: Address, options: TcpOptions = {}): Socket =>
+  connect({ ...address, ...options });
 
-export const openSocket = ({ target, security }: RaftEndpoint, lookup: LookupFunction): Socket =>
-  security === undefined ? connect({ ...target, lookup }) : connectSecurely(security, { ...target, lookup });
+/** Resolves once the socket has connected. A later error needs no listener, since `close` follows it. */
+export const connectTcp = (address: Address, options: TcpOptions = {}): Promise<Socket> =>
+  connected(openTcp(address, options));
 
-export function openWebSocket(
-  { target, security }: ApiEndpoint,
-  path: string,
-  options: ClientOptions & { readonly lookup?: LookupFunction },
-): WebSocket {
-  const url = target.replace(/^http/, 'ws') + path;
-  if (security === undefined) return new WebSocket(url, options);
-  const { lookup, handshakeTimeout: timeout } = options; // the socket measures it
-  const to = {
-    ...addressOfUrl(target),
-    ...(lookup !== undefined && { lookup }),
-    ...(timeout !== undefined && { timeout }),
-  };
-  return new WebSocket(url, { ...options, createConnection: () => connectSecurely(security, to) });
+/** Tries IPv4 and then IPv6, since a program that listens on `localhost` may use either. Rejects with the error of IPv4. */
+export async function connectLoopback(port: number, options: TcpOptions): Promise<Socket> {
+  return connectTcp({ host: '127.0.0.1', port }, options).catch(async (error: NodeJS.ErrnoException) => {
+    if (error.code !== 'ECONNREFUSED') throw error;
+    return connectTcp({ host: '::1', port }, options).catch(() => Promise.reject(error));
+  });
+}
+
+/** Connects to a Unix socket and reads nothing, so that the connection can be passed on to another process. */
+export const connectPaused = (path: string): Promise<Socket> => connected(connect(path).pause());
+
+export async function isListening(address: Address, options: TcpOptions = {}): Promise<boolean> {
+  const socket = await connectTcp(address, options).catch(() => undefined);
+  socket?.destroy();
+  return socket !== undefined;
+}
+
+async function connected(socket: Socket): Promise<Socket> {
+  socket.on('error', () => {});
+  await once(socket, 'connect');
+  return socket;
 }

@@ -12,5 +12,5 @@ export const otlpLimits = {
   backoff: { baseMs: 1_000, maxMs: 30_000 },
   /** A batch that has failed for this long is dropped. Also the longest Retry-After that is honoured. */
   retryMsMax: 5 * 60_000,
-  responseCharsMax: 64 * 1024,
+  responseBytesMax: 64 * 1024,
 } as const;

@@ -1,13 +1,12 @@
 // Sends one OTLP/HTTP request, and classifies the response as the specification does (https://opentelemetry.io/docs/specs/otlp).
 // Redirects are not followed, because they would take the credentials to another host.
 
-import * as http from 'node:http';
-import * as https from 'node:https';
 import type { LookupFunction } from 'node:net';
 import { messageOf } from '../../lib/errors.ts';
 import { parseJson } from '../../lib/json.ts';
 import { version } from '../../model/version.ts';
 import { exportErrorChars, type Signal } from '../../protocol/agent/otel.ts';
+import { type BufferedResponse, request } from '../net/request.ts';
 import { otlpLimits } from './limits.ts';
 
 export interface Receiver {
@@ -41,26 +40,20 @@ export async function post(
       'content-type': 'application/json',
       'user-agent': `orion-otlp/${version}`,
     };
-    const { request } = endpoint.startsWith('https:') ? https : http;
-    const response = await new Promise<http.IncomingMessage>((resolve, reject) => {
-      request(`${endpoint}/v1/${signal}`, { method: 'POST', headers, ca, lookup, signal: abort }, resolve)
-        .on('error', reject)
-        .on('close', () => reject(new Error('the receiver closed the connection')))
-        .end(body);
-    });
-    let text = '';
-    for await (const chunk of response.setEncoding('utf8')) {
-      text += chunk as string;
-      if (text.length > otlpLimits.responseCharsMax) break;
-    }
-    return outcomeOf(response, text, Object.values(credentials));
+    const response = await request(
+      { url: `${endpoint}/v1/${signal}`, lookup, agent: 'shared', tls: { ca } },
+      {
+        method: 'POST',
+        headers,
+        body,
+        signal: abort,
+        bytesMax: otlpLimits.responseBytesMax,
+        keepsStart: 'if-too-large',
+      },
+    );
+    return classify(response, Object.values(credentials));
   } catch (error) {
-    const cause: unknown = abort.aborted
-      ? abort.reason
-      : error instanceof AggregateError
-        ? error.errors[0]
-        : error;
-    return { kind: 'retry', afterMs: 0, error: summary(messageOf(cause)) };
+    return { kind: 'retry', afterMs: 0, error: summary(messageOf(error)) };
   }
 }
 
@@ -81,11 +74,7 @@ function headersOf({ name, text }: NonNullable<Receiver['secret']>): Record<stri
   );
 }
 
-function outcomeOf(
-  { statusCode = 0, headers }: http.IncomingMessage,
-  text: string,
-  credentials: readonly string[],
-): Outcome {
+function classify({ status, headers, text }: BufferedResponse, credentials: readonly string[]): Outcome {
   const { message = text, partialSuccess } = fieldsOf(parseJson(text));
   // Errors become events, which every role reads, and a receiver may quote the credentials.
   const describe = (problem: string, detail: unknown): string => {
@@ -93,15 +82,15 @@ function outcomeOf(
     const tokens = credentials.map((value) => value.slice(value.lastIndexOf(' ') + 1));
     return summary(`${problem}: ${tokens.reduce((rest, token) => rest.replaceAll(token, '***'), detail)}`);
   };
-  if (statusCode >= 200 && statusCode < 300) {
+  if (status >= 200 && status < 300) {
     const { rejectedLogRecords, rejectedDataPoints, rejectedSpans, errorMessage } = fieldsOf(partialSuccess);
     const rejected = Math.floor(Number(rejectedLogRecords ?? rejectedDataPoints ?? rejectedSpans));
     return rejected > 0
       ? { kind: 'accepted', rejected, error: describe('partly rejected', errorMessage) }
       : { kind: 'accepted', rejected: 0 };
   }
-  const error = describe(`status ${statusCode}`, message);
-  if (!retryableStatuses.has(statusCode)) return { kind: 'refused', error };
+  const error = describe(`status ${status}`, message);
+  if (!retryableStatuses.has(status)) return { kind: 'refused', error };
   const after = headers['retry-after'] ?? '';
   const afterMs = /^\d+$/.test(after) ? Number(after) * 1_000 : Date.parse(after) - Date.now();
   return { kind: 'retry', afterMs: afterMs > 0 ? afterMs : 0, error };

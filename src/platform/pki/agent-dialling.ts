@@ -1,6 +1,7 @@
 // The calling side of TLS from an agent's machine to another agent or a peer, with the credentials of the agent or its proxy.
 
-import { createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import { connect, createSecureContext, type SecureContext, type TLSSocket } from 'node:tls';
+import type { Address } from '../../lib/address.ts';
 import type { Credentials } from './credentials.ts';
 import { presentedBy } from './presented.ts';
 import { validateWith, verdictOf } from './tls.ts';
@@ -22,6 +23,10 @@ export interface DiallingSecurity {
   /** Why the other side is not a peer of the cluster, or undefined. */
   readonly refusalOfPeer: (socket: TLSSocket) => string | undefined;
 }
+
+/** Returns the socket while it still connects. The caller must verify it with `refusalOf` before it sends anything. */
+export const openUnverified = ({ context }: DiallingSecurity, address: Address): TLSSocket =>
+  connect({ ...address, secureContext: context, rejectUnauthorized: false });
 
 export function diallingWith({ certificates, privateKey, authorities }: Credentials): DiallingSecurity {
   const trust = new Trust(authorities);

@@ -3,12 +3,11 @@
 //
 // Q1. Nothing is sent before the peer is verified.
 
-import { request as requestHttp } from 'node:http';
-import { text } from 'node:stream/consumers';
 import { connect, type TLSSocket } from 'node:tls';
 import { type Address, formatAddress } from '../../lib/address.ts';
-import { OrionError } from '../../lib/errors.ts';
-import { limits } from '../../lib/limits.ts';
+import { messageOf, OrionError } from '../../lib/errors.ts';
+import { limits, MiB } from '../../lib/limits.ts';
+import { request } from '../net/request.ts';
 import type { Credentials } from './credentials.ts';
 import { presentedBy } from './presented.ts';
 import type { Presented } from './trust.ts';
@@ -29,6 +28,9 @@ export interface PeerResponse {
   readonly status: number;
   readonly body: string;
 }
+
+/** A response holds a few certificates, or a token. */
+const responseBytesMax = 4 * MiB;
 
 /** Throws UNREACHABLE, or FORBIDDEN for a peer that is not trusted. */
 export async function callPeer({
@@ -51,30 +53,17 @@ export async function callPeer({
       `${formatAddress(address)} is not the cluster that was meant: ${refusal}`,
     ); // Q1
   }
-  const content = JSON.stringify(body);
-  return new Promise((resolve, reject) => {
-    const fail = (error: Error): void => reject(unreachable(address, error));
-    const request = requestHttp(
-      {
-        createConnection: () => socket,
-        method: 'POST',
-        path,
-        headers: {
-          ...headers,
-          host: formatAddress(address),
-          'content-type': 'application/json',
-          'content-length': Buffer.byteLength(content),
-          connection: 'close',
-        },
-        signal,
-      },
-      (response) => {
-        text(response).then((body) => resolve({ status: response.statusCode ?? 0, body }), fail);
-      },
-    );
-    request.on('error', fail);
-    request.end(content);
-  });
+  const { status, text } = await request(
+    { connection: socket, path },
+    {
+      method: 'POST',
+      headers: { ...headers, host: formatAddress(address), 'content-type': 'application/json' },
+      body: JSON.stringify(body),
+      signal,
+      bytesMax: responseBytesMax,
+    },
+  ).catch((error: unknown) => Promise.reject(unreachable(address, error)));
+  return { status, body: text };
 }
 
 function secureConnection(
@@ -102,7 +91,7 @@ function secureConnection(
   });
 }
 
-const unreachable = (address: Address, error: Error): OrionError =>
-  new OrionError('UNREACHABLE', `${formatAddress(address)} cannot be reached: ${error.message}`, {
+const unreachable = (address: Address, error: unknown): OrionError =>
+  new OrionError('UNREACHABLE', `${formatAddress(address)} cannot be reached: ${messageOf(error)}`, {
     cause: error,
   });

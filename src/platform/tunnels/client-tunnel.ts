@@ -41,7 +41,7 @@ export async function openTunnel(
 }
 
 async function connected(peer: ApiEndpoint, path: string, refused: Refused): Promise<WebSocket> {
-  const { openWebSocket } = await import('../net/sockets.ts'); // Most commands never need `ws`.
+  const { openWebSocket } = await import('../net/peer-sockets.ts'); // Most commands never need `ws`.
   const socket = openWebSocket(peer, path, {
     handshakeTimeout: limits.tunnelOpenMs,
     maxPayload: limits.tunnelFrameBytesMax,

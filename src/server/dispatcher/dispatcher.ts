@@ -14,6 +14,7 @@
 //     from each.
 // G7. A node that is removed loses its session with the entry that removes it.
 
+import type { LookupFunction } from 'node:net';
 import { WebSocketServer, type WebSocket } from 'ws';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
@@ -31,7 +32,6 @@ import {
 } from '../../model/capabilities.ts';
 import type { Event, Node, Resources } from '../../model/objects.ts';
 import { isUnreachable } from '../../model/services/early-failover.ts';
-import type { LookupFunction } from '../../platform/net/sockets.ts';
 import { noSecurity, type PortSecurity, securityToPeers } from '../../platform/pki/tls-listener.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import type { LogRequest, LogSink, LogSource } from '../../protocol/agent/logs.ts';

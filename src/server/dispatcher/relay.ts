@@ -5,6 +5,7 @@
 // Y3. Backpressure propagates from each side to the other.
 // Y4. If this peer cannot reach the leader either, the agent is accepted as without a relay, and redirected.
 
+import type { LookupFunction } from 'node:net';
 import { type WebSocket, WebSocketServer } from 'ws';
 import type { Security } from '../../lib/endpoint.ts';
 import { limits } from '../../lib/limits.ts';
@@ -15,7 +16,7 @@ import {
   relayedNodeHeader,
   tunnelHeader,
 } from '../../model/capabilities.ts';
-import { type LookupFunction, openWebSocket } from '../../platform/net/sockets.ts';
+import { openWebSocket } from '../../platform/net/peer-sockets.ts';
 import { passMessages } from '../../platform/tunnels/joining.ts';
 import { dispatcherLimits } from './limits.ts';
 

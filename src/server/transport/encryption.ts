@@ -9,7 +9,7 @@
 import type { LookupFunction, Socket } from 'node:net';
 import type { PeerId } from '../../../raft/types.ts';
 import type { Address } from '../../lib/address.ts';
-import { openSocket } from '../../platform/net/sockets.ts';
+import { openSocket } from '../../platform/net/peer-sockets.ts';
 import { TlsListener, type PortSecurity } from '../../platform/pki/tls-listener.ts';
 import { verdictOf } from '../../platform/pki/tls.ts';
 

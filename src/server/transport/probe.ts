@@ -7,7 +7,7 @@
 import type { LookupFunction } from 'node:net';
 import type { Clock } from '../../lib/clock.ts';
 import type { RaftEndpoint } from '../../lib/endpoint.ts';
-import { openSocket } from '../../platform/net/sockets.ts';
+import { openSocket } from '../../platform/net/peer-sockets.ts';
 import { transportLimits } from './limits.ts';
 
 /** Calls `onDead` at most once, soon or never. Returns a function that cancels the probe. */

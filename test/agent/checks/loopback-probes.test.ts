@@ -1,10 +1,11 @@
 // What HTTP and TCP checks make of real answers, on loopback.
 
 import { createServer as createHttp, type RequestListener } from 'node:http';
-import { createServer, type AddressInfo, type Server } from 'node:net';
+import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { expect, onTestFinished, test } from 'vitest';
 import { httpProbe, tcpProbe } from '../../../agent/checks/loopback-probes.ts';
 import type { Answer, Probe } from '../../../agent/checks/probe.ts';
+import { upgrade } from '../../platform/raw-server.ts';
 
 async function listen(server: Server, host = '127.0.0.1'): Promise<number> {
   await new Promise<void>((resolve) => server.listen(0, host, resolve));
@@ -66,4 +67,16 @@ test('a closed port, a closed connection and other protocols are failures that s
   expect(await get(resetting)).toEqual({ passed: false, words: 'closed the connection without an answer' });
   const other = await listen(createServer((socket) => socket.end('220 mail.example.org ESMTP\r\n')));
   expect(await get(other)).toEqual({ passed: false, words: 'did not answer in HTTP' });
+  const upgrading = await listen(createServer((socket) => socket.once('data', () => socket.write(upgrade))));
+  expect(await get(upgrading)).toEqual({ passed: false, words: 'answered 101' });
+});
+
+test('a forwarded port passes only if its connection lasts', async () => {
+  const probe = async (onConnection: (socket: Socket) => void): Promise<Answer> =>
+    ask(tcpProbe(await listen(createServer(onConnection)), true));
+  expect(await probe(() => {})).toMatchObject({ passed: true });
+  expect(await probe((socket) => socket.end())).toEqual({
+    passed: false,
+    words: 'closed the connection at once',
+  });
 });

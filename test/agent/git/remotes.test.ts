@@ -6,6 +6,7 @@ import { parseGitCredentials } from '../../../agent/git/credentials.ts';
 import { findForge, projectApiOf, reportStatus } from '../../../agent/git/forges.ts';
 import { present } from '../../../src/lib/assert.ts';
 import { type GitRemote, parseGitUrl } from '../../../src/model/git-remote.ts';
+import { serveRaw, upgrade } from '../../platform/raw-server.ts';
 import { serve } from './repository.ts';
 
 const parsed = (url: string) => present(parseGitUrl(url), 'the URL is valid');
@@ -141,4 +142,12 @@ test('a token goes neither to an unknown server, nor with a redirect to another 
   expect(await report('/a/renamed')).toEqual({ kind: 'reported' });
   await expect(report('/a/moved')).rejects.toThrow(`it redirects to ${other.origin}`);
   expect(other.authorized).toEqual([]);
+});
+
+test('an unrequested 101 fails a commit status', async () => {
+  const url = `${await serveRaw((socket) => socket.write(upgrade))}/a/b`;
+  const status = { commit: 'c1', state: 'success', context: 'orion/shop', description: '' } as const;
+  await expect(
+    reportStatus({ url, forge: 'gitea' }, parsed(url), { user: 'ada', token: 't0k' }, status),
+  ).rejects.toThrow('unexpected protocol upgrade');
 });

@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import http, { type IncomingMessage, type ServerResponse } from 'node:http';
 import { finished } from 'node:stream/promises';
 import { messageOf } from '../../../../src/lib/errors.ts';
+import { requestStream } from '../../../../src/platform/net/request.ts';
+import { openTcp } from '../../../../src/platform/net/sockets.ts';
 import { hopByHop, type Host, log } from './host.ts';
 
 /** Running and waiting requests. */
@@ -89,21 +91,20 @@ async function forward(
   port: number,
   over: AbortSignal,
 ): Promise<void> {
-  const { method, url: path } = request;
+  const { method, url: path = '/' } = request;
   // With `close`, a host that responds without reading the body would reset the connection.
   const headers = { ...request.headers, connection: 'keep-alive' };
-  const agent = new http.Agent({ keepAlive: true });
-  const upstream = http.request({ host: '127.0.0.1', port, method, path, headers, agent });
-  request.on('error', (error) => upstream.destroy(error)).pipe(upstream);
+  const connection = openTcp({ host: '127.0.0.1', port }, { noDelay: true }).on('error', () => {});
   over.addEventListener('abort', () => {
-    agent.destroy();
+    connection.destroy();
     request.unpipe().resume();
   });
-  const reply = await new Promise<IncomingMessage>((resolve, reject) => {
-    upstream.on('response', resolve).on('error', reject);
-  });
+  const { status, body: reply } = await requestStream(
+    { connection, path },
+    { method, headers, body: request, signal: over, bytesMax: Infinity },
+  );
   const endToEnd = Object.entries(reply.headersDistinct).filter(([name]) => !hopByHop.has(name));
-  response.writeHead(reply.statusCode ?? 500, Object.fromEntries(endToEnd)).flushHeaders();
+  response.writeHead(status, Object.fromEntries(endToEnd)).flushHeaders();
   // An instance whose client has left runs to its end: it may be writing a file.
   if (response.destroyed) reply.resume();
   else reply.pipe(response).on('close', () => reply.resume());

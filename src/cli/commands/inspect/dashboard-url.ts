@@ -1,21 +1,22 @@
 // Chooses the origin at which `orion ui` opens the dashboard: one that survives the loss of a machine, if this machine reaches one.
 
-import { once } from 'node:events';
-import { connect } from 'node:net';
 import type { OrionClient } from '../../../client/index.ts';
 import { addressOfUrl } from '../../../lib/address.ts';
 import { isOrionError } from '../../../lib/errors.ts';
+import { isListening } from '../../../platform/net/sockets.ts';
 
 const connectMs = 1_500;
 
 /** A route with `dashboard: true`, else the shared address, else the peer in use. */
 export async function dashboardOrigin(client: OrionClient): Promise<string> {
   const origins = [await routeOrigins(client), client.sharedUrl ?? []].flat();
-  const reachable = await Promise.all(origins.map(isReachable));
+  const reachable = await Promise.all(
+    origins.map((origin) => isListening(addressOfUrl(origin), { signal: AbortSignal.timeout(connectMs) })),
+  );
   return origins[reachable.indexOf(true)] ?? client.peers[0] ?? '';
 }
 
-/** Those whose host has a certificate. The reads are stale, so that they work without a quorum. */
+/** Returns the origins whose host has a certificate. The reads are stale, so that they work without a quorum. */
 async function routeOrigins(client: OrionClient): Promise<readonly string[]> {
   try {
     const routes = await client.listAll('routes', {
@@ -34,17 +35,5 @@ async function routeOrigins(client: OrionClient): Promise<readonly string[]> {
   } catch (error) {
     if (isOrionError(error)) return []; // Peers of earlier releases lack the field.
     throw error;
-  }
-}
-
-async function isReachable(origin: string): Promise<boolean> {
-  const socket = connect(addressOfUrl(origin));
-  try {
-    await once(socket, 'connect', { signal: AbortSignal.timeout(connectMs) });
-    return true;
-  } catch {
-    return false;
-  } finally {
-    socket.destroy();
   }
 }

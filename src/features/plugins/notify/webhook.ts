@@ -1,6 +1,7 @@
 // Notifications by webhook, in the format of Slack or Discord, as plain text, or as JSON.
 // Events can contain text of users, so the templates escape markup and mentions.
 
+import { lookup } from 'node:dns';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../../lib/errors.ts';
 import type { WebhookConfig } from '../../../platform/config/plugins.ts';
@@ -46,9 +47,8 @@ export function webhookChannel(config: WebhookConfig, cluster: string): Channel 
 async function post({ url, headers }: WebhookConfig, body: object | string): Promise<WebhookResponse> {
   const signal = AbortSignal.timeout(pluginLimits.notifyMs);
   try {
-    return await callWebhook(new URL(url), { headers, body, signal });
+    return await callWebhook(new URL(url), { headers, body, lookup, signal });
   } catch (error) {
-    const reason = messageOf(signal.aborted ? signal.reason : error) || 'the connection failed';
-    throw new Error(`the webhook cannot be called: ${reason}`, { cause: error });
+    throw new Error(`the webhook cannot be called: ${messageOf(error)}`, { cause: error });
   }
 }

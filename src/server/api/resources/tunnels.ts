@@ -10,7 +10,7 @@ import { limits } from '../../../lib/limits.ts';
 import type { Capability } from '../../../model/capabilities.ts';
 import { sha256Schema } from '../../../model/services/named-file-schema.ts';
 import type { VolumeId } from '../../../model/services/volume-schema.ts';
-import { openWebSocket } from '../../../platform/net/sockets.ts';
+import { openWebSocket } from '../../../platform/net/peer-sockets.ts';
 import { join } from '../../../platform/tunnels/joining.ts';
 import type { FileUpload } from '../../../protocol/agent/named-files.ts';
 import type { TunnelTarget } from '../../../protocol/agent/tunnel.ts';

@@ -1,12 +1,13 @@
 // Runs a rehearsal: one fault at a time, under probes, with a complete recovery after each.
 
+import { lookup } from 'node:dns';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { OrionClient } from '../../../../client/index.ts';
 import { systemClock } from '../../../../lib/clock.ts';
 import { isOrionError, messageOf, OrionError } from '../../../../lib/errors.ts';
 import { randomHex } from '../../../../lib/hash.ts';
-import { fetchHttp } from '../../../../lib/http.ts';
-import { limits } from '../../../../lib/limits.ts';
+import { limits, MiB } from '../../../../lib/limits.ts';
+import { request } from '../../../../platform/net/request.ts';
 import { requireSpareVoter } from '../../../../protocol/api/rehearsal.ts';
 import { trackEffects } from './effects.ts';
 import { type ProbeResult, startProbe } from './probe.ts';
@@ -14,6 +15,7 @@ import { type ProbeResult, startProbe } from './probe.ts';
 const recoveryMs = 30_000;
 const pollMs = 200;
 const urlTimeoutMs = 5_000;
+const urlBytesMax = 16 * MiB;
 /** A new leader needs this long to report an agent that has not found it. */
 const observeMs = limits.nodeUnknownMs + 1_000;
 
@@ -41,11 +43,18 @@ export async function dispensableLeader(client: OrionClient): Promise<string> {
   return cluster.self;
 }
 
+/** Rejects for an error status, and for a redirect, which says nothing about the service behind it. */
 export async function requestUrl(url: string): Promise<void> {
-  const { origin, pathname, search } = new URL(url);
-  const signal = AbortSignal.timeout(urlTimeoutMs);
-  const { status } = await fetchHttp.text({ target: origin }, { path: pathname + search, signal });
-  if (status >= 400) throw new Error(`status ${status}`);
+  const { status } = await request(
+    { url, lookup, agent: 'shared' },
+    {
+      headers: { accept: '*/*', 'user-agent': 'orion' },
+      signal: AbortSignal.timeout(urlTimeoutMs),
+      bytesMax: urlBytesMax,
+      keepsStart: 'if-too-large',
+    },
+  );
+  if (status >= 400 || [301, 302, 303, 307, 308].includes(status)) throw new Error(`status ${status}`);
 }
 
 export class Rehearsal {

@@ -1,0 +1,27 @@
+// Opens sockets to the endpoint of a peer, for all Raft links, probes and agent sessions.
+
+import type { LookupFunction, Socket } from 'node:net';
+import { type ClientOptions, WebSocket } from 'ws';
+import { addressOfUrl } from '../../lib/address.ts';
+import type { ApiEndpoint, RaftEndpoint } from '../../lib/endpoint.ts';
+import { connectSecurely } from '../pki/dialling.ts';
+import { openTcp } from './sockets.ts';
+
+export const openSocket = ({ target, security }: RaftEndpoint, lookup: LookupFunction): Socket =>
+  security === undefined ? openTcp(target, { lookup }) : connectSecurely(security, { ...target, lookup });
+
+export function openWebSocket(
+  { target, security }: ApiEndpoint,
+  path: string,
+  options: ClientOptions & { readonly lookup?: LookupFunction },
+): WebSocket {
+  const url = target.replace(/^http/, 'ws') + path;
+  if (security === undefined) return new WebSocket(url, options);
+  const { lookup, handshakeTimeout: timeout } = options; // the socket measures it
+  const to = {
+    ...addressOfUrl(target),
+    ...(lookup !== undefined && { lookup }),
+    ...(timeout !== undefined && { timeout }),
+  };
+  return new WebSocket(url, { ...options, createConnection: () => connectSecurely(security, to) });
+}
