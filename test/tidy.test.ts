@@ -151,11 +151,10 @@ const renamers = [
   'src/platform/fs/durable-file.ts',
   'src/server/storage/', // has its own Disk port, which the simulator replaces
   // These stream more than fits in memory.
-  'agent/llm/transfer.ts',
   'src/platform/fs/backup-file.ts',
+  'src/platform/fs/partial-file.ts',
   'src/cli/install/command-link.ts',
   'src/platform/fs/installed-releases.ts',
-  'src/features/archives/store.ts',
   // These rotate logs, or move directories, links and existing files.
   'agent/directory.ts',
   'agent/logs/file.ts',

@@ -1,5 +1,6 @@
 // Requests the rest of a file over HTTP, from its origin or from another node.
 
+import { skipBytes } from '../../src/platform/fs/partial-file.ts';
 import { type Destination, requestStream, type StreamedResponse } from '../../src/platform/net/request.ts';
 import { isErrno } from '../files.ts';
 import { fileLimits } from './limits.ts';
@@ -21,7 +22,7 @@ export async function requestFrom(first: Destination, offset: number, signal: Ab
     if (!('url' in to) || location === undefined || ![301, 302, 303, 307, 308].includes(response.status))
       return toContent(response, offset);
     response.body.destroy();
-    to = { ...to, url: new URL(location, to.url) };
+    to = { url: new URL(location, to.url), lookup: to.lookup };
   }
   throw new Error(`more than ${fileLimits.redirectsMax} redirects`);
 }
@@ -30,25 +31,18 @@ function toContent({ status, headers, body }: StreamedResponse, offset: number):
   if (status === 416 && offset > 0) return { chunks: [], totalBytes: offset };
   // A server that does not support ranges sends the whole file.
   if (status === 200)
-    return { chunks: after(body, offset), totalBytes: parseSize(headers['content-length']) };
+    return { chunks: readBody(body, offset), totalBytes: parseSize(headers['content-length']) };
   if (status !== 206) throw new Error(`status ${status}`);
   const [, start, total] = /^bytes (\d+)-\d+\/(\d+|\*)$/.exec(headers['content-range'] ?? '') ?? [];
   if (Number(start) !== offset) throw new Error('the response has the wrong range');
-  return { chunks: after(body, 0), totalBytes: parseSize(total) };
+  return { chunks: readBody(body, 0), totalBytes: parseSize(total) };
 }
 
 const parseSize = (text = ''): number | undefined => (/^\d{1,15}$/.test(text) ? Number(text) : undefined);
 
-async function* after(
-  body: AsyncIterable<Buffer>,
-  skippedBytes: number,
-): AsyncGenerator<Buffer, void, undefined> {
-  let position = 0;
+async function* readBody(body: AsyncIterable<Uint8Array>, skippedBytes: number): AsyncGenerator<Uint8Array> {
   try {
-    for await (const chunk of body) {
-      if (position + chunk.length > skippedBytes) yield chunk.subarray(Math.max(0, skippedBytes - position));
-      position += chunk.length;
-    }
+    yield* skipBytes(body, skippedBytes);
   } catch (error) {
     throw isErrno(error, 'ECONNRESET', 'ETIMEDOUT')
       ? new Error('the connection was lost', { cause: error })

@@ -1,21 +1,17 @@
 // Writes one named file into the store, from any source, and tracks the progress.
 
-import { createHash } from 'node:crypto';
-import { once } from 'node:events';
-import { createReadStream, createWriteStream, mkdirSync, statSync } from 'node:fs';
-import { chmod, open, rename } from 'node:fs/promises';
-import { finished } from 'node:stream/promises';
+import { mkdirSync, statSync } from 'node:fs';
 import { OrionError } from '../../src/lib/errors.ts';
+import { PartialFile } from '../../src/platform/fs/partial-file.ts';
 import { formatBytes } from '../../src/views/text.ts';
 import { isErrno } from '../files.ts';
 import { withinFreeSpace } from '../sources/disk-space.ts';
-import { fileLimits } from './limits.ts';
 import type { FileStore } from './store.ts';
 
 /** The rest of a file. */
 export interface Content {
-  readonly chunks: AsyncIterable<Buffer> | Iterable<Buffer>;
-  /** Of the whole file, if the source knows it. */
+  readonly chunks: AsyncIterable<Uint8Array> | Iterable<Uint8Array>;
+  /** The size of the whole file, if the source knows it. */
   readonly totalBytes: number | undefined;
 }
 
@@ -26,13 +22,17 @@ interface TransferOptions {
   readonly makeSpace: (bytes: number) => Promise<void>;
 }
 
+interface Progress {
+  readonly activity: string;
+  readonly totalBytes: number | undefined;
+  doneBytes: number;
+}
+
 export class Transfer {
   readonly sha256: string;
   readonly signal: AbortSignal;
   /** Undefined until a source has responded. */
-  progress:
-    | { readonly activity: string; readonly totalBytes: number | undefined; doneBytes: number }
-    | undefined;
+  progress: Progress | undefined;
   readonly #options: TransferOptions;
   readonly #part: string;
 
@@ -61,38 +61,18 @@ export class Transfer {
   async append(activity: string, { chunks, totalBytes }: Content): Promise<void> {
     const { store, makeSpace } = this.#options;
     const { directory } = store;
-    const progress = { activity, totalBytes, doneBytes: this.offset };
+    const file = this.#openPart();
+    const progress = { activity, totalBytes, doneBytes: file.bytes };
     const problem = new OrionError('DISK_FULL', `the disk of ${directory} is full: free some space`);
     await makeSpace(Math.max(0, (totalBytes ?? 0) - progress.doneBytes));
     try {
-      await withinFreeSpace({ directory, signal: this.signal, problem }, async (signal) => {
-        // A stream joins the small chunks of TLS into large writes.
-        const file = createWriteStream(this.#part, {
-          flags: 'a',
-          mode: 0o600,
-          highWaterMark: fileLimits.bufferBytes,
-        });
-        await once(
-          file.on('error', () => {}),
-          'open',
-        );
-        this.progress = progress;
-        try {
-          for await (const chunk of chunks) {
-            signal.throwIfAborted();
-            if (file.errored !== null) break;
-            progress.doneBytes += chunk.length;
-            if (progress.doneBytes > (totalBytes ?? Infinity)) throw new Error('it is larger than announced');
-            if (!file.write(chunk)) await once(file, 'drain');
-          }
-        } finally {
-          await finished(file.end());
-        }
-      });
+      await withinFreeSpace({ directory, signal: this.signal, problem }, (signal) =>
+        file.append(this.#track(chunks, progress, signal)),
+      );
       if (progress.doneBytes < (totalBytes ?? 0)) throw new Error('it ended early');
     } catch (error) {
       if (error !== problem && !isErrno(error, 'ENOSPC')) throw error;
-      await this.#discard(); // Services need the space more.
+      await this.#discard(file); // Services need the space more.
       throw problem;
     }
   }
@@ -100,39 +80,39 @@ export class Transfer {
   /** Returns the digest of what is stored. Keeps it as the file if that is the expected one, and discards it otherwise. */
   async finish(): Promise<string> {
     const { store, signal } = this.#options;
-    const progress = { activity: 'verifying', totalBytes: this.offset, doneBytes: 0 };
+    const file = this.#openPart();
+    const progress = { activity: 'verifying', totalBytes: file.bytes, doneBytes: 0 };
     this.progress = progress;
-    const hash = createHash('sha256');
-    const chunks: AsyncIterable<Buffer> = createReadStream(this.#part, {
-      highWaterMark: fileLimits.bufferBytes,
-      signal,
-    });
-    for await (const chunk of chunks) {
-      hash.update(chunk);
-      progress.doneBytes += chunk.length;
-    }
-    const actual = hash.digest('hex');
-    if (actual === this.sha256) {
-      await sync(this.#part);
-      await chmod(this.#part, 0o644); // A container may run as any user. On the node, the directory keeps others out.
-      await rename(this.#part, store.pathOf(actual));
-      await chmod(store.pathOf(actual), 0o444); // Not earlier: after a crash, the part must be writable.
-      await sync(store.directory);
-    } else await this.#discard();
+    const actual = await file.digest({ signal, onRead: (bytes) => (progress.doneBytes += bytes) });
+    // A container may run as any user. On the node, the directory keeps others out.
+    if (actual === this.sha256) await file.keepAs(store.pathOf(actual), 0o444);
+    else await this.#discard(file);
     return actual;
   }
 
-  #discard(): Promise<void> {
-    this.progress = undefined;
-    return this.#options.store.remove({ sha256: this.sha256, isPartial: true });
+  /** Each step starts from the disk, since an operator may delete the file at any time. */
+  #openPart(): PartialFile {
+    return new PartialFile(this.#part, this.offset, { readsBack: true });
   }
-}
 
-async function sync(path: string): Promise<void> {
-  const handle = await open(path);
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
+  /** Publishes `progress` at the first read, when the file exists for other nodes to copy. */
+  async *#track(
+    chunks: Content['chunks'],
+    progress: Progress,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array> {
+    this.progress = progress;
+    for await (const chunk of chunks) {
+      signal.throwIfAborted();
+      progress.doneBytes += chunk.length;
+      if (progress.doneBytes > (progress.totalBytes ?? Infinity))
+        throw new Error('it is larger than announced');
+      yield chunk;
+    }
+  }
+
+  #discard(file: PartialFile): Promise<void> {
+    this.progress = undefined;
+    return file.discard();
   }
 }

@@ -14,7 +14,7 @@ import { Sha256 } from '../../lib/hash.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { readDiskSpace } from '../../platform/fs/disk-space.ts';
-import { fsyncDirectory } from '../../platform/fs/durable-file.ts';
+import { PartialFile, skipBytes } from '../../platform/fs/partial-file.ts';
 import type { ArchiveName, ArchiveStatus } from '../../protocol/api/archives.ts';
 import { archiveLimits } from './limits.ts';
 import { PacedWrites } from './paced-writes.ts';
@@ -26,7 +26,7 @@ export interface ArchiveStoreOptions {
   /** Whether the state refers to it. */
   readonly isNamed: (digest: string) => boolean;
   readonly report: Log;
-  /** Of all archives together. Default `archiveLimits.archiveStoreBytesMax`. */
+  /** Limits all archives together. The default is `archiveLimits.archiveStoreBytesMax`. */
   readonly bytesMax?: number;
   /** Free space on that disk. Default: from the operating system. */
   readonly freeBytes?: () => Promise<number>;
@@ -38,11 +38,9 @@ interface Complete {
 }
 
 interface Partial {
-  received: number;
-  /** Final size. */
+  readonly file: PartialFile;
+  /** The final size. */
   bytes: number;
-  /** Hash of the received bytes; undefined for a file that an earlier process wrote. */
-  hash: Sha256 | undefined;
   usedMs: number;
 }
 
@@ -69,9 +67,10 @@ export class ArchiveStore {
     for (const name of await fs.readdir(options.directory)) {
       const [, hex, kind] = /^([0-9a-f]{64})\.(tar|part)$/.exec(name) ?? [];
       if (hex === undefined) continue;
-      const { size } = await fs.stat(join(options.directory, name));
+      const path = join(options.directory, name);
+      const { size } = await fs.stat(path);
       if (kind === 'tar') store.#complete.set(prefix + hex, { bytes: size, usedMs });
-      else store.#partial.set(prefix + hex, { received: size, bytes: size, hash: undefined, usedMs });
+      else store.#partial.set(prefix + hex, { file: new PartialFile(path, size), bytes: size, usedMs });
     }
     return store;
   }
@@ -86,7 +85,7 @@ export class ArchiveStore {
     if (complete !== undefined) return { digest, state: 'complete', received: complete.bytes };
     const partial = this.#partial.get(digest);
     if (partial === undefined) return { digest, ...absent };
-    return { digest, state: 'partial', received: partial.received };
+    return { digest, state: 'partial', received: partial.file.bytes };
   }
 
   /** Protects the archive from eviction for a while (S4). */
@@ -102,17 +101,21 @@ export class ArchiveStore {
       this.use(digest);
       if (this.#complete.has(digest)) return this.status(digest);
       const partial = this.#partial.get(digest);
-      const received = partial?.received ?? 0;
+      const received = partial?.file.bytes ?? 0;
       if (offset > received) {
         const message = `This peer has ${received} bytes of the archive: resume from there, not from ${offset}.`;
         throw new OrionError('CONFLICT', message);
       }
       await this.#makeRoom(archive);
-      const arriving = partial ?? { received, bytes: 0, hash: new Sha256(), usedMs: 0 };
+      const arriving = partial ?? {
+        file: new PartialFile(this.#pathOf(digest, 'part'), 0),
+        bytes: 0,
+        usedMs: 0,
+      };
       arriving.bytes = archive.bytes;
       this.#partial.set(digest, arriving);
-      await this.#receive(archive, arriving, after(body, received - offset));
-      if (arriving.received === archive.bytes) await this.#finish(digest, arriving);
+      await this.#receive(archive, arriving, skipBytes(body, received - offset));
+      if (arriving.file.bytes === archive.bytes) await this.#finish(digest, arriving.file);
       return this.status(digest);
     });
   }
@@ -174,8 +177,8 @@ export class ArchiveStore {
   async #whyFull(digest: string, bytes: number): Promise<string | undefined> {
     const { bytesMax = archiveLimits.archiveStoreBytesMax } = this.#options;
     const others = [...this.#partial].filter(([other]) => other !== digest).map(([, partial]) => partial);
-    const missing = [{ received: this.#partial.get(digest)?.received ?? 0, bytes }, ...others]
-      .map((one) => Math.max(0, one.bytes - one.received))
+    const missing = [{ file: this.#partial.get(digest)?.file, bytes }, ...others]
+      .map((one) => Math.max(0, one.bytes - (one.file?.bytes ?? 0)))
       .reduce((sum, one) => sum + one, 0);
     const held = [...this.#complete.values(), ...others].reduce((sum, one) => sum + one.bytes, 0);
     if (held + bytes > bytesMax) {
@@ -197,14 +200,11 @@ export class ArchiveStore {
     arriving: Partial,
     body: AsyncIterable<Uint8Array>,
   ): Promise<void> {
-    const file = await fs.open(
-      this.#pathOf(digest, 'part'),
-      fs.constants.O_RDWR | fs.constants.O_CREAT,
-      0o600,
-    );
+    const { file } = arriving;
     try {
+      if (bytes === 0) await file.append([]); // An empty archive needs a file too.
       for await (const piece of ahead(joined(body, () => this.#writes.bytes))) {
-        if (arriving.received + piece.length > bytes) {
+        if (file.bytes + piece.length > bytes) {
           await this.#remove(digest);
           throw new OrionError(
             'MALFORMED',
@@ -216,32 +216,20 @@ export class ArchiveStore {
           await this.#remove(digest);
           throw new OrionError('STORE_FULL', why);
         }
-        await this.#writes.run(async () => {
-          for (let done = 0; done < piece.length;) {
-            done += (await file.write(piece, done, piece.length - done, arriving.received + done))
-              .bytesWritten;
-          }
-          await file.datasync();
-        });
-        arriving.hash?.update(piece);
-        arriving.received += piece.length;
+        await this.#writes.run(() => file.append([piece], { flush: true }));
         arriving.usedMs = this.#options.clock.monotonicMs();
       }
-      if (arriving.received === bytes) await file.sync();
     } catch (error) {
       const { code } = error as NodeJS.ErrnoException;
       if (code !== 'ENOSPC' && code !== 'EDQUOT') throw error;
       await this.#remove(digest);
       throw new OrionError('STORE_FULL', 'The disk of this peer is full: free some space.', { cause: error });
-    } finally {
-      await file.close();
     }
   }
 
   /** Gives the archive its final name if its bytes match the digest (S1). */
-  async #finish(digest: string, { hash, received }: Partial): Promise<void> {
-    const found =
-      prefix + (hash ?? (await this.#hashOf(this.#pathOf(digest, 'part')))).digest().toString('hex');
+  async #finish(digest: string, file: PartialFile): Promise<void> {
+    const found = prefix + (await file.digest());
     if (found !== digest) {
       await this.#remove(digest);
       throw new OrionError(
@@ -250,20 +238,13 @@ export class ArchiveStore {
       );
     }
     try {
-      await fs.rename(this.#pathOf(digest, 'part'), this.#pathOf(digest));
-      await fsyncDirectory(this.#options.directory);
+      await file.keepAs(this.#pathOf(digest));
     } catch (error) {
-      await this.#remove(digest); // The hash is finalised, so the next upload starts over.
+      await this.#remove(digest); // The file may have either name, so the next upload starts over.
       throw error;
     }
     this.#partial.delete(digest);
-    this.#complete.set(digest, { bytes: received, usedMs: this.#options.clock.monotonicMs() });
-  }
-
-  async #hashOf(path: string): Promise<Sha256> {
-    const hash = new Sha256();
-    for await (const piece of piecesOf(path, 0)) hash.update(piece);
-    return hash;
+    this.#complete.set(digest, { bytes: file.bytes, usedMs: this.#options.clock.monotonicMs() });
   }
 
   async *#content(
@@ -289,7 +270,7 @@ export class ArchiveStore {
     if (held !== undefined) yield held;
   }
 
-  /** S3. `archive` is the one that was read; a new copy may have replaced it. */
+  /** Makes the archive absent (S3). `archive` is the one that was read; a new copy may have replaced it. */
   async #onDamaged(digest: string, archive: Complete): Promise<void> {
     if (this.#complete.get(digest) !== archive) return;
     this.#options.report(
@@ -346,18 +327,6 @@ async function* piecesOf(path: string, offset: number): AsyncGenerator<Uint8Arra
     });
   } finally {
     await file.close();
-  }
-}
-
-/** `body` without its first `skip` bytes. */
-async function* after(
-  body: AsyncIterable<Uint8Array>,
-  skip: number,
-): AsyncGenerator<Uint8Array, void, undefined> {
-  let left = skip;
-  for await (const piece of body) {
-    if (piece.length > left) yield piece.subarray(left);
-    left = Math.max(0, left - piece.length);
   }
 }
 
