@@ -8,10 +8,11 @@ import { promptFor } from '../../src/features/assistant/prompt.ts';
 import { factKindSchema, type FactsBody } from '../../src/features/assistant/schema.ts';
 import { render, tokensIn } from '../../src/features/assistant/sections.ts';
 import type { Sources } from '../../src/features/assistant/status.ts';
+import { systemClock } from '../../src/lib/clock.ts';
 import { parseAiOptions } from '../../src/model/ai-options.ts';
 import { kinds } from '../../src/model/kinds.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
-import type { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
+import { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
 import { maskedLogCall } from '../../src/server/dispatcher/masked-logs.ts';
 import { AlertWorld } from '../alerts/alert-world.ts';
 
@@ -41,10 +42,10 @@ async function promptText(sources: Sources, question: string, contextTokens = 4_
 }
 
 test('no text has the output that an older agent reported, or variables and commands', async () => {
-  const ask = vi.fn<AgentCalls['ask']>();
-  const sources = await failedCluster(
-    maskedLogCall(() => ({ capabilities: new Set(['level2']), calls: { ask } as unknown as AgentCalls })),
-  );
+  const send = vi.fn<() => void>();
+  const capabilities = new Set(['level2'] as const);
+  const calls = new AgentCalls(systemClock, send, capabilities);
+  const sources = await failedCluster(maskedLogCall(() => ({ capabilities, calls })));
   const { view } = sources;
   expect(view.assignmentsOfService('web')[0]?.status.message).toContain('password');
   expect(view.runsOf('dump')[0]?.status.lastLines).toEqual(['password']);
@@ -60,7 +61,7 @@ test('no text has the output that an older agent reported, or variables and comm
   expect(prompt).not.toContain('password');
   expect(prompt).toContain('too old to mask secrets');
   expect(prompt).not.toContain('It wrote nothing');
-  expect(ask).not.toHaveBeenCalled();
+  expect(send).not.toHaveBeenCalled();
 });
 
 test('a prompt has the named service, then the failing ones, and the end of their logs within any budget', async () => {

@@ -1,5 +1,6 @@
 // A model of what the agents find at a backup target, for the leader's calls.
 
+import type { AgentCall } from '../../src/protocol/agent/agent.ts';
 import type { AgentCalls } from '../../src/server/dispatcher/agent-calls.ts';
 
 /** A directory: a share, or the mount point below it. */
@@ -33,7 +34,7 @@ export class TargetModel {
 
   callsOf(node: string): AgentCalls {
     const ask = async (
-      type: string,
+      { request: type }: AgentCall,
       { create, subset }: { create?: boolean; subset?: { part: number } },
     ): Promise<object> => {
       const directory = this.at(node);

@@ -1,7 +1,7 @@
 // What agents tell of the usage of their replicas, on its way to readers.
 
 import { expect, test } from 'vitest';
-import { dispatcherLimits } from '../../src/server/dispatcher/limits.ts';
+import { readUsage } from '../../src/protocol/agent/usage.ts';
 import { assignmentRow, nodeRow } from '../api/fake-rows.ts';
 import { headersAt } from '../releases.ts';
 import { clock, gateway, joined, peer, until, useGateway } from './harness.ts';
@@ -65,7 +65,7 @@ test('an agent that does not answer holds up nobody for long', async () => {
   const agent = await joined('n1', {}, capable);
   const late = gateway.usage.ofNode('n1');
   await agent.next('usage.read');
-  clock.advance(dispatcherLimits.usageAnswerMs);
+  clock.advance(readUsage.timeoutMs);
   expect(await late).toBeUndefined();
   const ended = gateway.usage.ofNode('n1');
   await agent.next('usage.read');

@@ -3,7 +3,8 @@
 
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
-import { type AgentUp, askedImagesMax } from '../../../src/protocol/agent/agent.ts';
+import type { AgentUp } from '../../../src/protocol/agent/agent.ts';
+import { askedImagesMax } from '../../../src/protocol/agent/replicas.ts';
 import type { AgentTiming } from '../../timing.ts';
 import type { PulledImages } from './pulled-images.ts';
 

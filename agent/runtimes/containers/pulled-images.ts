@@ -9,7 +9,7 @@ import { fullImageName } from '../../../src/model/services/image-name.ts';
 import { type Engine, EngineError } from '../../../src/platform/engine/engine.ts';
 import { exactReference } from '../../../src/platform/engine/image-references.ts';
 import { pulledImagesSchema } from '../../../src/protocol/agent/agent-directory.ts';
-import type { NamedImage } from '../../../src/protocol/agent/agent.ts';
+import type { NamedImage } from '../../../src/protocol/agent/replicas.ts';
 import { readWhole, writeWhole } from '../../files.ts';
 
 interface ListedImage {

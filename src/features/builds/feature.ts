@@ -2,6 +2,7 @@
 
 import { messageOf } from '../../lib/errors.ts';
 import { blobsOf } from '../../model/services/stored-image.ts';
+import { orderBuild } from '../../protocol/agent/builds.ts';
 import type { Feature } from '../../server/feature.ts';
 import { BuildController } from './controller.ts';
 
@@ -13,8 +14,7 @@ export const buildFeature = {
       new BuildController(
         {
           view: peer.view,
-          ask: async (node, image, order) =>
-            dispatcher.callsOf(node)?.ask('build.order', { image, order }, { timeoutMs }),
+          ask: async (node, image, order) => dispatcher.callsOf(node)?.ask(orderBuild, { image, order }),
           send: (node, progress) => void dispatcher.sendTo(node, progress),
           withSecrets: dispatcher.withSecrets,
           ensureStored: (image) => archives().ensure(blobsOf(image), timeoutMs),

@@ -7,8 +7,7 @@ import { z } from 'zod';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
 import { hookEndSchema } from '../../model/services/hooks.ts';
 import { generationSchema } from '../../model/volumes/status-schema.ts';
-import { setVersionSchema } from './agent.ts';
-import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
+import { assignedSchema, deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { volumeOrdersShape } from './volume-orders.ts';
 
 /** A process, distinguished from any later one with the same pid. */

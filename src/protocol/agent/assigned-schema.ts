@@ -1,4 +1,4 @@
-// A replica as the leader sends it to an agent.
+// A replica as the leader sends it to an agent, and the version of a set of them.
 
 import { z } from 'zod';
 import { workloadSchema } from '../../model/objects.ts';
@@ -10,6 +10,13 @@ import { replicaPinSchema } from '../../model/services/image-pin.ts';
 import { imageVariantSchema } from '../../model/services/stored-image.ts';
 import { volumeClaimsSchema } from '../../model/services/volume-schema.ts';
 import { rolloutKeepSchema } from '../../model/volumes/keep-schema.ts';
+
+/** Orders assignment sets over recoveries (epoch), leaders (term) and changes (version, a log index). */
+export const setVersionSchema = z.strictObject({
+  epoch: z.int().min(0),
+  term: z.int().min(0),
+  version: z.int().min(0),
+});
 
 /** A secret as an agent keeps it: only a process that has the agent's key can open it (src/platform/pki/secrets.ts). */
 export const deliveredSecretSchema = z.strictObject({

@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { volumeIdSchema } from '../../model/services/volume-schema.ts';
 import { assignedSchema, deliveredSecretSchema } from './assigned-schema.ts';
+import { agentCall } from './declare.ts';
 
 const namedSecretSchema = deliveredSecretSchema.extend({ name: z.string() });
 
@@ -29,18 +30,36 @@ const sightingSchema = z.strictObject({
   mountDepth: z.int().min(0),
 });
 
-export const backupsSightShape = { requestId: z.int(), place: placeSchema, create: z.boolean() };
-export const backupsSightedShape = { requestId: z.int(), sighting: sightingSchema };
-
-/** Without `subset`, it reads all data. */
-export const backupsCheckShape = {
-  requestId: z.int(),
-  repository: repositorySchema,
-  subset: z.strictObject({ part: z.int().min(1), parts: z.int().min(1) }).optional(),
-};
+/** The leader waits this long for a list of backups. The agent gives restic less. */
+const listMs = 30_000;
 
 /** The agent gives up a check after this long. */
 export const checkMs = 24 * 3_600_000;
+
+const errorSchema = z.string().max(4_096).optional();
+
+/** Asks for the identity of a backup target. */
+export const sightBackupTarget = agentCall({
+  request: 'backups.sight',
+  response: 'backups.sighted',
+  capability: 'level4',
+  body: { place: placeSchema, create: z.boolean() },
+  result: { sighting: sightingSchema },
+  timeoutMs: 2 * listMs,
+});
+
+/** Runs `restic check`. Without `subset`, it reads all data. */
+export const checkBackups = agentCall({
+  request: 'backups.check',
+  response: 'backups.checked',
+  capability: 'level4',
+  body: {
+    repository: repositorySchema,
+    subset: z.strictObject({ part: z.int().min(1), parts: z.int().min(1) }).optional(),
+  },
+  result: { error: errorSchema },
+  timeoutMs: checkMs + listMs,
+});
 
 const backupOrderSchema = z.strictObject({
   /** Of the task. */
@@ -93,17 +112,18 @@ export const backupOutcomeSchema = z.strictObject({
   target: z.string().max(253),
   isNewRepository: z.boolean(),
   /** Why old backups were not removed. */
-  retentionError: z.string().max(4_096).optional(),
+  retentionError: errorSchema,
 });
 
-export const backupsListShape = { requestId: z.int(), repository: repositorySchema };
-
-export const backupsListedShape = {
-  requestId: z.int(),
-  /** Newest first. */
-  snapshots: z.array(snapshotSchema).max(snapshotsMax),
-  error: z.string().max(4_096).optional(),
-};
+/** Asks for the snapshots of a repository, newest first. */
+export const listBackups = agentCall({
+  request: 'backups.list',
+  response: 'backups.listed',
+  capability: 'level3',
+  body: { repository: repositorySchema },
+  result: { snapshots: z.array(snapshotSchema).max(snapshotsMax), error: errorSchema },
+  timeoutMs: listMs,
+});
 
 /** Stores the sealed backup of the state, and then keeps the newest `keep` of this cluster and reason, and the young ones. */
 const stateOrderSchema = z.strictObject({
@@ -116,13 +136,27 @@ const stateOrderSchema = z.strictObject({
 });
 
 /** A piece of the file, or the order that follows the last one. `offset`: the bytes sent before. */
-export const stateStepSchema = z.union([
+const stateStepSchema = z.union([
   z.strictObject({ offset: z.int(), text: z.string() }),
   z.strictObject({ offset: z.int(), order: stateOrderSchema }),
 ]);
 
 /** The agent gives up an order after this long. */
 export const stateUploadMs = 2 * 3_600_000;
+
+/** Performs one step of sending a backup of the state to a target. For an order, the caller adds `stateUploadMs` to the timeout. */
+export const uploadState = agentCall({
+  request: 'state.upload',
+  response: 'state.uploaded',
+  capability: 'level3',
+  body: { step: stateStepSchema },
+  result: {
+    /** The backup is stored, but old ones were not removed. */
+    retentionError: errorSchema,
+    error: errorSchema,
+  },
+  timeoutMs: 60_000,
+});
 
 export type StateOrder = z.infer<typeof stateOrderSchema>;
 export type StateStep = z.infer<typeof stateStepSchema>;

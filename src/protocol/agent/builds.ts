@@ -3,6 +3,7 @@
 import { z } from 'zod';
 import { storedImageSchema } from '../../model/services/stored-image.ts';
 import { assignedSchema } from './assigned-schema.ts';
+import { agentCall, type ResultOf } from './declare.ts';
 
 export const buildFailureCharsMax = 4_000;
 
@@ -35,19 +36,14 @@ const stateSchema = z.discriminatedUnion('kind', [
   }),
 ]);
 
-export const buildOrderSchema = z.strictObject({
-  type: z.literal('build.order'),
-  requestId: z.int(),
-  image: z.string(),
-  order: orderSchema,
-});
-
-export const buildReportSchema = z.strictObject({
-  type: z.literal('build.report'),
-  requestId: z.int(),
-  state: stateSchema,
-  /** Whole lines, since the last report. */
-  output: z.string(),
+/** Starts, polls or drops the build of an image. `output` has the whole lines since the last response. */
+export const orderBuild = agentCall({
+  request: 'build.order',
+  response: 'build.report',
+  capability: 'level3',
+  body: { image: z.string(), order: orderSchema },
+  result: { state: stateSchema, output: z.string() },
+  timeoutMs: 3_000,
 });
 
 /** To the agent of a waiting replica: the build is alive. `output` goes to the replica's log. */
@@ -62,5 +58,5 @@ export const buildProgressSchema = z.strictObject({
 export type BuildOrder = z.infer<typeof orderSchema>;
 export type BuildStart = Omit<Extract<BuildOrder, { kind: 'start' }>, 'kind'>;
 export type BuildState = z.infer<typeof stateSchema>;
-export type BuildReport = Pick<z.infer<typeof buildReportSchema>, 'state' | 'output'>;
+export type BuildReport = ResultOf<typeof orderBuild>;
 export type BuildProgress = z.infer<typeof buildProgressSchema>;

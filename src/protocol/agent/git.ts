@@ -1,4 +1,4 @@
-// The leader's calls to an agent that has git (capability `level3`), and their results. The agent keeps nothing between calls.
+// The leader's calls to an agent that has git, and their results. The agent keeps nothing between calls.
 
 import { z } from 'zod';
 import { clusterFactsSchema, commitPlanSchema } from '../../model/commit-plan.ts';
@@ -6,6 +6,7 @@ import { commitIdSchema, commitSchema } from '../../model/commit.ts';
 import { composeVariablesSchema } from '../../model/compose-variables.ts';
 import { gitRemoteSchema, knownHostsSchema } from '../../model/git-remote.ts';
 import { deliveredSecretSchema } from './assigned-schema.ts';
+import { agentCall, type RequestOf, type ResultOf } from './declare.ts';
 
 export const gitCallLimits = {
   branchesMax: 10_000,
@@ -17,8 +18,7 @@ export const gitCallLimits = {
 
 const branchName = z.string().min(1).max(gitCallLimits.branchCharsMax);
 
-const callShape = {
-  requestId: z.int(),
+const accessShape = {
   remote: gitRemoteSchema,
   /** The secret `remote.credentials`, sealed to the agent. */
   secret: deliveredSecretSchema.optional(),
@@ -41,12 +41,6 @@ const commitStatusSchema = z.strictObject({
   description: z.string(),
   targetUrl: z.string().optional(),
 });
-
-export const gitCallSchemas = [
-  z.strictObject({ type: z.literal('git.list'), ...callShape }),
-  z.strictObject({ type: z.literal('git.prepare'), ...callShape, preparation: preparationSchema }),
-  z.strictObject({ type: z.literal('git.report'), ...callShape, status: commitStatusSchema }),
-] as const;
 
 const message = z.string().max(gitCallLimits.messageCharsMax);
 
@@ -81,14 +75,43 @@ const reportResultSchema = z.discriminatedUnion('kind', [
   failedSchema,
 ]);
 
-export const gitResponseSchemas = [
-  z.strictObject({ type: z.literal('git.listed'), requestId: z.int(), result: listResultSchema }),
-  z.strictObject({ type: z.literal('git.prepared'), requestId: z.int(), result: prepareResultSchema }),
-  z.strictObject({ type: z.literal('git.reported'), requestId: z.int(), result: reportResultSchema }),
-] as const;
+/** The agent's own timeout comes first, because its message says more. */
+const graceMs = 10_000;
 
-export type GitCall = z.infer<(typeof gitCallSchemas)[number]>;
-export type GitResponse = z.infer<(typeof gitResponseSchemas)[number]>;
+/** Lists the branches of a repository with their commits. */
+export const listGitBranches = agentCall({
+  request: 'git.list',
+  response: 'git.listed',
+  capability: 'level3',
+  body: accessShape,
+  result: { result: listResultSchema },
+  timeoutMs: gitCallLimits.timeoutMs['git.list'] + graceMs,
+});
+
+/** Fetches a commit, plans its deployment, and uploads its archives. */
+export const prepareGitCommit = agentCall({
+  request: 'git.prepare',
+  response: 'git.prepared',
+  capability: 'level3',
+  body: { ...accessShape, preparation: preparationSchema },
+  result: { result: prepareResultSchema },
+  timeoutMs: gitCallLimits.timeoutMs['git.prepare'] + graceMs,
+});
+
+/** Sets the status of a commit at its forge. */
+export const reportGitStatus = agentCall({
+  request: 'git.report',
+  response: 'git.reported',
+  capability: 'level3',
+  body: { ...accessShape, status: commitStatusSchema },
+  result: { result: reportResultSchema },
+  timeoutMs: gitCallLimits.timeoutMs['git.report'] + graceMs,
+});
+
+export const gitCalls = [listGitBranches, prepareGitCommit, reportGitStatus] as const;
+
+export type GitCall = RequestOf<(typeof gitCalls)[number]>;
+export type GitResponse = ResultOf<(typeof gitCalls)[number]>;
 export type Preparation = z.infer<typeof preparationSchema>;
 export type CommitStatus = z.infer<typeof commitStatusSchema>;
 export type GitFailure = z.infer<typeof failedSchema>;

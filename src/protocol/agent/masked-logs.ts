@@ -2,18 +2,7 @@
 
 import { z } from 'zod';
 import { assistantLimits } from '../../features/assistant/limits.ts';
-
-/** To agents with `level3`. */
-export const maskLogsSchema = z.strictObject({
-  type: z.literal('logs.mask'),
-  requestId: z.int(),
-  /** Or `job/NAME`. */
-  service: z.string(),
-  /** Of each replica. 0: only the last report. */
-  lines: z.int().min(0).max(assistantLimits.logLinesMax),
-  /** Only to agents with `level4`: leave out the logs of replicas with secrets, since masking cannot find a transformed one. */
-  withoutSecrets: z.literal(true).optional(),
-});
+import { agentCall, type BodyOf } from './declare.ts';
 
 const maskedLogSchema = z.strictObject({
   index: z.int(),
@@ -23,11 +12,21 @@ const maskedLogSchema = z.strictObject({
   text: z.string(),
 });
 
-export const maskedLogsSchema = z.strictObject({
-  type: z.literal('logs.masked'),
-  requestId: z.int(),
-  logs: z.array(maskedLogSchema).max(assistantLimits.logReplicasPerNodeMax + 1),
+export const maskLogs = agentCall({
+  request: 'logs.mask',
+  response: 'logs.masked',
+  capability: 'level3',
+  body: {
+    /** The name of a service, or `job/NAME`. */
+    service: z.string(),
+    /** The number of lines of each replica. 0 asks only for the last report. */
+    lines: z.int().min(0).max(assistantLimits.logLinesMax),
+    /** Only to agents with `level4`: leave out the logs of replicas with secrets, since masking cannot find a transformed one. */
+    withoutSecrets: z.literal(true).optional(),
+  },
+  result: { logs: z.array(maskedLogSchema).max(assistantLimits.logReplicasPerNodeMax + 1) },
+  timeoutMs: assistantLimits.logMs,
 });
 
 export type MaskedLog = z.infer<typeof maskedLogSchema>;
-export type MaskedLogRequest = Pick<z.infer<typeof maskLogsSchema>, 'service' | 'lines' | 'withoutSecrets'>;
+export type MaskedLogRequest = BodyOf<typeof maskLogs>;

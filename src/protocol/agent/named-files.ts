@@ -4,6 +4,7 @@ import { z } from 'zod';
 import { nameSchema } from '../../model/name-schema.ts';
 import { digestsSchema, sha256Schema } from '../../model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../model/services/named-files.ts';
+import { agentReport } from './declare.ts';
 
 const portSchema = z.int().min(1).max(65_535);
 
@@ -16,14 +17,17 @@ const wantedFileSchema = z.strictObject({
 });
 
 /** Sent on each connection, after a change, and when the agent needs a plan. */
-export const fileReportSchema = z.strictObject({
-  type: z.literal('files'),
-  requestId: z.int(),
-  /** Where it serves files to other nodes. */
-  port: portSchema.optional(),
-  held: digestsSchema,
-  partial: digestsSchema,
-  wanted: z.array(wantedFileSchema).max(namedFileLimits.perNodeMax),
+export const fileReport = agentReport({
+  type: 'files',
+  capability: 'level3',
+  body: {
+    requestId: z.int(),
+    /** Where it serves files to other nodes. */
+    port: portSchema.optional(),
+    held: digestsSchema,
+    partial: digestsSchema,
+    wanted: z.array(wantedFileSchema).max(namedFileLimits.perNodeMax),
+  },
 });
 
 const fileSourceSchema = z.discriminatedUnion('kind', [
@@ -50,7 +54,7 @@ const filePlanSchema = z.strictObject({
 
 const uploadShape = { sha256: sha256Schema, bytes: z.int().min(0) };
 
-export const fileOrderSchemas = [
+export const fileOrders = [
   filePlanSchema,
   /** Like `tunnel`, for an upload (T6 of tunnel.ts). */
   z.strictObject({ type: z.literal('files.upload'), id: z.string().max(64), ...uploadShape }),
@@ -58,7 +62,7 @@ export const fileOrderSchemas = [
   z.strictObject({ type: z.literal('files.copy'), sha256: sha256Schema }),
 ] as const;
 
-export type FileReport = z.infer<typeof fileReportSchema>;
+export type FileReport = z.infer<typeof fileReport.schema>;
 export type FilePlan = z.infer<typeof filePlanSchema>;
 export type FileSource = z.infer<typeof fileSourceSchema>;
 export type WantedFile = z.infer<typeof wantedFileSchema>;

@@ -2,6 +2,7 @@
 
 import { z } from 'zod';
 import { deliveredSecretSchema } from './assigned-schema.ts';
+import { agentReport } from './declare.ts';
 
 export const signals = ['logs', 'metrics', 'traces'] as const;
 
@@ -26,13 +27,26 @@ export const otelConfigSchema = z.strictObject({
 export const exportErrorChars = 300;
 
 /** The counts are log records, data points or spans, since the exporter started. */
-export const exportStatsSchema = z.strictObject({
+const exportStatsSchema = z.strictObject({
   signal: z.enum(signals),
   sent: z.int().min(0),
   dropped: z.int().min(0),
   queuedBytes: z.int().min(0),
   /** Of the last request. Absent if it succeeded. */
   error: z.string().max(exportErrorChars).optional(),
+});
+
+/** It is sent regularly while the agent exports. */
+export const otelReport = agentReport({
+  type: 'otel.stats',
+  capability: 'level3',
+  body: { stats: z.array(exportStatsSchema).max(signals.length) },
+});
+
+/** To agents with `level3`. Without `config`, the export ends. */
+export const otelOrderSchema = z.strictObject({
+  type: z.literal('otel.config'),
+  config: otelConfigSchema.optional(),
 });
 
 const requestTraceSchema = z.strictObject({

@@ -18,8 +18,7 @@ import { z } from 'zod';
 import { usageReportSchema } from '../../features/llm/schema.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import { networkRowsSchema } from '../../model/network/network-rows.ts';
-import { setVersionSchema } from './agent.ts';
-import { deliveredSecretSchema } from './assigned-schema.ts';
+import { deliveredSecretSchema, setVersionSchema } from './assigned-schema.ts';
 import { otelSelectionSchema, requestBatchSchema } from './otel.ts';
 import { demandSchema, trafficSchema } from './traffic.ts';
 

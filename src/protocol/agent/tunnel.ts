@@ -33,6 +33,14 @@ export const tunnelRequestSchema = z.discriminatedUnion('kind', [
   z.strictObject({ kind: z.literal('write'), path: z.string().max(4_096) }),
 ]);
 
+/** To agents with `level2`: the agent opens a tunnel with this id (`tunnelHeader`), and does what the client asks for. */
+export const tunnelOrderSchema = z.strictObject({
+  type: z.literal('tunnel'),
+  id: z.string().max(64),
+  assignmentId: z.string(),
+  request: tunnelRequestSchema,
+});
+
 export type TunnelRequest = z.infer<typeof tunnelRequestSchema>;
 export type TerminalSize = z.infer<typeof terminalSizeSchema>;
 

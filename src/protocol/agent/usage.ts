@@ -6,6 +6,7 @@ import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { gpuSchema, gpuUsageSchema } from '../../model/scheduling/machine-facts.ts';
 import { resourceLimitsSchema } from '../../model/services/resource-limits.ts';
+import { agentCall, agentReport } from './declare.ts';
 
 const cpu = z.number().min(0).describe('cores in use');
 const memory = z.int().min(0).describe('bytes in use');
@@ -72,7 +73,7 @@ export const usageSchema = z.strictObject({
 export type Usage = z.infer<typeof usageSchema>;
 
 /** What an agent reports for one replica every few seconds. */
-export const measuredReplicaSchema = z.strictObject({
+const measuredReplicaSchema = z.strictObject({
   assignmentId: z.string(),
   cpu: cpu.exactOptional(),
   memory,
@@ -83,7 +84,7 @@ export type MeasuredReplica = z.infer<typeof measuredReplicaSchema>;
 export const volumeDisksMax = 64;
 
 /** Of the file system with the data directory of an agent, in bytes. */
-export const diskSchema = z.strictObject({
+const diskSchema = z.strictObject({
   used: z.int().min(0),
   size: z.int().min(0),
   /** What users other than root can still write; 0 without free inodes. Older agents omit it. */
@@ -106,11 +107,11 @@ export const usageRanges = {
   '24h': { stepMs: 300_000, steps: 288 },
 } as const;
 
-export const serviceTotalSchema = z.strictObject({ cpu: series, memory: series, eventLoopLagMs: series });
+const serviceTotalSchema = z.strictObject({ cpu: series, memory: series, eventLoopLagMs: series });
 export type ServiceTotal = z.infer<typeof serviceTotalSchema>;
 
 /** What an agent kept of one replica. */
-export const replicaHistorySchema = z.strictObject({
+const replicaHistorySchema = z.strictObject({
   assignmentId: z.string(),
   cpu: series,
   memory: series,
@@ -158,6 +159,36 @@ export const nodeHistorySchema = z.strictObject({
 });
 /** `GET /api/nodes/NAME/usage`. */
 export type NodeHistory = z.infer<typeof nodeHistorySchema>;
+
+/** What the node and its replicas use at this moment. */
+export const usageReport = agentReport({
+  type: 'usage',
+  capability: 'level2',
+  body: {
+    disk: diskSchema.optional(),
+    /** What copies of volumes may still take (capability `level3`). Negative: the agent refuses them. */
+    spareBytes: z.number().optional(),
+    /** The disks of its places, and those that are mounted within its volumes. */
+    volumeDisks: z.array(diskSchema).max(volumeDisksMax).optional(),
+    /** Only to peers with `level2`. */
+    gpus: z.array(gpuUsageSchema).max(64).optional(),
+    replicas: z.array(measuredReplicaSchema),
+  },
+});
+
+/** Asks for the history of the replicas of `service`, or else of the node. `range` needs `level3`. */
+export const readUsage = agentCall({
+  request: 'usage.read',
+  response: 'usage.history',
+  capability: 'level2',
+  body: { service: z.string().optional(), range: usageRangeSchema.optional() },
+  result: {
+    replicas: z.array(replicaHistorySchema).optional(),
+    total: serviceTotalSchema.optional(),
+    node: nodeHistorySchema.optional(),
+  },
+  timeoutMs: 1_500,
+});
 
 /** On the leader, where the agents are; other peers ask the leader. */
 export interface UsageSource {

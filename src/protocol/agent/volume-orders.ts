@@ -17,7 +17,9 @@ import {
   pauseSchema,
   progressSchema,
 } from '../../model/volumes/status-schema.ts';
+import { setVersionSchema } from './assigned-schema.ts';
 import { backupOrdersSchema, backupOutcomeSchema } from './backup-orders.ts';
+import { agentReport } from './declare.ts';
 
 const listMax = 4_096;
 
@@ -66,7 +68,7 @@ const faultSchema = volumeEpochSchema.extend({
   isSettled: z.literal(true).optional(),
 });
 
-export const volumeOrdersShape = {
+const volumeOrdersShape = {
   /** The identities that the cluster has recorded. This field and the next are not saved with the orders. */
   places: z
     .array(z.strictObject({ name: z.string(), id: z.string(), isGivenUp: z.literal(true).optional() }))
@@ -87,7 +89,7 @@ export const volumeOrdersShape = {
   restic: backupOrdersSchema.optional(),
 };
 
-export const volumeStateShape = {
+const volumeStateShape = {
   /** Where this node receives copies. Absent: it does not listen. */
   port: z.int().min(1).max(65_535).optional(),
   /** Every volume directory with a marker, whether the cluster knows it or not. */
@@ -148,6 +150,33 @@ export const volumeStateShape = {
     )
     .max(listMax),
 };
+
+export const volumeReports = [
+  /** The directories that the agent has created and removed are sent on each connection, until the cluster has recorded them. */
+  agentReport({
+    type: 'volumes',
+    capability: 'level3',
+    body: { created: z.array(volumeEpochSchema), removed: z.array(volumeIdSchema) },
+  }),
+  /** It is sent on each connection, and after a change. */
+  agentReport({ type: 'volumes.state', capability: 'level3', body: volumeStateShape }),
+] as const;
+
+export const volumeOrders = [
+  /** To agents with `level3`: all deleted volumes whose data the node may still have. */
+  z.strictObject({ type: z.literal('volumes.remove'), volumes: z.array(volumeIdSchema) }),
+  /** To agents with `level3`, after the assignments of the same change. `wallMs`: the leader's time. */
+  z.strictObject({
+    type: z.literal('volumes.orders'),
+    version: setVersionSchema,
+    wallMs: z.number().min(0).optional(),
+    ...volumeOrdersShape,
+  }),
+  /** To the same: removes the kept data with this id. */
+  z.strictObject({ type: z.literal('volumes.forget'), name: z.string(), id: z.string() }),
+  /** To the same: like `tunnel`, for the export of a volume. */
+  z.strictObject({ type: z.literal('volumes.export'), id: z.string().max(64), volume: volumeIdSchema }),
+] as const;
 
 export type VolumeFault = z.infer<typeof faultSchema>;
 export type Witness = z.infer<typeof witnessSchema>;

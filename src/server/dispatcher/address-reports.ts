@@ -3,13 +3,11 @@
 
 import type { Clock } from '../../lib/clock.ts';
 import type { AddressReport, AddressSpec, ProbeResult } from '../../model/network/address-schema.ts';
+import { probeAddress } from '../../protocol/agent/address.ts';
 import { noResponse } from './agent-calls.ts';
 import type { Session } from './session.ts';
 
 type SessionOf = (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined;
-
-/** For the response to a probe, beyond the wait for an ARP reply. */
-const responseMs = 1_500;
 
 export class AddressReports {
   /** Called after each report. */
@@ -61,12 +59,9 @@ export class AddressReports {
   async probe(node: string, spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
     const session = this.#sessionOf(node);
     if (session === undefined) return { problem: 'the agent is not connected' };
-    if (!session.capabilities.has('level3')) return { problem: 'the agent is too old: upgrade it' };
-    const response = await session.calls.ask(
-      'address.probe',
-      { spec, waitMs },
-      { timeoutMs: waitMs + responseMs },
-    );
+    if (!session.capabilities.has(probeAddress.capability))
+      return { problem: 'the agent is too old: upgrade it' };
+    const response = await session.calls.ask(probeAddress, { spec, waitMs }, { extraMs: waitMs });
     return response?.result ?? { problem: noResponse };
   }
 }

@@ -3,33 +3,20 @@
 
 import { randomInt } from 'node:crypto';
 import type { Clock } from '../../lib/clock.ts';
-import type { AgentDown, AgentUp } from '../../protocol/agent/agent.ts';
+import type { Capability } from '../../model/capabilities.ts';
+import type { AgentCall, AgentDown, CallResponse } from '../../protocol/agent/agent.ts';
+import type { BodyOf, ResultOf } from '../../protocol/agent/declare.ts';
 import { dispatcherLimits } from './limits.ts';
 
-const responseTypes = {
-  'address.probe': 'address.probed',
-  'backups.check': 'backups.checked',
-  'backups.list': 'backups.listed',
-  'backups.sight': 'backups.sighted',
-  'build.order': 'build.report',
-  'checks.run': 'checks.results',
-  'git.list': 'git.listed',
-  'git.prepare': 'git.prepared',
-  'git.report': 'git.reported',
-  'logs.mask': 'logs.masked',
-  'machine.probe': 'machine.probed',
-  'state.upload': 'state.uploaded',
-  'upgrade.order': 'upgrade.report',
-  'usage.read': 'usage.history',
-} as const satisfies Partial<Record<AgentDown['type'], AgentUp['type']>>;
-
-type CallType = keyof typeof responseTypes;
-type RequestBody<T extends CallType> = Omit<Extract<AgentDown, { type: T }>, 'type' | 'requestId'>;
-type Response<T extends CallType = CallType> = Extract<AgentUp, { type: (typeof responseTypes)[T] }>;
-
 interface PendingCall {
-  readonly type: CallType;
-  readonly settle: (response?: Response) => void;
+  readonly call: AgentCall;
+  readonly settle: (response?: CallResponse) => void;
+}
+
+interface CallOptions {
+  readonly signal?: AbortSignal;
+  /** It is added to the timeout of the call, for a request that asks for slow work. */
+  readonly extraMs?: number;
 }
 
 export const noResponse = 'the agent did not respond';
@@ -37,49 +24,52 @@ export const noResponse = 'the agent did not respond';
 export class AgentCalls {
   readonly #clock: Clock;
   readonly #send: (message: AgentDown) => void;
+  readonly #capabilities: ReadonlySet<Capability>;
   readonly #pending = new Map<number, PendingCall>();
   /** Starts at random, because an agent may respond to a request of its previous session. */
   #lastId = randomInt(2 ** 30);
   #isClosed = false;
 
-  constructor(clock: Clock, send: (message: AgentDown) => void) {
+  constructor(clock: Clock, send: (message: AgentDown) => void, capabilities: ReadonlySet<Capability>) {
     this.#clock = clock;
     this.#send = send;
+    this.#capabilities = capabilities;
   }
 
-  /** Resolves with undefined if the call ends without a response, or if too many of its type are pending. */
-  async ask<T extends CallType>(
-    type: T,
-    body: RequestBody<T>,
-    { timeoutMs, signal }: { readonly timeoutMs: number; readonly signal?: AbortSignal },
-  ): Promise<Response<T> | undefined> {
-    const pending = [...this.#pending.values()].filter((call) => call.type === type).length;
-    if (this.#isClosed || signal?.aborted === true || pending >= dispatcherLimits.agentCallsMax)
+  /** Resolves with undefined if the agent is too old, if too many such calls are pending, or if the call ends without a response. */
+  async ask<Call extends AgentCall>(
+    call: Call,
+    body: BodyOf<Call>,
+    { signal, extraMs = 0 }: CallOptions = {},
+  ): Promise<ResultOf<Call> | undefined> {
+    if (this.#isClosed || signal?.aborted === true || !this.#capabilities.has(call.capability))
       return undefined;
+    const pending = [...this.#pending.values()].filter((one) => one.call === call).length;
+    if (pending >= dispatcherLimits.agentCallsMax) return undefined;
     this.#lastId += 1;
     const requestId = this.#lastId;
     return new Promise((resolve) => {
       const giveUp = (): void => settle();
-      const cancel = this.#clock.after(timeoutMs, giveUp);
-      const settle = (response?: Response): void => {
+      const cancel = this.#clock.after(call.timeoutMs + extraMs, giveUp);
+      const settle = (response?: CallResponse): void => {
         cancel();
         signal?.removeEventListener('abort', giveUp);
         this.#pending.delete(requestId);
-        resolve(response as Response<T> | undefined);
+        resolve(response as ResultOf<Call> | undefined); // `onResponse` has compared the types.
       };
       signal?.addEventListener('abort', giveUp);
-      this.#pending.set(requestId, { type, settle });
-      this.#send({ type, requestId, ...body } as AgentDown);
+      this.#pending.set(requestId, { call, settle });
+      this.#send({ type: call.request, requestId, ...body } as AgentDown);
     });
   }
 
-  onResponse(response: Response): void {
-    const call = this.#pending.get(response.requestId);
-    if (call !== undefined && responseTypes[call.type] === response.type) call.settle(response);
+  onResponse(response: CallResponse): void {
+    const pending = this.#pending.get(response.requestId);
+    if (pending?.call.response === response.type) pending.settle(response);
   }
 
   close(): void {
     this.#isClosed = true;
-    for (const call of this.#pending.values()) call.settle();
+    for (const { settle } of this.#pending.values()) settle();
   }
 }

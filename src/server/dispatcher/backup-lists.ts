@@ -5,10 +5,9 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
 import { mayEntrust } from '../../model/security/node-trust.ts';
 import { isPath } from '../../model/volumes/targets.ts';
-import type { Snapshot } from '../../protocol/agent/backup-orders.ts';
+import { listBackups, type Snapshot } from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from './agent-calls.ts';
 import { BackupTargets, type BackupTargetsOptions } from './backup-targets.ts';
-import { dispatcherLimits } from './limits.ts';
 import { identityOf, sealedRepository } from './repositories.ts';
 
 export type Backup = Snapshot & { readonly target: string };
@@ -71,10 +70,7 @@ export class BackupLists {
   async #listOn(node: string, target: string, volume: string): Promise<readonly Backup[]> {
     const repository = sealedRepository(this.#options, { node, target, volume });
     if (repository === undefined) throw new Error(`its secrets cannot be sent to ${node}`);
-    const timeoutMs = dispatcherLimits.backupListMs;
-    const listed = await this.#options
-      .sessionOf(node)
-      ?.calls.ask('backups.list', { repository }, { timeoutMs });
+    const listed = await this.#options.sessionOf(node)?.calls.ask(listBackups, { repository });
     if (listed === undefined || listed.error !== undefined)
       throw new Error(`on ${node}, ${listed?.error ?? noResponse}`);
     return listed.snapshots.map((snapshot) => Object.assign(snapshot, { target }));

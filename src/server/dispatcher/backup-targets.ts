@@ -11,11 +11,15 @@ import { backupUse } from '../../model/security/secret-uses.ts';
 import { newestFirst, storedCopies } from '../../model/state-backups.ts';
 import { repositoryOf } from '../../model/volumes/backups.ts';
 import { hasBackupAt, identityRepository, isPath, targetProblem } from '../../model/volumes/targets.ts';
-import type { Repository, Sighting } from '../../protocol/agent/backup-orders.ts';
-import { checkMs } from '../../protocol/agent/backup-orders.ts';
+import {
+  checkBackups,
+  listBackups,
+  type Repository,
+  sightBackupTarget,
+  type Sighting,
+} from '../../protocol/agent/backup-orders.ts';
 import { same } from '../state/same.ts';
 import { noResponse } from './agent-calls.ts';
-import { dispatcherLimits } from './limits.ts';
 import {
   identityOf,
   type RepositoryFacts,
@@ -130,12 +134,11 @@ export class BackupTargets {
     repository: Repository,
     subset: { readonly part: number; readonly parts: number } | undefined,
   ): Promise<{ readonly error?: string | undefined } | undefined> {
-    const timeoutMs = checkMs + dispatcherLimits.backupListMs;
     this.#checked.add(repository.location);
     try {
       return await this.#options
         .sessionOf(node)
-        ?.calls.ask('backups.check', { repository, ...(subset && { subset }) }, { timeoutMs });
+        ?.calls.ask(checkBackups, { repository, ...(subset && { subset }) });
     } finally {
       this.#checked.delete(repository.location);
     }
@@ -226,10 +229,7 @@ export class BackupTargets {
   ): Promise<boolean> {
     const repository = sealedRepository(this.#options, { node, target: target.metadata.name, volume });
     if (repository === undefined) return false;
-    const timeoutMs = dispatcherLimits.backupListMs;
-    const listed = await this.#options
-      .sessionOf(node)
-      ?.calls.ask('backups.list', { repository }, { timeoutMs });
+    const listed = await this.#options.sessionOf(node)?.calls.ask(listBackups, { repository });
     return listed?.snapshots.some((one) => one.snapshot === (snapshot ?? one.snapshot)) === true;
   }
 
@@ -243,8 +243,7 @@ export class BackupTargets {
       location: repositoryOf(target, identityRepository),
       ...(secret && name !== undefined && { credentials: { ...secret, name } }),
     };
-    const timeoutMs = 2 * dispatcherLimits.backupListMs;
-    const response = await sessionOf(node)?.calls.ask('backups.sight', { place, create }, { timeoutMs });
+    const response = await sessionOf(node)?.calls.ask(sightBackupTarget, { place, create });
     return response?.sighting ?? { error: noResponse, mountDepth: 0 };
   }
 

@@ -7,11 +7,13 @@ import type { SealedSecret } from '../../model/security/security.ts';
 import {
   type CommitStatus,
   type GitCall,
-  gitCallLimits,
   type GitFailure,
+  listGitBranches,
   type ListResult,
   type Preparation,
+  prepareGitCommit,
   type PrepareResult,
+  reportGitStatus,
   type ReportResult,
 } from '../../protocol/agent/git.ts';
 import { rowsOf } from '../state/rows.ts';
@@ -44,9 +46,6 @@ interface GitCallsOptions {
   readonly deliver: Deliver | undefined;
 }
 
-/** The agent's own timeout comes first, because its message says more. */
-const graceMs = 10_000;
-
 const untrusted: GitFailure = { kind: 'failed', message: 'the node is not trusted' };
 
 export class GitCalls {
@@ -63,12 +62,9 @@ export class GitCalls {
   }
 
   list(node: string, remote: Remote, signal: AbortSignal): Promise<ListResult> {
-    return this.#call(node, remote, (calls, access) =>
-      calls.ask('git.list', access, waitFor('git.list', signal)),
-    );
+    return this.#call(node, remote, (calls, access) => calls.ask(listGitBranches, access, { signal }));
   }
 
-  /** Fetches a commit, plans its deployment, and uploads its archives. */
   prepare(
     node: string,
     remote: Remote,
@@ -76,7 +72,7 @@ export class GitCalls {
     signal: AbortSignal,
   ): Promise<PrepareResult> {
     return this.#call(node, remote, (calls, access) =>
-      calls.ask('git.prepare', { ...access, preparation }, waitFor('git.prepare', signal)),
+      calls.ask(prepareGitCommit, { ...access, preparation }, { signal }),
     );
   }
 
@@ -88,7 +84,7 @@ export class GitCalls {
   ): Promise<ReportResult> {
     if (remote.credentials === undefined || remote.forge === 'none') return { kind: 'skipped' };
     return this.#call(node, remote, (calls, access) =>
-      calls.ask('git.report', { ...access, status }, waitFor('git.report', signal)),
+      calls.ask(reportGitStatus, { ...access, status }, { signal }),
     );
   }
 
@@ -124,8 +120,3 @@ export class GitCalls {
     return response?.result ?? { kind: 'failed', message: noResponse };
   }
 }
-
-const waitFor = (type: GitCall['type'], signal: AbortSignal) => ({
-  timeoutMs: gitCallLimits.timeoutMs[type] + graceMs,
-  signal,
-});

@@ -2,7 +2,7 @@
 
 import { assert } from '../../lib/assert.ts';
 import { KiB, limits } from '../../lib/limits.ts';
-import { outputCharsMax } from '../../protocol/agent/agent.ts';
+import { outputCharsMax } from '../../protocol/agent/replicas.ts';
 
 export const dispatcherLimits = {
   /**
@@ -34,8 +34,6 @@ export const dispatcherLimits = {
   agentReportsMax: 32,
   /** Of those, reports with an output. */
   agentOutputsMax: 8,
-  /** Timeout of a request for an agent's history, in milliseconds. */
-  usageAnswerMs: 1_500,
   /** Pending calls of one type to one agent. */
   agentCallsMax: 32,
   /**
@@ -43,8 +41,6 @@ export const dispatcherLimits = {
    * milliseconds.
    */
   logMergeWaitMs: 3_000,
-  /** For an agent to list the backups of a volume. It gives restic less. */
-  backupListMs: 30_000,
 } as const;
 
 assert(

@@ -1,7 +1,6 @@
 // Asks an agent for the last output of a service, with its secrets masked.
 
-import { assistantLimits } from '../../features/assistant/limits.ts';
-import type { MaskedLog, MaskedLogRequest } from '../../protocol/agent/masked-logs.ts';
+import { type MaskedLog, type MaskedLogRequest, maskLogs } from '../../protocol/agent/masked-logs.ts';
 import type { Session } from './session.ts';
 
 /** Resolves with undefined if the agent is too old, or does not respond. */
@@ -14,6 +13,6 @@ export const maskedLogCall =
   (sessionOf: (node: string) => Pick<Session, 'capabilities' | 'calls'> | undefined): MaskedLogCall =>
   async (node, request) => {
     const session = sessionOf(node);
-    if (session?.capabilities.has(request.withoutSecrets ? 'level4' : 'level3') !== true) return undefined;
-    return (await session.calls.ask('logs.mask', request, { timeoutMs: assistantLimits.logMs }))?.logs;
+    if (request.withoutSecrets && session?.capabilities.has('level4') !== true) return undefined;
+    return (await session?.calls.ask(maskLogs, request))?.logs;
   };

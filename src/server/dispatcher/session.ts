@@ -28,11 +28,12 @@ import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { isFirstRuntime } from '../../model/services/runtime-names.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
 import {
-  agentProtocolVersion,
-  agentUpSchema,
   type AgentDown,
+  agentProtocolVersion,
   type AgentUp,
+  agentUpSchema,
   type Assigned,
+  isResponse,
 } from '../../protocol/agent/agent.ts';
 import type { ExportStats } from '../../protocol/agent/otel.ts';
 import { mayReceive, supportedPart } from '../../protocol/agent/supported-part.ts';
@@ -157,7 +158,7 @@ export class Session {
     this.address = of.address;
     this.node = of.node;
     this.#host = host;
-    this.calls = new AgentCalls(host.clock, (message) => this.send(message));
+    this.calls = new AgentCalls(host.clock, (message) => this.send(message), of.capabilities);
     this.#proxy = new ProxyReports(this, host);
     this.#volumes = new VolumeReports(this, host);
     this.#socket = socket;
@@ -392,6 +393,7 @@ export class Session {
       return;
     }
     if (state.kind === 'greeting' || state.kind === 'closed') return this.#drop('a message before hello');
+    if (isResponse(message)) return this.calls.onResponse(message);
     switch (message.type) {
       case 'heartbeat':
         if (state.kind !== 'live') return;
@@ -405,21 +407,6 @@ export class Session {
       case 'usage':
         if (state.kind === 'live') this.#host.onUsage(state.agent.nodeId, message);
         return;
-      case 'address.probed':
-      case 'backups.checked':
-      case 'backups.listed':
-      case 'backups.sighted':
-      case 'build.report':
-      case 'checks.results':
-      case 'git.listed':
-      case 'git.prepared':
-      case 'git.reported':
-      case 'logs.masked':
-      case 'machine.probed':
-      case 'state.uploaded':
-      case 'upgrade.report':
-      case 'usage.history':
-        return this.calls.onResponse(message);
       case 'otel.stats':
         this.exportStats = message.stats;
         if (

@@ -1,12 +1,15 @@
 // Passes a sealed backup of the state to an agent, one acknowledged piece at a time, so that its session stays responsive.
 
-import { type StateOrder, type StateStep, stateUploadMs } from '../../protocol/agent/backup-orders.ts';
+import {
+  type StateOrder,
+  type StateStep,
+  stateUploadMs,
+  uploadState,
+} from '../../protocol/agent/backup-orders.ts';
 import { noResponse } from './agent-calls.ts';
 import type { Session } from './session.ts';
 
 type SessionOf = (node: string) => Pick<Session, 'calls'> | undefined;
-
-const responseMs = 60_000;
 
 export class StateUploads {
   readonly #sessionOf: SessionOf;
@@ -32,8 +35,8 @@ export class StateUploads {
 
   async #ask(node: string, step: StateStep, signal: AbortSignal): Promise<string | undefined> {
     signal.throwIfAborted();
-    const timeoutMs = responseMs + ('order' in step ? stateUploadMs : 0);
-    const response = await this.#sessionOf(node)?.calls.ask('state.upload', { step }, { timeoutMs, signal });
+    const extraMs = 'order' in step ? stateUploadMs : 0;
+    const response = await this.#sessionOf(node)?.calls.ask(uploadState, { step }, { extraMs, signal });
     const error = response === undefined ? noResponse : response.error;
     if (error !== undefined) throw new Error(error);
     return response?.retentionError;

@@ -3,7 +3,7 @@
 import { fullImageName } from '../../model/services/image-name.ts';
 import type { ImageId } from '../../model/services/image-pin.ts';
 import { engineNameOf } from '../../model/services/stored-image.ts';
-import type { NamedImage } from '../../protocol/agent/agent.ts';
+import type { NamedImage } from '../../protocol/agent/replicas.ts';
 import { usedImages } from '../state/used-images.ts';
 import type { View } from '../state/view.ts';
 

@@ -1,11 +1,10 @@
 // Sends agents the orders of an upgrade.
 
 import type { UpgradeOrder, UpgradeReport } from '../../model/upgrade.ts';
+import { orderUpgrade } from '../../protocol/agent/upgrades.ts';
 import type { Session } from './session.ts';
 
-type SessionOf = (node: string) => Pick<Session, 'capabilities' | 'calls' | 'proxyBuild'> | undefined;
-
-const responseMs = 3_000;
+type SessionOf = (node: string) => Pick<Session, 'calls' | 'proxyBuild'> | undefined;
 
 export class UpgradeCalls {
   readonly #sessionOf: SessionOf;
@@ -20,8 +19,8 @@ export class UpgradeCalls {
     order?: UpgradeOrder,
   ): Promise<(UpgradeReport & { proxy: Session['proxyBuild'] }) | undefined> {
     const session = this.#sessionOf(node);
-    if (session?.capabilities.has('level3') !== true) return undefined;
-    const response = await session.calls.ask('upgrade.order', { order }, { timeoutMs: responseMs });
+    if (session === undefined) return undefined;
+    const response = await session.calls.ask(orderUpgrade, { order });
     return response && { ...response.report, proxy: session.proxyBuild };
   }
 }

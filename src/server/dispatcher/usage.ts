@@ -6,11 +6,13 @@ import type { Capability } from '../../model/capabilities.ts';
 import type { Assignment, Resources } from '../../model/objects.ts';
 import { isPastStartup } from '../../model/services/replica.ts';
 import type { AgentUp } from '../../protocol/agent/agent.ts';
+import type { ResultOf } from '../../protocol/agent/declare.ts';
 import {
   type Disk,
   type MeasuredReplica,
   type NodeHistory,
   type NodeUsage,
+  readUsage,
   type ReplicaUsage,
   type ServiceTotal,
   type ServiceUsage,
@@ -22,12 +24,9 @@ import {
 import { totalOf } from '../../views/model/graph.ts';
 import type { View } from '../state/view.ts';
 import type { AgentCalls } from './agent-calls.ts';
-import { dispatcherLimits } from './limits.ts';
 
 type Report = Extract<AgentUp, { type: 'usage' }>;
-type History = Extract<AgentUp, { type: 'usage.history' }>;
-
-const historyCall = { timeoutMs: dispatcherLimits.usageAnswerMs };
+type History = ResultOf<typeof readUsage>;
 
 export interface FleetUsageOptions {
   readonly view: View;
@@ -137,8 +136,8 @@ export class FleetUsage implements UsageSource {
   ): Promise<History | undefined> {
     const { historyOf } = this.#options;
     return range === '15m'
-      ? historyOf(node, 'level2')?.ask('usage.read', subject, historyCall)
-      : historyOf(node, 'level3')?.ask('usage.read', { ...subject, range }, historyCall);
+      ? historyOf(node, 'level2')?.ask(readUsage, subject)
+      : historyOf(node, 'level3')?.ask(readUsage, { ...subject, range });
   }
 
   #nodeUsage(node: string, used: Resources): readonly NodeUsage[] {

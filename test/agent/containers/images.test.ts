@@ -11,7 +11,8 @@ import { storeLocalImage } from '../../../src/cli/commands/images/local-image.ts
 import { present } from '../../../src/lib/assert.ts';
 import type { Workload } from '../../../src/model/objects.ts';
 import { Engine } from '../../../src/platform/engine/engine.ts';
-import type { Assigned, NamedImage } from '../../../src/protocol/agent/agent.ts';
+import type { Assigned } from '../../../src/protocol/agent/agent.ts';
+import type { NamedImage } from '../../../src/protocol/agent/replicas.ts';
 import { agentFor, assigned, gateway, script, temporaryDirectory } from '../rig.ts';
 import { handleOf, RuntimeRig } from '../runtime-suite.ts';
 import { noContainers, TestEngine } from './engine.ts';

@@ -12,20 +12,21 @@ import { agentSupports } from '../../../model/capabilities.ts';
 import { type CommandBody, commandLevels } from '../../../model/command.ts';
 import type { MachineProbe, ProbeOutcome } from '../../../model/network/machine-probe.ts';
 import { failsOverEarly } from '../../../model/services/early-failover.ts';
+import { probeNode } from '../../../protocol/agent/checks.ts';
+import type { BodyOf, ResultOf } from '../../../protocol/agent/declare.ts';
 import type { View } from '../../state/view.ts';
 import type { Controller } from '../leader-loop.ts';
 import { failoverLimits } from './limits.ts';
 import type { Survey, Target } from './survey.ts';
 
-const { suspectMs, leaderAttempts, jointAttempts, responseMs, suspectsMax } = failoverLimits;
+const { suspectMs, leaderAttempts, jointAttempts, suspectsMax } = failoverLimits;
 
 interface ProbeCalls {
   /** Resolves with undefined if the agent does not respond. */
   ask(
-    type: 'machine.probe',
-    body: { probe: MachineProbe },
-    options: { timeoutMs: number },
-  ): Promise<{ readonly outcome: ProbeOutcome } | undefined>;
+    call: typeof probeNode,
+    body: BodyOf<typeof probeNode>,
+  ): Promise<ResultOf<typeof probeNode> | undefined>;
 }
 
 export interface DetectorOptions {
@@ -107,9 +108,7 @@ export class FailureDetector implements Controller {
       .filter(({ metadata, status }) => metadata.name !== suspect && status.state !== 'down')
       .map((node) => (agentSupports(node, 'level3') ? callsOf(node.metadata.name) : undefined));
     if (!agents.every((agent) => agent !== undefined)) return [];
-    const responses = await Promise.all(
-      agents.map((agent) => agent.ask('machine.probe', { probe }, { timeoutMs: responseMs })),
-    );
+    const responses = await Promise.all(agents.map((agent) => agent.ask(probeNode, { probe })));
     return responses.map((response) => response?.outcome ?? 'failed');
   }
 }

@@ -10,8 +10,6 @@ export const failoverLimits = {
   /** Attempts of the leader alone, and then of the leader and all other nodes. */
   leaderAttempts: 16,
   jointAttempts: 7,
-  /** For an agent's response, including its attempts. */
-  responseMs: 1_500,
   /** Machines that the leader probes at once. */
   suspectsMax: 8,
   survey: {

@@ -1,0 +1,26 @@
+// The messages about the shared address.
+
+import { z } from 'zod';
+import {
+  addressReportSchema,
+  addressSpecSchema,
+  probeResultSchema,
+} from '../../model/network/address-schema.ts';
+import { agentCall, agentReport } from './declare.ts';
+
+/** While the rows have a shared address, it is sent on each connection, and after a change. */
+export const addressReport = agentReport({
+  type: 'address',
+  capability: 'level3',
+  body: { report: addressReportSchema },
+});
+
+/** Asks which device replies to ARP for an address. The caller adds `waitMs` to the timeout. */
+export const probeAddress = agentCall({
+  request: 'address.probe',
+  response: 'address.probed',
+  capability: 'level3',
+  body: { spec: addressSpecSchema, waitMs: z.int().min(1).max(5_000) },
+  result: { result: probeResultSchema },
+  timeoutMs: 1_500,
+});

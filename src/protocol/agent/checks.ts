@@ -1,0 +1,26 @@
+// The checks that agents run for the leader: of targets outside the cluster, and of the machines of other nodes.
+
+import { z } from 'zod';
+import { machineProbeSchema, probeOutcomeSchema } from '../../model/network/machine-probe.ts';
+import { checkResultSchema, checkTargetSchema, outsideCheckLimits } from '../../model/outside-check.ts';
+import { agentCall } from './declare.ts';
+
+/** The results are in the order of the targets. */
+export const runChecks = agentCall({
+  request: 'checks.run',
+  response: 'checks.results',
+  capability: 'level3',
+  body: { targets: z.array(checkTargetSchema).max(outsideCheckLimits.targetsMax) },
+  result: { results: z.array(checkResultSchema).max(outsideCheckLimits.targetsMax) },
+  timeoutMs: outsideCheckLimits.timeoutMs + 3_000,
+});
+
+/** Asks whether the machine of a silent node responds. The timeout includes the agent's attempts. */
+export const probeNode = agentCall({
+  request: 'machine.probe',
+  response: 'machine.probed',
+  capability: 'level3',
+  body: { probe: machineProbeSchema },
+  result: { outcome: probeOutcomeSchema },
+  timeoutMs: 1_500,
+});

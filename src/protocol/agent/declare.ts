@@ -1,0 +1,57 @@
+// How a feature declares its calls to agents, and the reports that agents send by themselves. agent.ts lists the declarations.
+
+import { z } from 'zod';
+import type { Capability } from '../../model/capabilities.ts';
+
+interface CallDeclaration<Request, Response, Body, Result> {
+  /** The type of the leader's message. */
+  readonly request: Request;
+  /** The type of the agent's message. */
+  readonly response: Response;
+  /** The leader asks no agent that lacks it. */
+  readonly capability: Capability;
+  /** The fields of the request. */
+  readonly body: Body;
+  /** The fields of the response. */
+  readonly result: Result;
+  /** How long the leader waits for the response. */
+  readonly timeoutMs: number;
+}
+
+/** Declares a request of the leader and the response of an agent. Both messages also have `type` and the same `requestId`. */
+export function agentCall<
+  Request extends string,
+  Response extends string,
+  Body extends z.ZodRawShape,
+  Result extends z.ZodRawShape,
+>({ body, result, ...call }: CallDeclaration<Request, Response, Body, Result>) {
+  return {
+    ...call,
+    requestSchema: z.strictObject({ type: z.literal(call.request), requestId: z.int(), ...body }),
+    responseSchema: z.strictObject({ type: z.literal(call.response), requestId: z.int(), ...result }),
+  };
+}
+
+interface CallSchemas {
+  readonly requestSchema: z.ZodType;
+  readonly responseSchema: z.ZodType;
+}
+
+export type RequestOf<Call extends CallSchemas> = z.infer<Call['requestSchema']>;
+export type BodyOf<Call extends CallSchemas> = Omit<RequestOf<Call>, 'type' | 'requestId'>;
+export type ResultOf<Call extends CallSchemas> = Omit<z.infer<Call['responseSchema']>, 'type' | 'requestId'>;
+
+interface ReportDeclaration<Type, Body> {
+  readonly type: Type;
+  /** The agent does not send it to a leader that lacks it. Absent: the first release knows the message. */
+  readonly capability?: Capability;
+  readonly body: Body;
+}
+
+/** Declares a message of an agent that is not the response to a call. */
+export function agentReport<Type extends string, Body extends z.ZodRawShape>({
+  body,
+  ...report
+}: ReportDeclaration<Type, Body>) {
+  return { ...report, schema: z.strictObject({ type: z.literal(report.type), ...body }) };
+}

@@ -1,0 +1,82 @@
+// The messages about replicas: the desired state of a node, the status of each replica, hooks, and the images that are not needed.
+
+import { z } from 'zod';
+import { jobLimits } from '../../lib/limits.ts';
+import { replicaReportShape } from '../../model/objects.ts';
+import { hookEndSchema, hookRunSchema } from '../../model/services/hooks.ts';
+import { assignedSchema } from './assigned-schema.ts';
+import { agentReport } from './declare.ts';
+
+/** In base64. An agent sends one byte more than the limit to show that an output exceeds it. */
+export const outputCharsMax = 4 * Math.ceil((jobLimits.outputBytesMax + 1) / 3);
+
+/** The number of images in one `images.ask`. */
+export const askedImagesMax = 128;
+
+/** An image on a node, with its tags and digests (`fullImageName`). */
+const namedImageSchema = z.strictObject({ id: z.string(), names: z.array(z.string()) });
+
+export type NamedImage = z.infer<typeof namedImageSchema>;
+
+export const replicaReports = [
+  agentReport({
+    type: 'status',
+    body: {
+      assignmentId: z.string(),
+      ...replicaReportShape,
+      reason: z.string().max(64).optional(),
+      message: z.string().max(4_096).optional(),
+      output: z.base64().max(outputCharsMax).optional(),
+    },
+  }),
+  /** A hook has ended in the environment of this assignment. */
+  agentReport({
+    type: 'hook.end',
+    capability: 'level2',
+    body: {
+      service: z.string(),
+      assignmentId: z.string(),
+      /** Which run the leader asked for; absent: `beforeStart`, which is reported once. */
+      run: z.string().optional(),
+      end: hookEndSchema,
+    },
+  }),
+  /** The agent has pulled these images, and would remove them. */
+  agentReport({
+    type: 'images.ask',
+    capability: 'level3',
+    body: { images: z.array(namedImageSchema).max(askedImagesMax) },
+  }),
+] as const;
+
+export const replicaOrders = [
+  z.strictObject({
+    type: z.literal('assignments'),
+    clusterId: z.string(),
+    epoch: z.int(),
+    term: z.int(),
+    version: z.int(),
+    /** The version that `changes` build on; 0 for a complete set. */
+    previous: z.int(),
+    /** True: `set` is everything; what is not in it is stopped. False: `changes` alter the set of `previous`. */
+    complete: z.boolean(),
+    set: z.array(assignedSchema).optional(),
+    changes: z
+      .array(
+        z.discriminatedUnion('type', [
+          z.strictObject({ type: z.literal('put'), assignment: assignedSchema }),
+          z.strictObject({ type: z.literal('delete'), assignmentId: z.string() }),
+        ]),
+      )
+      .optional(),
+  }),
+  /** Only to agents with `level2`. It is repeated on each connection, until the end of the run is known. */
+  z.strictObject({
+    type: z.literal('hook.run'),
+    service: z.string(),
+    assignmentId: z.string(),
+    run: hookRunSchema.omit({ node: true, assignment: true }),
+  }),
+  /** Response to `images.ask`, unless the cluster needs them all. */
+  z.strictObject({ type: z.literal('images.unused'), ids: z.array(z.string()) }),
+] as const;
