@@ -1,48 +1,15 @@
-// The agent of one node: its options, and the order in which its components start and stop.
+// The agent of one node: the order in which its components start and stop.
 
 import { resolve } from 'node:path';
 import { OrionError } from '../src/lib/errors.ts';
-import type { Log } from '../src/lib/log.ts';
 import { labelsSchema } from '../src/model/metadata.ts';
 import { nameSchema } from '../src/model/name-schema.ts';
-import { type Resources } from '../src/model/objects.ts';
 import { createComponents, type Components } from './components.ts';
 import { openDirectory } from './directory.ts';
 import { agentLimits } from './limits.ts';
-import type { ProxyPorts } from './network/ports.ts';
-import type { AgentTiming } from './timing.ts';
+import type { AgentOptions } from './options.ts';
 import { endOldGuards } from './users/memory-directory.ts';
-import { resolveUsers, type Users } from './users/users.ts';
-
-export interface AgentOptions {
-  /** Peer URLs. One reachable peer is enough, since it lists the others. */
-  readonly peers: readonly string[];
-  /** A DNS label, the node's name in the cluster. */
-  readonly nodeId: string;
-  /** Created if it does not exist. */
-  readonly dataDir: string;
-  readonly labels: Readonly<Record<string, string>>;
-  /** The address of this node's services. Default: the local address of the connection to the peers. */
-  readonly address?: string;
-  /** Display name. Default: the hostname. */
-  readonly name?: string;
-  /** Default: the whole machine. */
-  readonly capacity?: Resources;
-  /** Allows plain-text connections to peers on other machines, without credentials. Default: false. */
-  readonly insecure?: boolean;
-  /** Id of a cluster that this agent may switch to, even if it belongs to another. */
-  readonly acceptCluster?: string;
-  /** Name or uid of the user that runs workloads. Default: the agent's user. Needs root. */
-  readonly runAs?: string;
-  /** The same for the proxy; `resolveUsers` has the default. */
-  readonly proxyAs?: string;
-  /** The proxy's HTTP, HTTPS and DNS ports. Default: see network/ports.ts. */
-  readonly proxyPorts?: Partial<ProxyPorts>;
-  readonly timing?: Partial<AgentTiming>;
-  /** Maximum size of a log file. Default: `agentLimits.logFileBytesMax`. */
-  readonly logFileBytesMax?: number;
-  readonly log: Log;
-}
+import { resolveUsers } from './users/users.ts';
 
 export interface Agent {
   /** Stops the agent and leaves its services running. */
@@ -63,89 +30,74 @@ export async function startAgent(options: AgentOptions): Promise<Agent> {
   const directory = openDirectory(resolve(options.dataDir), users.workloads);
   try {
     const agent = await createComponents(options, directory, users);
-    await start(agent, users);
-    return { stop: () => stop(agent), stopAll: () => stopAll(agent), shutDown: () => shutDown(agent) };
+    await start(agent);
+    const closing = (end: (agent: Components) => Promise<void>) => async (): Promise<void> => {
+      await end(agent);
+      close(agent);
+      directory.release();
+    };
+    return { stop: closing(stop), stopAll: closing(stopAll), shutDown: closing(shutDown) };
   } catch (error) {
     directory.release();
     throw error;
   }
 }
 
-async function start(agent: Components, users: Users): Promise<void> {
-  await agent.otel.start();
-  await agent.supervisor.start(agent.desired.set);
-  if (users.workloads !== undefined) endOldGuards(agent.directory.identity.agentId);
-  agent.secrets.protect(agent.supervisor.assigned);
+async function start(agent: Components): Promise<void> {
+  const { modules, supervisor } = agent;
+  const isAssigned = (assignmentId: string): boolean => supervisor.has(assignmentId);
+  for (const module of modules.lifecycles) await module.beforeAdoption?.();
+  await supervisor.start(agent.desired.set);
+  if (agent.users.workloads !== undefined) endOldGuards(agent.agentId);
+  agent.secrets.protect(supervisor.assigned);
   agent.cgroups.prune();
-  agent.eventLoops.prune(agent.isAssigned);
-  agent.secrets.prune(agent.isAssigned);
-  agent.sources.start();
-  agent.volumeHost.start();
-  agent.logs.start(() => {
-    agent.streams.pump();
-    agent.otel.running?.replicas?.pump();
-  });
-  agent.accessLogs.start();
-  agent.network.start();
+  agent.eventLoops.prune(isAssigned);
+  agent.secrets.prune(isAssigned);
+  for (const module of modules.lifecycles) module.start?.();
   agent.session.start();
   agent.renewal.start();
-  agent.usage.start();
   agent.discovery.start();
 }
 
-async function stop(agent: Components): Promise<void> {
-  await agent.network.address.leave({ keepsServing: true });
-  await agent.session.stop();
-  await agent.git.abortAll();
-  close(agent);
+async function stop({ modules: { network, git }, session }: Components): Promise<void> {
+  await network.address.leave({ keepsServing: true });
+  await session.stop();
+  await git.finished();
 }
 
-async function stopAll(agent: Components): Promise<void> {
-  await agent.network.address.leave({ keepsServing: false });
-  await agent.session.stop();
-  await agent.git.abortAll();
-  await agent.supervisor.stopAll({ isReplaced: false });
-  await agent.network.leave();
-  close(agent);
+async function stopAll({ modules: { network, git }, session, supervisor }: Components): Promise<void> {
+  await network.address.leave({ keepsServing: false });
+  await session.stop();
+  await git.finished();
+  await supervisor.stopAll({ isReplaced: false });
+  await network.leave();
 }
 
-async function shutDown(agent: Components): Promise<void> {
-  await agent.network.address.leave({ keepsServing: false });
+async function shutDown({ modules, departure, supervisor, masking, session }: Components): Promise<void> {
+  const { network, reconciler, git } = modules;
+  await network.address.leave({ keepsServing: false });
   const beganMs = performance.now();
-  const announced = agent.departure.begin();
-  await agent.supervisor.stopAll({ isReplaced: true });
+  const announced = departure.begin();
+  await supervisor.stopAll({ isReplaced: true });
   const { maxMs, minMs, untilMs } = agentLimits.lastCopy;
   const leftMs = Math.floor(beganMs + untilMs - performance.now());
-  const copied = agent.volumeHost.copyLast(AbortSignal.timeout(Math.max(minMs, Math.min(maxMs, leftMs))));
-  await agent.network.leave();
-  await agent.masking.flush();
+  const copied = reconciler.copyLast(AbortSignal.timeout(Math.max(minMs, Math.min(maxMs, leftMs))));
+  await network.leave();
+  await masking.flush();
   await announced;
   await copied;
-  await agent.session.stop();
-  await agent.git.abortAll();
-  close(agent);
+  await session.stop();
+  await git.finished();
 }
 
 function close(agent: Components): void {
-  agent.volumeHost.close();
-  agent.pausing.close();
+  for (const module of agent.modules.lifecycles.toReversed()) module.close?.();
   agent.inventory.close();
-  agent.imageCleanup.close();
   agent.renewal.stop();
   agent.discovery.stop();
-  agent.usage.close();
   agent.acceptance.close();
-  agent.hooks.close();
-  agent.sources.close();
-  agent.builds.close();
-  agent.files.close();
-  agent.network.close();
   agent.supervisor.close();
-  agent.logs.stop();
-  agent.otel.close();
-  agent.accessLogs.stop();
   agent.lookups.close();
-  agent.directory.release();
 }
 
 function checkNames({ nodeId, labels }: AgentOptions): void {

@@ -93,7 +93,6 @@ const graph: ImportGraph = new Map(
 
 /** One file of each cycle that is still to be removed. */
 const knownCycles = [
-  'agent/main.ts',
   'src/server/api/context.ts',
   'src/server/api/watch/feed.ts',
   'src/server/dispatcher/session.ts',

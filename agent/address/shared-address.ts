@@ -1,10 +1,13 @@
-// Connects the shared address to the agent's session, and runs its loop. Without an address there is no loop, and the rest of this
-// directory is not loaded.
+// Runs the loop of the shared address. Without an address there is no loop, and its code is not loaded.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import { addressProblemChars, type ProbeResult } from '../../src/model/network/address-schema.ts';
+import {
+  addressProblemChars,
+  type AddressSpec,
+  type ProbeResult,
+} from '../../src/model/network/address-schema.ts';
 import { overdueMs } from '../../src/model/network/shared-address.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { KnownRows } from '../network/known-rows.ts';
 import { bootSeconds } from '../replicas/lease.ts';
 import type { Candidate, CandidateOptions } from './candidate.ts';
@@ -15,7 +18,7 @@ export interface SharedAddressOptions extends CandidateOptions {
   readonly rows: Pick<KnownRows, 'address' | 'nodeAddresses'>;
   /** Whether the proxy accepts connections from other machines. */
   readonly isExposed: () => boolean;
-  readonly send: (message: Extract<AgentUp, { type: 'address' | 'address.probed' }>) => void;
+  readonly send: (message: Extract<AgentUp, { type: 'address' }>) => void;
   /** Called repeatedly while the leader is silent, on the nodes that its successor needs at once. */
   readonly onLeaderOverdue: () => void;
 }
@@ -65,18 +68,17 @@ export class SharedAddress {
     this.#candidate?.onPong(lacksPorts);
   }
 
-  async onProbe({ requestId, spec, waitMs }: Extract<AgentDown, { type: 'address.probe' }>): Promise<void> {
-    const { send, isExposed, log } = this.#options;
-    let result: ProbeResult;
+  /** Asks which device replies to ARP for the address. */
+  async probe(spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
+    const { isExposed, log } = this.#options;
     try {
       if (!isExposed())
         throw new Error('its proxy listens on loopback only, because the cluster is not secure');
       const { MachineAddress } = await import('./machine-address.ts');
-      result = { mac: await (await MachineAddress.open(spec, log)).ask(spec.address, waitMs) };
+      return { mac: await (await MachineAddress.open(spec, log)).ask(spec.address, waitMs) };
     } catch (error) {
-      result = { problem: messageOf(error).slice(0, addressProblemChars) };
+      return { problem: messageOf(error).slice(0, addressProblemChars) };
     }
-    send({ type: 'address.probed', requestId, result });
   }
 
   /**

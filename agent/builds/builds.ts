@@ -4,6 +4,7 @@ import { appendFileSync, existsSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { BuildOrder, BuildProgress, BuildReport } from '../../src/protocol/agent/builds.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import type { Logs } from '../logs/logs.ts';
 import { failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import type { Builder, BuilderOptions } from './builder.ts';
@@ -11,7 +12,7 @@ import type { Builder, BuilderOptions } from './builder.ts';
 const pollMs = 50;
 const awaited = 'its image to be built';
 
-export class Builds {
+export class Builds implements Lifecycle {
   readonly #options: BuilderOptions;
   readonly #logs: Pick<Logs, 'get'>;
   readonly #waiting = new Map<string, Launch>();

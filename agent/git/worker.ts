@@ -7,7 +7,7 @@ import {
   type GitCall,
   gitCallLimits,
   type GitResponse,
-  gitResponseSchemas,
+  gitResultSchemas,
 } from '../../src/protocol/agent/git.ts';
 import { withDeadline } from './deadline.ts';
 import { gitLimits } from './limits.ts';
@@ -16,13 +16,10 @@ import { askRemote, type CallContext, type RemoteResult } from './remote.ts';
 import { Sandbox } from './sandbox.ts';
 import { limitConcurrency, RequestSlots } from './slots.ts';
 
-export interface GitWorkerOptions extends Pick<CallContext, 'directory' | 'mustIsolate'> {
+interface GitWorkerOptions extends Pick<CallContext, 'directory' | 'mustIsolate'> {
   readonly archives: Pick<ArchiveClient, 'upload'>;
   readonly log: Log;
 }
-
-const [listed, prepared, reported] = gitResponseSchemas;
-const responseSchemas = { 'git.list': listed, 'git.prepare': prepared, 'git.report': reported };
 
 export class GitWorker {
   readonly #options: GitWorkerOptions;
@@ -58,12 +55,11 @@ export class GitWorker {
 }
 
 /** Throws for a result over which the leader would close the session. */
-function responseTo({ type, requestId }: GitCall, raw: RemoteResult): GitResponse {
+function responseTo({ type }: GitCall, raw: RemoteResult): GitResponse {
   const result = 'message' in raw ? { ...raw, message: printable(raw.message) } : raw;
   if (Buffer.byteLength(JSON.stringify(result)) > gitLimits.resultBytesMax)
     throw new Error('the result is too large');
-  const schema = responseSchemas[type];
-  return schema.parse({ type: schema.shape.type.value, requestId, result });
+  return { result: gitResultSchemas[type].parse(result) };
 }
 
 /** Servers and repositories write parts of messages, which end up in terminals. */

@@ -10,6 +10,7 @@ import type { Log } from '../../src/lib/log.ts';
 import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
 import type { Machine } from '../fingerprint/machine.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import type { Logs } from '../logs/logs.ts';
 import { assignmentVariable } from '../runtimes/process/process-table.ts';
 import { environmentOf, secretNamesOf } from '../runtimes/process/process.ts';
@@ -65,7 +66,7 @@ const wantedMs = 100;
 /** Results of `beforeStart` queued for a leader. Further ones appear only in the replica's log. */
 const waitingMax = 100;
 
-export class Hooks {
+export class Hooks implements Lifecycle {
   readonly #options: HooksOptions;
   readonly #memory: HookMemory;
   /** Kills the running hooks when the agent stops (K3). */

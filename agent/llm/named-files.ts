@@ -13,6 +13,7 @@ import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { FilePlan, FileReport } from '../../src/protocol/agent/named-files.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import { NodeTransport } from '../network/node-transport.ts';
 import { Cleanup } from './cleanup.ts';
 import { Fetch, type FetchOptions } from './fetching.ts';
@@ -45,7 +46,7 @@ interface Task {
   waiters: number;
 }
 
-export class NamedFiles {
+export class NamedFiles implements Lifecycle {
   readonly store: FileStore;
   readonly #options: NamedFilesOptions;
   readonly #transport: NodeTransport;
@@ -133,6 +134,10 @@ export class NamedFiles {
       (error: unknown) =>
         this.#options.log({ sha256, error: messageOf(error) }, 'failed to copy an uploaded file'),
     );
+  }
+
+  onWelcome(): void {
+    void this.report();
   }
 
   onMembers(): void {

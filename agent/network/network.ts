@@ -27,8 +27,10 @@ import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agen
 import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
 import { SharedAddress } from '../address/shared-address.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
 import type { Otel } from '../otel/otel.ts';
+import type { Status } from '../replicas/status.ts';
 import type { Users } from '../users/users.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
@@ -65,7 +67,7 @@ export interface NetworkOptions {
   readonly replicas: () => readonly LocalReplica[];
   /** Sends to the leader, if it supports the message. */
   readonly send: (
-    message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' | 'model.usage' | `address${string}` }>,
+    message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' | 'model.usage' | 'address' }>,
   ) => void;
   readonly onMembers: () => void;
   /** See address/shared-address.ts. */
@@ -81,7 +83,7 @@ const idleMs = 60_000;
 /** Interval between checks of the size of the proxy's log. */
 const logPollMs = 60_000;
 
-export class Network {
+export class Network implements Lifecycle {
   readonly address: SharedAddress;
   readonly #options: NetworkOptions;
   readonly #rows: KnownRows;
@@ -217,8 +219,13 @@ export class Network {
     this.#options.onMembers();
   }
 
+  onStatus({ state }: Status): void {
+    this.#sendReplicasSoon();
+    if (state === 'running') this.#options.names?.onReplicaStart();
+  }
+
   /** N2. Changes within one turn are sent together. */
-  onReplicas(): void {
+  #sendReplicasSoon(): void {
     if (this.#isSending || !this.#link.isOpen) return;
     this.#isSending = true;
     setImmediate(() => {

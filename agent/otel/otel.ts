@@ -6,13 +6,14 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { type OtelConfig, otelConfigSchema, type OtelSelection } from '../../src/protocol/agent/otel.ts';
 import { readWhole, writeWhole } from '../files.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import type { NodeExport, NodeExportOptions } from './node-export.ts';
 
 export interface OtelOptions extends NodeExportOptions {
   readonly onChange: () => void;
 }
 
-export class Otel {
+export class Otel implements Lifecycle {
   readonly #options: OtelOptions;
   readonly #path: string;
   readonly #startMs = Date.now();
@@ -32,7 +33,8 @@ export class Otel {
     return this.#running && this.#config?.selection;
   }
 
-  async start(): Promise<void> {
+  /** An adopted replica may leave at once, and its last lines must be exported. */
+  async beforeAdoption(): Promise<void> {
     await this.#attempt('read its configuration', () => {
       this.#config = readWhole(this.#path, otelConfigSchema);
     });

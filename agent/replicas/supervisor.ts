@@ -231,6 +231,10 @@ export class Supervisor {
     this.#report(unit);
   }
 
+  has(assignmentId: string): boolean {
+    return this.#units.has(assignmentId);
+  }
+
   /** The last report about each replica. */
   get statuses(): Status[] {
     return [...this.#units.values()].map(({ status }) => status);

@@ -10,6 +10,7 @@
 
 import type { LookupFunction } from 'node:net';
 import type { RawData, WebSocket } from 'ws';
+import { assert } from '../../src/lib/assert.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
@@ -27,16 +28,15 @@ import { supportedLevel } from '../../src/model/level.ts';
 import { version } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
-import { agentDownSchema, type AgentDown, type AgentUp } from '../../src/protocol/agent/agent.ts';
+import {
+  type AgentDown,
+  agentDownSchema,
+  type AgentUp,
+  reportCapabilities,
+} from '../../src/protocol/agent/agent.ts';
 import { agentLimits } from '../limits.ts';
 import { bootSeconds } from '../replicas/lease.ts';
-import {
-  dispatch,
-  isHandledBy,
-  type Handlers,
-  type MessageHandlers,
-  type SessionMessageType,
-} from './handlers.ts';
+import { MessageHandlers } from './handlers.ts';
 import { LeaderSearch } from './leader-search.ts';
 import type { PeerBook } from './peers.ts';
 import { describeRefusal } from './refusal.ts';
@@ -44,9 +44,7 @@ import { describeRefusal } from './refusal.ts';
 /** Interval before a session that ends for the same reason is logged again. */
 const logAgainMs = 60_000;
 
-type Welcome = Extract<AgentDown, { type: 'welcome' }>;
-
-const beforeWelcome = 'received a message before the welcome';
+type MessageOf<Type> = Extract<AgentDown, { type: Type }>;
 
 export interface SessionOptions {
   readonly peers: PeerBook;
@@ -58,8 +56,7 @@ export interface SessionOptions {
   readonly hello: (localAddress: string | undefined) => AgentUp;
   readonly heartbeat: () => AgentUp;
   /** The session is open. Returns a reason to refuse this leader, if any. */
-  readonly onWelcome: (welcome: Welcome) => string | undefined;
-  readonly handlers: MessageHandlers;
+  readonly onWelcome: (welcome: MessageOf<'welcome'>) => string | undefined;
   /** The leader has received the message sent at this time, in seconds since boot. */
   readonly onAcknowledged: (sentSeconds: number) => void;
   readonly onClosed: () => void;
@@ -90,6 +87,8 @@ type State =
   | { readonly kind: 'stopped' };
 
 export class Session {
+  /** They get the messages that follow the welcome. */
+  readonly handlers: MessageHandlers;
   readonly #options: SessionOptions;
   #state: State = { kind: 'stopped' };
   readonly #build = buildOf(version);
@@ -100,28 +99,23 @@ export class Session {
   #greetedSeconds = 0;
   /** The last logged end of a session, by URL. */
   readonly #logged = new Map<string, { readonly reason: string; readonly atMs: number }>();
-  readonly #handlers: Handlers<SessionMessageType> = {
-    welcome: (welcome) => this.#onWelcome(welcome),
-    redirect: ({ leader, peers }) =>
-      this.#leave('this peer is not the leader', this.#options.peers.redirected(leader, peers)),
-    peers: ({ peers }) => (this.#state.kind === 'live' ? this.#options.peers.learn(peers) : beforeWelcome),
-    refused: ({ reason, isRemoved }) => {
-      this.#leave(`refused: ${reason}`, this.#options.peers.refused());
-      if (isRemoved === true) this.#options.onRemoved();
-    },
-  };
 
   constructor(options: SessionOptions) {
     this.#options = options;
+    this.handlers = new MessageHandlers((response) => this.send(response), options.log);
   }
 
   start(): void {
+    const { missing } = this.handlers;
+    assert(missing.length === 0, `there are handlers for ${missing.join(', ')}`);
     this.#connect();
   }
 
-  /** False if there is no session (E4). */
+  /** False if there is no session (E4), or if the leader does not know the message. */
   send(message: AgentUp): boolean {
     if (this.#state.kind !== 'live') return false;
+    const capability = reportCapabilities.get(message.type);
+    if (capability !== undefined && !this.#capabilities.has(capability)) return false;
     const { socket } = this.#state;
     if (socket.bufferedAmount > limits.agentQueueBytesMax) {
       this.#leave('the leader is not reading; the send buffer is full', 0);
@@ -131,7 +125,7 @@ export class Session {
     return true;
   }
 
-  /** The capabilities that the peer announced. Newer messages are sent only if it supports them. */
+  /** The capabilities that the peer announced. Newer fields are sent only if it supports them. */
   get capabilities(): ReadonlySet<Capability> {
     return this.#capabilities;
   }
@@ -157,7 +151,7 @@ export class Session {
       this.#search.ask(url, (data) => {
         const message = parse(data);
         if (this.#state !== state || typeof message !== 'object' || message.type !== 'redirect') return;
-        if (message.leader !== null && message.leader !== leader) this.#handlers.redirect(message);
+        if (message.leader !== null && message.leader !== leader) this.#onRedirect(message);
       });
     }
   }
@@ -176,7 +170,7 @@ export class Session {
       });
       state.socket.close();
     });
-    this.#options.onClosed();
+    this.#onClosed();
   }
 
   #open(url: string, relay: boolean): WebSocket {
@@ -246,17 +240,19 @@ export class Session {
 
   /** Returns a reason to close the connection, if any. */
   #onMessage(message: AgentDown): string | undefined {
-    if (isHandledBy<SessionMessageType>(this.#handlers, message))
-      return dispatch(this.#handlers, message.type, message);
-    if (this.#state.kind !== 'live') return beforeWelcome;
-    const reason = dispatch(this.#options.handlers, message.type, message);
+    if (message.type === 'welcome') return this.#onWelcome(message);
+    if (message.type === 'redirect') return this.#onRedirect(message);
+    if (message.type === 'refused') return this.#onRefused(message);
+    if (this.#state.kind !== 'live') return 'received a message before the welcome';
+    if (message.type === 'peers') return void this.#options.peers.learn(message.peers);
+    const reason = this.handlers.dispatch(message);
     // E6
     if (reason === undefined && message.type === 'assignments' && message.complete)
       this.#options.onAcknowledged(this.#greetedSeconds);
     return reason;
   }
 
-  #onWelcome(welcome: Welcome): string | undefined {
+  #onWelcome(welcome: MessageOf<'welcome'>): string | undefined {
     if (this.#state.kind !== 'greeting') return 'received an unexpected welcome';
     const { socket, url } = this.#state;
     const timer = setInterval(() => this.#beat(socket), welcome.heartbeatMs);
@@ -270,6 +266,20 @@ export class Session {
     this.#options.peers.welcomed(welcome.peers);
     this.#options.log({ url }, 'session opened');
     return undefined;
+  }
+
+  #onRedirect({ leader, peers }: MessageOf<'redirect'>): undefined {
+    this.#leave('this peer is not the leader', this.#options.peers.redirected(leader, peers));
+  }
+
+  #onRefused({ reason, isRemoved }: MessageOf<'refused'>): undefined {
+    this.#leave(`refused: ${reason}`, this.#options.peers.refused());
+    if (isRemoved === true) this.#options.onRemoved();
+  }
+
+  #onClosed(): void {
+    this.handlers.onSessionEnd();
+    this.#options.onClosed();
   }
 
   /** Gives up a leader that is silent, even if its socket is open (E3). */
@@ -295,7 +305,7 @@ export class Session {
     this.#enter({ kind: 'waiting', timer: setTimeout(() => this.#connect(), delayMs) });
     state.socket.terminate();
     this.#logEnd(state.url, reason, delayMs);
-    this.#options.onClosed();
+    this.#onClosed();
   }
 
   /** Logs a repeated failure only occasionally (E5). */

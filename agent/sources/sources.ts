@@ -14,6 +14,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isErrno } from '../files.ts';
 import type { Machine } from '../fingerprint/machine.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import type { Logs } from '../logs/logs.ts';
 import { giveDirectory } from '../users/ownership.ts';
 import { resultAs } from '../users/user-files.ts';
@@ -50,7 +51,7 @@ interface Job {
 /** Interval for checking whether a replica is still wanted, and whether a queued job may start. */
 const pollMs = 100;
 
-export class Sources {
+export class Sources implements Lifecycle {
   readonly #options: SourcesOptions;
   readonly #versions: Versions;
   /** By key. */

@@ -25,6 +25,7 @@ import { type TunnelFrame } from '../../src/protocol/agent/tunnel-frames.ts';
 import { terminalSizeSchema, type TunnelRequest } from '../../src/protocol/agent/tunnel.ts';
 import { prefaceOf } from '../checks/probes.ts';
 import { endLeftIf } from '../hooks/left-programs.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
 import type { LiveReplica } from '../replicas/supervisor.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
@@ -62,7 +63,7 @@ interface Tunnel {
 /** Ctrl-D, which ends a terminal's input. */
 const endOfTransmission = '\x04';
 
-export class Tunnels {
+export class Tunnels implements Lifecycle {
   readonly #options: TunnelsOptions;
   readonly #sockets = new Set<WebSocket>();
   /** Those to replicas. */
@@ -130,7 +131,7 @@ export class Tunnels {
   }
 
   /** Kills the programs whose replica's process has exited (N3). */
-  onReplicas(): void {
+  onStatus(): void {
     for (const { replica, onReplicaGone } of this.#open) {
       const now = this.#options.liveOf(replica.assigned.assignmentId);
       if (now === undefined || !isSameHandle(now.process, replica.process)) onReplicaGone();
@@ -138,7 +139,7 @@ export class Tunnels {
   }
 
   /** Closes all tunnels with their session (N1). */
-  clear(): void {
+  onSessionEnd(): void {
     for (const socket of this.#sockets) socket.terminate();
   }
 }

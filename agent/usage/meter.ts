@@ -10,9 +10,11 @@ import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import type { GpuUsage } from '../../src/model/scheduling/machine-facts.ts';
 import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
-import type { Disk, MeasuredReplica } from '../../src/protocol/agent/usage.ts';
+import type { AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
+import type { Disk, MeasuredReplica, readUsage } from '../../src/protocol/agent/usage.ts';
 import { createLoadMeter } from '../fingerprint/node-facts.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import type { RunningReplica } from '../replicas/supervisor.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
 import { History, type Series } from './history.ts';
@@ -60,7 +62,7 @@ interface Saved {
   readonly trends?: SavedTrends;
 }
 
-export class UsageMeter {
+export class UsageMeter implements Lifecycle {
   readonly #options: UsageMeterOptions;
   readonly #file: string;
   readonly #measureNode = createLoadMeter();
@@ -88,13 +90,10 @@ export class UsageMeter {
     this.#timer = setInterval(() => this.#sample(), this.#options.sampleMs);
   }
 
-  /** Responds to the leader's request. */
-  onRead({ requestId, service, range = '15m' }: Extract<AgentDown, { type: 'usage.read' }>): undefined {
-    const response = { type: 'usage.history', requestId } as const;
+  readHistory({ service, range = '15m' }: BodyOf<typeof readUsage>): ResultOf<typeof readUsage> {
     if (service === undefined) {
       const node = { ...this.#trends.ofNode(range, Date.now()), ...(range === '15m' && this.#node.series) };
-      this.#options.send({ ...response, node });
-      return;
+      return { node };
     }
     const replicas = this.#options.running().flatMap(({ assigned }) => {
       const series = this.#histories.get(assigned.assignmentId)?.series;
@@ -104,7 +103,7 @@ export class UsageMeter {
       return [{ assignmentId: assigned.assignmentId, ...always, ...(isMeasured && { eventLoopLagMs }) }];
     });
     const total = this.#trends.ofService(service, range, Date.now());
-    this.#options.send({ ...response, total, ...(range === '15m' && { replicas }) });
+    return { total, ...(range === '15m' && { replicas }) };
   }
 
   close(): void {

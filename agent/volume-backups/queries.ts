@@ -1,71 +1,59 @@
-// Responds to the leader's requests about targets and repositories. They change no backup, and take no lock.
+// Responds to the leader's requests about repositories. They change no backup, and take no lock.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
-import { checkMs, snapshotsMax } from '../../src/protocol/agent/backup-orders.ts';
-import type { LeaderClock } from '../volumes/clocks.ts';
+import {
+  type checkBackups,
+  checkMs,
+  type listBackups,
+  snapshotsMax,
+} from '../../src/protocol/agent/backup-orders.ts';
+import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
 import { openMs, within } from './deadline.ts';
-import { sightTarget } from './identity.ts';
 import { listSnapshots, openRepository } from './repository.ts';
 
-type Request<Type> = Extract<AgentDown, { type: Type }>;
+type Node = Parameters<typeof openRepository>[0];
 
-const errorOf = (error: unknown): string => messageOf(error).slice(0, 4_096);
+const describeError = (error: unknown): string => messageOf(error).slice(0, 4_096);
 
-export class BackupQueries {
-  readonly #node: { readonly directory: string; readonly clock: LeaderClock };
-  #session = new AbortController();
-
-  /** `directory`: the agent's. */
-  constructor(directory: string, clock: LeaderClock) {
-    this.#node = { directory, clock };
+export async function listRepository(
+  node: Node,
+  { repository }: BodyOf<typeof listBackups>,
+  session: AbortSignal,
+): Promise<ResultOf<typeof listBackups>> {
+  try {
+    const listed = await within(
+      session,
+      openMs,
+      'the repository could not be opened in time',
+      async (signal) => listSnapshots(await openRepository(node, repository, signal), signal),
+    );
+    const snapshots = (listed ?? [])
+      .slice(0, snapshotsMax)
+      .map(({ snapshot, time, uid, isSuccessor }) => ({ snapshot, time, uid, isSuccessor }));
+    return { snapshots };
+  } catch (error) {
+    return { snapshots: [], error: describeError(error) };
   }
+}
 
-  async list({ requestId, repository }: Request<'backups.list'>): Promise<AgentUp> {
-    const response = { type: 'backups.listed', requestId } as const;
-    try {
-      const listed = await within(
-        this.#session.signal,
-        openMs,
-        'the repository could not be opened in time',
-        async (signal) => listSnapshots(await openRepository(this.#node, repository, signal), signal),
-      );
-      const snapshots = (listed ?? [])
-        .slice(0, snapshotsMax)
-        .map(({ snapshot, time, uid, isSuccessor }) => ({ snapshot, time, uid, isSuccessor }));
-      return { ...response, snapshots };
-    } catch (error) {
-      return { ...response, snapshots: [], error: errorOf(error) };
-    }
-  }
-
-  async sight({ requestId, place, create }: Request<'backups.sight'>): Promise<AgentUp> {
-    return {
-      type: 'backups.sighted',
-      requestId,
-      sighting: await sightTarget(this.#node.directory, place, create),
-    };
-  }
-
-  /** Backups go on meanwhile, and the leader holds back their retention. */
-  async check({ requestId, repository, subset }: Request<'backups.check'>): Promise<AgentUp> {
-    const response = { type: 'backups.checked', requestId } as const;
-    const data = subset === undefined ? '--read-data' : `--read-data-subset=${subset.part}/${subset.parts}`;
-    try {
-      await within(this.#session.signal, checkMs, 'it did not end in time', async (signal) => {
-        const open = await openRepository(this.#node, repository, signal);
-        await listSnapshots(open, signal);
-        await open.restic(['check', '--quiet', '--no-lock', data], { signal });
-      });
-      return response;
-    } catch (error) {
-      return { ...response, error: errorOf(error) };
-    }
-  }
-
-  /** The next leader knows nothing of a check, and might remove what that reads. */
-  onSessionEnd(): void {
-    this.#session.abort(new Error('the session has ended'));
-    this.#session = new AbortController();
+/**
+ * Backups go on meanwhile, and the leader holds back their retention. The check ends with the session, because the next leader knows
+ * nothing of it, and might remove what it reads.
+ */
+export async function checkRepository(
+  node: Node,
+  { repository, subset }: BodyOf<typeof checkBackups>,
+  session: AbortSignal,
+): Promise<ResultOf<typeof checkBackups>> {
+  const data = subset === undefined ? '--read-data' : `--read-data-subset=${subset.part}/${subset.parts}`;
+  try {
+    await within(session, checkMs, 'it did not end in time', async (signal) => {
+      const open = await openRepository(node, repository, signal);
+      await listSnapshots(open, signal);
+      await open.restic(['check', '--quiet', '--no-lock', data], { signal });
+    });
+    return {};
+  } catch (error) {
+    return { error: describeError(error) };
   }
 }

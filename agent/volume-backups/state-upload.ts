@@ -6,8 +6,13 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { protectedOf } from '../../src/model/volumes/retention.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
 import { sealedBackupFile } from '../../src/platform/pki/sealed-backup.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
-import { type StateOrder, type StateStep, stateUploadMs } from '../../src/protocol/agent/backup-orders.ts';
+import {
+  type StateOrder,
+  type StateStep,
+  stateUploadMs,
+  type uploadState,
+} from '../../src/protocol/agent/backup-orders.ts';
+import type { ResultOf } from '../../src/protocol/agent/declare.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeBackups } from './removal.ts';
@@ -17,9 +22,8 @@ export class StateUpload {
   readonly #directory: string;
   readonly #file: string;
   readonly #clock: LeaderClock;
-  #session = new AbortController();
   /** Steps run in order, so that a new leader's upload waits for the end of an aborted one. */
-  #last = Promise.resolve();
+  #last: Promise<unknown> = Promise.resolve();
 
   /** `directory`: the agent's. */
   constructor(directory: string, clock: LeaderClock) {
@@ -28,24 +32,21 @@ export class StateUpload {
     this.#file = join(directory, sealedBackupFile);
   }
 
-  onStep(
-    { requestId, step }: Extract<AgentDown, { type: 'state.upload' }>,
-    send: (response: AgentUp) => void,
-  ): void {
-    const { signal } = this.#session;
-    this.#last = this.#last.then(async () => {
+  /** Never rejects. */
+  onStep(step: StateStep, signal: AbortSignal): Promise<ResultOf<typeof uploadState>> {
+    const result = this.#last.then(async () => {
       const outcome = await this.#perform(step, signal).then(
         (retentionError) => (retentionError === undefined ? {} : { retentionError }),
         (error: unknown) => ({ error: messageOf(error).slice(0, 4_096) }),
       );
       if ('error' in outcome || 'order' in step) await this.#discard();
-      if (!signal.aborted) send({ type: 'state.uploaded', requestId, ...outcome });
+      return outcome;
     });
+    this.#last = result;
+    return result;
   }
 
   onSessionEnd(): void {
-    this.#session.abort();
-    this.#session = new AbortController();
     this.#last = this.#last.then(() => this.#discard());
   }
 

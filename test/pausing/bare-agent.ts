@@ -12,7 +12,7 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 const lease = { overMs: 3_600_000, killMs: 3_600_000 };
 const timing = { aliveMs: 100, leaveMs: 0, stoppingPollMs: 20, lease };
 
-export interface BareAgent extends Components {
+export interface BareAgent extends Components, Pick<Components['modules'], 'hooks' | 'pausing'> {
   readonly leaseFile: string;
   /** Creates the volumes that are missing. */
   assign(set: readonly Assigned[]): Promise<void>;
@@ -34,10 +34,13 @@ export async function startBareAgent(dataDir: string): Promise<BareAgent> {
   granted.renew(bootSeconds());
   granted.publish();
   const agent = await createComponents(options, directory, resolveUsers({}));
+  const { hooks, pausing } = agent.modules;
   await agent.supervisor.start(undefined);
   const directories = new VolumeDirectories(dataDir);
   return {
     ...agent,
+    hooks,
+    pausing,
     leaseFile: granted.file,
     async assign(set) {
       for (const { name, uid, epoch } of set.flatMap(({ volumes = [] }) => volumes)) {
@@ -50,9 +53,9 @@ export async function startBareAgent(dataDir: string): Promise<BareAgent> {
       agent.supervisor.apply(set.map((assigned) => withVolumePaths(dataDir, assigned)));
     },
     async stop() {
-      agent.hooks.close();
+      hooks.close();
       await agent.supervisor.stopAll({ isReplaced: false });
-      for (const part of [agent.pausing, agent.inventory, agent.supervisor, agent.lookups]) part.close();
+      for (const part of [pausing, agent.inventory, agent.supervisor, agent.lookups]) part.close();
       directory.release();
       rmSync(granted.file, { force: true });
     },

@@ -8,7 +8,7 @@ import { afterEach, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { parseCredentials, withRestCredentials } from '../../agent/volume-backups/credentials.ts';
 import { failureIn } from '../../agent/volume-backups/failures.ts';
 import { sightTarget } from '../../agent/volume-backups/identity.ts';
-import { BackupQueries } from '../../agent/volume-backups/queries.ts';
+import { checkRepository } from '../../agent/volume-backups/queries.ts';
 import { applyRetention } from '../../agent/volume-backups/removal.ts';
 import {
   listSnapshots,
@@ -22,7 +22,6 @@ import { StateUpload } from '../../agent/volume-backups/state-upload.ts';
 import { LeaderClock } from '../../agent/volumes/clocks.ts';
 import { newBoxKeys } from '../../src/platform/pki/sealing.ts';
 import { sealSecretFor } from '../../src/platform/pki/secrets.ts';
-import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { BackupOrder, BackupOutcome, Repository } from '../../src/protocol/agent/backup-orders.ts';
 import { temporaryDirectory } from '../agent/rig.ts';
 import { until } from '../e2e/until.ts';
@@ -55,13 +54,11 @@ class Bench {
   }
 
   /** `day` is of January 2020. Returns the agent's response. */
-  async backUpState(day: number, reason: string, keep = 1): Promise<AgentUp> {
+  async backUpState(day: number, reason: string, keep = 1): ReturnType<StateUpload['onStep']> {
     const upload = new StateUpload(this.directory, this.clock);
     const repository = this.repositoryWith(password);
     const order = { repository, clusterId: 'c', name: `${reason}-${day}`, reason, time: timeOf(day), keep };
-    return new Promise((resolve) =>
-      upload.onStep({ type: 'state.upload', requestId: 1, step: { offset: 0, order } }, resolve),
-    );
+    return upload.onStep({ offset: 0, order }, work.signal);
   }
 
   /** Of its snapshots, newest first. */
@@ -227,13 +224,8 @@ describe.for([
     expect(fs.existsSync(bench.location)).toBe(false);
 
     await bench.backUp(data, 1, { repository });
-    const request = {
-      type: 'backups.check',
-      requestId: 1,
-      repository,
-      subset: { part: 1, parts: 1 },
-    } as const;
-    const check = (): Promise<AgentUp> => new BackupQueries(bench.directory, bench.clock).check(request);
+    const request = { repository, subset: { part: 1, parts: 1 } };
+    const check = (): Promise<object> => checkRepository(bench, request, work.signal);
     expect(await check()).not.toHaveProperty('error');
     fs.rmSync(join(bench.location, 'index'), { recursive: true });
     expect(await check()).toHaveProperty('error');

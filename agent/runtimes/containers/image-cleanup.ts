@@ -5,6 +5,7 @@ import { messageOf } from '../../../src/lib/errors.ts';
 import type { Log } from '../../../src/lib/log.ts';
 import type { AgentUp } from '../../../src/protocol/agent/agent.ts';
 import { askedImagesMax } from '../../../src/protocol/agent/replicas.ts';
+import type { Lifecycle } from '../../lifecycle.ts';
 import type { AgentTiming } from '../../timing.ts';
 import type { PulledImages } from './pulled-images.ts';
 
@@ -15,7 +16,7 @@ export interface ImageCleanupOptions {
   readonly log: Log;
 }
 
-export class ImageCleanup {
+export class ImageCleanup implements Lifecycle {
   readonly #options: ImageCleanupOptions;
   #next: { readonly timer: NodeJS.Timeout; readonly delayMs: number } | undefined;
   #isClosed = false;

@@ -1,4 +1,4 @@
-// How restores, imports, backups and the like use the volumes of a node. agent/components.ts lists the extensions.
+// How restores, imports, backups and the like use the volumes of a node. Their modules add them with `extend`.
 
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import type { DataSource, Generation } from '../../../src/model/volumes/status-schema.ts';

@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { PausedTime } from '../../checks/repeated-check.ts';
+import type { Lifecycle } from '../../lifecycle.ts';
 import type { ReplicaStep } from '../../replicas/step.ts';
 import type { Cgroups } from '../../runtimes/process/cgroups.ts';
 import { isAlive, markOf } from '../../runtimes/process/process-table.ts';
@@ -48,7 +49,7 @@ interface Current {
   readonly waiters: (() => void)[];
 }
 
-export class Pausing {
+export class Pausing implements Lifecycle {
   readonly #options: PausingOptions;
   readonly #records: string;
   /** The start of a replica has its assignment as key. */

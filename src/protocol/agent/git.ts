@@ -75,6 +75,12 @@ const reportResultSchema = z.discriminatedUnion('kind', [
   failedSchema,
 ]);
 
+export const gitResultSchemas = {
+  'git.list': listResultSchema,
+  'git.prepare': prepareResultSchema,
+  'git.report': reportResultSchema,
+};
+
 /** The agent's own timeout comes first, because its message says more. */
 const graceMs = 10_000;
 

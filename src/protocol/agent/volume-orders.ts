@@ -68,7 +68,7 @@ const faultSchema = volumeEpochSchema.extend({
   isSettled: z.literal(true).optional(),
 });
 
-const volumeOrdersShape = {
+export const volumeOrdersShape = {
   /** The identities that the cluster has recorded. This field and the next are not saved with the orders. */
   places: z
     .array(z.strictObject({ name: z.string(), id: z.string(), isGivenUp: z.literal(true).optional() }))

@@ -1,0 +1,13 @@
+// Runs the leader's checks of targets outside the cluster, and its probes of other machines.
+
+import { probeMachine } from '../../src/platform/net/machine-probe.ts';
+import { probeNode, runChecks } from '../../src/protocol/agent/checks.ts';
+import type { AgentModule } from '../module.ts';
+import { checkOutside } from './outside-check.ts';
+
+export const checksModule: AgentModule = ({ serve, lookup, clock }) => {
+  serve(runChecks, async ({ targets }) => ({
+    results: await Promise.all(targets.map((target) => checkOutside(target, lookup, clock))),
+  }));
+  serve(probeNode, async ({ probe }) => ({ outcome: await probeMachine(probe, lookup) }));
+};

@@ -1,0 +1,67 @@
+// Creates the supervisor with the steps of the modules, and connects it to the session: assignments come in, and statuses go out.
+
+import { HealthFiles } from '../checks/health-files.ts';
+import type { ModuleHost } from '../module.ts';
+import type { Modules } from '../modules.ts';
+import { Acceptance } from '../session/acceptance.ts';
+import { PortBook } from './ports.ts';
+import { createSequence, forFirstRelease, type Status } from './status.ts';
+import { replicaSteps } from './steps.ts';
+import { Supervisor } from './supervisor.ts';
+
+export interface Replicas {
+  readonly supervisor: Supervisor;
+  readonly acceptance: Acceptance;
+  /** Sends the status of every replica again. */
+  readonly reportAll: () => void;
+}
+
+/** `start` counts the starts of this agent, so that its reports are newer than those of the last one. */
+export function createReplicas(host: ModuleHost, modules: Modules, start: number): Replicas {
+  const { on, send, session, directory, runtimes, lease, logs, records, names } = host;
+  const { desired, masking, timing, prng, log } = host;
+  const { lifecycles, pausing, network, reconciler, maskedLogs } = modules;
+  const nextSequence = createSequence(start);
+  const onStatus = (status: Status): void => {
+    const assigned = supervisor.placeOf(status.assignmentId)?.assigned;
+    for (const module of lifecycles) module.onStatus?.(status, assigned);
+    masking.status(status, assigned, (masked) => {
+      if (assigned !== undefined) maskedLogs.onReport(assigned, masked.message);
+      send(session.capabilities.has('level2') ? masked : forFirstRelease(masked));
+    });
+  };
+  const healthFiles = new HealthFiles(directory, log);
+  const shared = { runtimes, lease, ports: new PortBook(), logs, records, healthFiles, pausing };
+  const supervisor = new Supervisor({
+    ...shared,
+    steps: replicaSteps({ ...modules, ...shared, directory, names }),
+    timing,
+    prng,
+    nextSequence,
+    onStatus,
+    urlOf: (service) => network.urlOf(service),
+    isWaking: (service) => network.isWaking(service),
+    isRecovering: (service) => network.isRecovering(service),
+    faultOf: (assigned) => reconciler.faultOf(assigned),
+    drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
+    log,
+  });
+  const acceptance = new Acceptance({
+    desired,
+    run: (set) => supervisor.apply(set),
+    isHere: (assignmentId) => supervisor.has(assignmentId),
+    nextSequence,
+    onStatus,
+    retryMs: timing.saveRetryMs,
+    log,
+  });
+  on('assignments', (message) => {
+    // First, since a replica that starts must know that orders about its volumes may follow.
+    for (const module of lifecycles) module.onAssignments?.();
+    return acceptance.onSet(message);
+  });
+  const reportAll = (): void => {
+    for (const status of supervisor.statuses) onStatus(status);
+  };
+  return { supervisor, acceptance, reportAll };
+}

@@ -1,0 +1,31 @@
+// Adds kept data, imports and exports to the volumes of this node.
+
+import type { AgentModule } from '../../module.ts';
+import type { Tunnels } from '../../tunnels/tunnels.ts';
+import type { VolumeReconciler } from '../orders/reconciler.ts';
+import { exportVolume } from './export.ts';
+import { KeptRemoval } from './removal.ts';
+import { RolloutKeeper } from './rollouts.ts';
+import { localSources } from './sources.ts';
+
+interface Needs {
+  readonly reconciler: VolumeReconciler;
+  readonly tunnels: Tunnels;
+}
+
+export const volumeHistoryModule: AgentModule<Needs, RolloutKeeper> = (host, { reconciler, tunnels }) => {
+  const { on, directory, runtimes, records, log } = host;
+  const removal = new KeptRemoval(reconciler, log);
+  const keeper = new RolloutKeeper(reconciler, { removal, records, log });
+  const imports = localSources({
+    host: reconciler,
+    engine: runtimes.container.engine,
+    agentDirectory: directory,
+  });
+  for (const extension of [removal, keeper, imports]) reconciler.extend(extension);
+  on('volumes.forget', (message) => removal.onForget(message));
+  on('volumes.export', ({ id, volume }) =>
+    tunnels.onTransfer(id, (frames, signal) => exportVolume(reconciler, volume, frames, signal)),
+  );
+  return keeper;
+};

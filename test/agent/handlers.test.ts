@@ -1,0 +1,84 @@
+// The agent's side of a declared call, and the capability of a report.
+
+import { once } from 'node:events';
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+import { MessageHandlers } from '../../agent/session/handlers.ts';
+import type { CallResponse } from '../../src/protocol/agent/agent.ts';
+import { readUsage } from '../../src/protocol/agent/usage.ts';
+import { until } from '../e2e/until.ts';
+import { agentFor, gateway } from './rig.ts';
+
+function rig(): { handlers: MessageHandlers; sent: CallResponse[]; logged: object[] } {
+  const sent: CallResponse[] = [];
+  const logged: object[] = [];
+  const handlers = new MessageHandlers(
+    (response) => sent.push(response),
+    (fields) => void logged.push(fields),
+  );
+  return { handlers, sent, logged };
+}
+
+test('the result of a handler is sent with the type of the response and the id of the request', async () => {
+  const { handlers, sent } = rig();
+  handlers.serve(readUsage, () => ({ replicas: [] }));
+  expect(handlers.dispatch({ type: 'usage.read', requestId: 7 })).toBeUndefined();
+  await turn();
+  expect(sent).toEqual([{ type: 'usage.history', requestId: 7, replicas: [] }]);
+});
+
+test('a handler that throws or rejects is logged, and the session goes on', async () => {
+  const { handlers, sent, logged } = rig();
+  handlers.serve(readUsage, ({ service }) => {
+    if (service === undefined) throw new Error('thrown');
+    return Promise.reject(new Error('rejected'));
+  });
+  expect(handlers.dispatch({ type: 'usage.read', requestId: 1 })).toBeUndefined();
+  expect(handlers.dispatch({ type: 'usage.read', requestId: 2, service: 'web' })).toBeUndefined();
+  await turn();
+  expect(logged).toEqual(['thrown', 'rejected'].map((error) => ({ call: 'usage.read', error })));
+  expect(sent).toEqual([]);
+});
+
+test('the end of a session aborts its calls, and the next session does not get their responses', async () => {
+  const { handlers, sent } = rig();
+  const ended: number[] = [];
+  handlers.serve(readUsage, async ({ requestId }, signal) => {
+    if (requestId === 1) await once(signal, 'abort');
+    ended.push(requestId);
+    return {};
+  });
+  handlers.dispatch({ type: 'usage.read', requestId: 1 });
+  handlers.onSessionEnd();
+  handlers.dispatch({ type: 'usage.read', requestId: 2 });
+  await turn();
+  expect(ended.toSorted((a, b) => a - b)).toEqual([1, 2]);
+  expect(sent).toMatchObject([{ requestId: 2 }]);
+});
+
+test('a type has one handler, which may ask to close the session', () => {
+  const { handlers } = rig();
+  expect(handlers.missing).toContain('shutdown');
+  handlers.on('shutdown', () => 'a reason');
+  expect(handlers.missing).not.toContain('shutdown');
+  expect(() => handlers.on('shutdown', () => {})).toThrow('only one handler');
+  expect(handlers.dispatch({ type: 'shutdown' })).toBe('a reason');
+});
+
+test.each([
+  [2, false],
+  [3, true],
+] as const)(
+  'an agent serves a leader of release %i, and sends only the reports that it knows',
+  async (release, knowsFiles) => {
+    const leader = await gateway();
+    leader.release = release;
+    await agentFor(leader);
+    const types = (): string[] => leader.messages.map(({ type }) => type);
+    await until('a session', () => types().includes('heartbeat'));
+    leader.broadcast({ type: 'usage.read', requestId: 1 });
+    await until('the response', () => types().includes('usage.history'));
+    expect(types()).toContain('proxy');
+    expect([types().includes('files'), types().includes('volumes.state')]).toEqual([knowsFiles, knowsFiles]);
+  },
+);
