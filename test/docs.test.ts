@@ -76,7 +76,7 @@ test('every source file and folder that a page names is there', () => {
 
 /** Whether `text` declares the function `name`, or a class `owner` with a method of that name. */
 function declares(text: string, owner: string | undefined, name: string): boolean {
-  if (owner === undefined) return text.includes(`function ${name}(`);
+  if (owner === undefined) return new RegExp(`function ${name}[(<]`).test(text);
   return text.includes(`class ${owner} `) && new RegExp(`^  (?:async )?${name}\\(`, 'm').test(text);
 }
 

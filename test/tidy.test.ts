@@ -92,12 +92,7 @@ const graph: ImportGraph = new Map(
 );
 
 /** One file of each cycle that is still to be removed. */
-const knownCycles = [
-  'src/server/api/context.ts',
-  'src/server/api/watch/feed.ts',
-  'src/server/dispatcher/session.ts',
-  'src/server/features.ts',
-];
+const knownCycles = ['src/server/dispatcher/session.ts'];
 
 test('no files import each other in a cycle', () => {
   const known = new Set(

@@ -1,6 +1,5 @@
 // What a feature declares in its feature.ts, and the parts of a peer that it gets. features.ts lists the declarations.
 
-import type { FastifyInstance } from 'fastify';
 import type { LookupFunction } from 'node:net';
 import type { Clock } from '../lib/clock.ts';
 import type { Security } from '../lib/endpoint.ts';
@@ -8,26 +7,23 @@ import type { Log } from '../lib/log.ts';
 import type { Event } from '../model/objects.ts';
 import type { SecretUse } from '../model/security/secret-uses.ts';
 import type { ClusterConfig } from '../platform/config/cluster.ts';
-import type { Archives } from '../protocol/api/archives.ts';
 import type { BackupHeader, BackupPart } from '../protocol/backup.ts';
 import type { Api } from './api/api.ts';
-import type { ApiContext, RepositoryPolls } from './api/context.ts';
-import type { Route } from './api/spec/route.ts';
-import type { GuardedUpgrade } from './api/upgrades.ts';
+import type { Bodies } from './api/bodies.ts';
+import type { Registrar } from './api/context.ts';
+import type { Handler } from './api/handle.ts';
+import type { ServeLinked } from './api/linked.ts';
+import type { Spec } from './api/spec/route.ts';
 import type { Controller } from './control/leader-loop.ts';
 import type { Dispatcher } from './dispatcher/dispatcher.ts';
 import type { Peer } from './peer/peer.ts';
+import type { Ports } from './ports.ts';
 import type { ClusterSecurity } from './security/cluster-security.ts';
 import type { Metric } from './telemetry/registry.ts';
 
 export interface Feature {
-  readonly routes?: {
-    /** The OpenAPI entry and the role of each route. Reads and watches of a kind need none. */
-    readonly spec: readonly Route[];
-    readonly serve: (app: FastifyInstance, context: ApiContext, clock: Clock) => void;
-    /** Its WebSocket endpoints, by path. */
-    readonly upgrades?: (context: ApiContext) => Readonly<Record<string, GuardedUpgrade>>;
-  };
+  /** The OpenAPI entry and the role of each of its routes. Reads and watches of a kind need none. */
+  readonly spec?: Spec;
   /** Called before the API listens and before the peer joins its cluster. Features must not depend on each other's order. */
   readonly start?: (host: FeatureHost) => RunningFeature | Promise<RunningFeature>;
   /** Like `start`, for a feature that the scheduler calls: it starts before the scheduler, and stops after it. */
@@ -44,8 +40,9 @@ export interface RunningFeature {
   /** Run while this peer leads. */
   readonly controllers?: readonly Controller[];
   readonly metrics?: readonly Metric[];
-  /** Implementations of ports that the server calls. The server does not compile if one is missing. */
-  readonly ports?: object;
+  /** A handler for each entry of `spec`, and for its WebSocket endpoints. */
+  readonly routes?: readonly Handler[];
+  readonly ports?: Partial<Ports>;
 }
 
 export interface PeerHost {
@@ -62,7 +59,9 @@ export interface PeerHost {
   /** Serves an API request in this process. Available once the peer runs. */
   readonly serve: Api['plugins']['serve'];
   /** Serves a connection of this cluster's hub. Available once the peer runs. */
-  readonly serveLinked: Api['serveLinked'];
+  readonly serveLinked: ServeLinked;
+  /** The ports of all features. Available once the peer runs. */
+  readonly ports: () => Ports;
   /** Registers a step of the shutdown. Steps run in reverse order, also after a failed start. */
   readonly onStop: (close: () => Promise<void>) => void;
   /** Resolves host names without blocking the threads that write the log. */
@@ -76,11 +75,7 @@ export interface PeerHost {
 export interface FeatureHost extends PeerHost {
   readonly dispatcher: Dispatcher;
   /** Parses untrusted manifests, large ones in a worker thread. */
-  readonly bodies: ApiContext['bodies'];
-  readonly registrar: Pick<ApiContext['registrar'], 'sealSecret'>;
-  /** Available once the peer runs. */
-  readonly archives: () => Archives;
-  /** Available once the peer runs. */
-  readonly repositories: () => RepositoryPolls;
+  readonly bodies: Bodies;
+  readonly registrar: Pick<Registrar, 'sealSecret'>;
   readonly onEvent: (event: Event['spec']) => void;
 }

@@ -86,6 +86,7 @@ async function startParts(
     site.onFatal(error);
   });
 
+  const featurePorts: PeerHost['ports'] = () => features.ports;
   const peerSecurity = createPeerSecurity({
     peer,
     id,
@@ -96,7 +97,7 @@ async function startParts(
       apiTls.endPlain();
       transport.endPlain();
     },
-    localCas: (): readonly string[] => features.ports.localCas(),
+    ports: featurePorts,
     log,
   });
   const { security, registrar, renewal, locking, conversion } = peerSecurity;
@@ -112,6 +113,7 @@ async function startParts(
     openSecret: (use) => openSealed(sealedFor(peer.view, use), security),
     serve: (plugin, request) => api.plugins.serve(plugin, request),
     serveLinked: (connection, caller) => api.serveLinked(connection, caller),
+    ports: featurePorts,
     onStop,
     lookup: resolver.lookup,
     clock: systemClock,
@@ -120,7 +122,7 @@ async function startParts(
   };
 
   const early = startEarlyFeatures(peerHost);
-  const { control, recorder, levelRaise } = createControl(peerHost, early.ports.score);
+  const { control, recorder, levelRaise } = createControl(peerHost);
   const detector = createFailureDetector(peerHost, {
     heardMs: (node) => control.heardMs(node),
     callsOf: (node) => dispatcher.callsOf(node),
@@ -142,30 +144,15 @@ async function startParts(
   onStop(() => dispatcher.close());
   const bodies = createBodies(pathToFileURL(helperPath('bodyWorker')));
   onStop(() => bodies.close());
-  const host: FeatureHost = {
-    ...peerHost,
-    dispatcher,
-    bodies,
-    registrar,
-    onEvent,
-    archives: () => features.ports.archives,
-    repositories: () => features.ports.repositories,
-  };
-  const features = await startFeatures(host);
+  const host: FeatureHost = { ...peerHost, dispatcher, bodies, registrar, onEvent };
+  const features = await startFeatures(host, early);
 
   const api = createApi(site, host, {
     storage,
     transport,
     security: peerSecurity,
     control,
-    archives: features.ports.archives,
-    repositories: features.ports.repositories,
-    repositoryPlanner: features.ports.repositoryPlanner,
-    assistant: features.ports.assistant,
-    federation: features.ports.federation,
-    testChannel: features.ports.testChannel,
-    featureMetrics: [...early.metrics, ...features.metrics],
-    monitoring: features.ports.monitoring,
+    features,
     ownApi: () => place.api,
   });
   onStop(() => api.app.close());

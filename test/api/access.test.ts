@@ -9,16 +9,15 @@ import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
-import { buildApi } from '../../src/server/api/api.ts';
 import { type CallerFacts, everyone } from '../../src/server/api/callers.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
-import { routes } from '../../src/server/api/spec/table.ts';
+import { routeTable } from '../../src/server/route-table.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
 import { assignment, setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { secure } from '../state/roles.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi } from './rig.ts';
 
 const machines = { '10.0.0.7': 'agent', '10.0.0.8': 'peer' } as const;
 const keys = [{ ...clusterKeysOf(randomBytes(32)).token, generation: 1 }];
@@ -42,8 +41,7 @@ beforeEach(() => {
     },
     tokenSigner: () => (hasKeys ? tokenOf : undefined),
   };
-  ({ app } = buildApi({
-    ...stubParts(),
+  ({ app } = buildTestApi({
     access,
     controlPlane: peer,
     clock,
@@ -91,7 +89,7 @@ test('each route is served to the callers that the table of routes names, and to
     developerOrAgent: ['developer', 'admin', 'agent', 'peer'],
   };
   peer.leaderStats.answers.push(...Object.keys(callers).map(() => 'NO_LEADER' as const));
-  for (const { method, path, access } of routes) {
+  for (const { method, path, access } of routeTable) {
     const served: string[] = [];
     for (const [name, how] of Object.entries(callers)) {
       // HEAD goes with GET, and opens no stream.
@@ -108,7 +106,7 @@ test('each route is served to the callers that the table of routes names, and to
 });
 
 test('without a token there is nothing but health, releases, and what has a proof of its own', () => {
-  const open = routes.filter(({ access }) => access === 'public').map(({ path }) => path);
+  const open = routeTable.filter(({ access }) => access === 'public').map(({ path }) => path);
   const proving = [
     '/api/certificates/renew',
     '/api/clusters/{name}/enrol',
@@ -144,13 +142,12 @@ test('a developer reaches neither the queue nor the history of the volume of a p
     manifests: parseManifests(JSON.stringify(config), 'json'),
     prune: false,
   });
-  const { app: own } = buildApi({
-    ...stubParts(),
+  const { app: own } = buildTestApi({
     access: { ...everyone, isLocked: () => true, machineOf: () => ({ role: 'peer', name: 'pi-1' }) },
     controlPlane: Object.assign(peer, { view: lab.state }),
   });
   onTestFinished(() => own.close());
-  const guarded = routes.filter(
+  const guarded = routeTable.filter(
     ({ method, path }) =>
       /^\/api\/volumes\/.*\/(restore|history\/.*)$/.test(path) ||
       (path.startsWith('/api/queues/') && (method !== 'get' || path.endsWith('/next'))),
@@ -312,8 +309,7 @@ test.each([
 
 test('the connection of an agent ends when its node is removed', async () => {
   let isMember = true;
-  const { app: own } = buildApi({
-    ...stubParts(),
+  const { app: own } = buildTestApi({
     access: {
       ...everyone,
       isLocked: () => true,

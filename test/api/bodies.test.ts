@@ -10,6 +10,7 @@ import { limits } from '../../src/lib/limits.ts';
 import { type Bodies, createBodies } from '../../src/server/api/bodies.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 
+const onlyData = { required: ['data'], optional: [] };
 /** As long as a test may take: none of them is about time. */
 const patienceMs = (): number => 600_000;
 const here = createBodies();
@@ -46,7 +47,9 @@ test('what is wrong in a large body is told with its lines', async () => {
 
 test('a field and a new member are read there, too', async () => {
   const text = `data: ${'x'.repeat(apiLimits.inlineBodyChars)}`;
-  expect(await elsewhere.field({ text, format: 'yaml' }, 'data')).toHaveLength(apiLimits.inlineBodyChars);
+  expect((await elsewhere.fields({ text, format: 'yaml' }, onlyData)).data).toHaveLength(
+    apiLimits.inlineBodyChars,
+  );
   const member = `${padding}{id: pi-4, api: "http://127.0.0.1:6063", raft: "127.0.0.1:7063"}`;
   expect(await elsewhere.newMember({ text: member, format: 'yaml' })).toEqual(
     await here.newMember({ text: member, format: 'yaml' }),
@@ -136,7 +139,8 @@ test('a large text in JSON is read at once, and JSON of many parts, or none at a
   const worker = join(directory, 'worker.mjs');
   writeFileSync(worker, `export default () => ({ kind: 'read', value: { data: 'by the thread' } });`);
   const bodies = createBodies(pathToFileURL(worker), patienceMs);
-  const read = (text: string): Promise<unknown> => bodies.field({ text, format: 'json' }, 'data');
+  const read = async (text: string): Promise<unknown> =>
+    (await bodies.fields({ text, format: 'json' }, onlyData)).data;
   try {
     const data = 'a "quoted" line \\\n'.repeat(apiLimits.inlineBodyChars);
     expect(await read(JSON.stringify({ data }))).toBe(data);

@@ -3,13 +3,12 @@
 import { expect, test } from 'vitest';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { Service } from '../../src/model/objects.ts';
-import { buildApi } from '../../src/server/api/api.ts';
 import { createBodies } from '../../src/server/api/bodies.ts';
 import { diffOf } from '../../src/server/api/resources/diff.ts';
 import { refused } from './fake-control-plane.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, useApi } from './harness.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi } from './rig.ts';
 
 useApi();
 
@@ -85,8 +84,7 @@ test('what the state refuses is told without lines where nobody has time to find
   const issues = [{ path: 'spec.services[0].env.A', message: 'there is no setting "a": put it first' }];
   peer.answer = () => ({ kind: 'refused', code: 'INVALID', message: 'mend it', issues });
   const busy = new OrionError('BUSY', 'too many large bodies');
-  const api = buildApi({
-    ...stubParts(),
+  const api = buildTestApi({
     controlPlane: peer,
     bodies: { ...createBodies(), lines: () => Promise.reject(busy) },
   });

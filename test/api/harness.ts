@@ -5,10 +5,10 @@ import { afterEach, beforeEach } from 'vitest';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 import type { Problem } from '../../src/protocol/api/api.ts';
 import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
-import { type Api, buildApi } from '../../src/server/api/api.ts';
+import type { Api } from '../../src/server/api/api.ts';
 import type { MetricSink } from '../../src/server/api/context.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi } from './rig.ts';
 
 export let peer: FakeControlPlane;
 export let app: FastifyInstance;
@@ -28,8 +28,7 @@ export function useApi(): void {
       text: async () => 'orion_info 1\n',
       onRequest: ({ method, route, status }) => ended.push(`${method} ${route} ${status}`),
     };
-    ({ app, plugins } = buildApi({
-      ...stubParts(),
+    ({ app, plugins } = buildTestApi({
       controlPlane: peer,
       metrics,
       allowedHosts: ['http://pi-1:6060'],

@@ -5,13 +5,12 @@ import { OrionClient } from '../../src/client/index.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { LogRequest, LogSink, LogSource } from '../../src/protocol/agent/logs.ts';
-import { buildApi } from '../../src/server/api/api.ts';
 import type { MetricSink } from '../../src/server/api/context.ts';
 import { impatientFetch } from '../lib/impatient-fetch.ts';
 import { like } from '../wording.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { assignmentRow, serviceRow } from './fake-rows.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi } from './rig.ts';
 
 const metrics: MetricSink = { contentType: 'text/plain', text: async () => '', onRequest: () => {} };
 
@@ -42,8 +41,7 @@ let logs: FakeLogs;
 let leaderUrl: string;
 
 async function serve(controlPlane: FakeControlPlane, source: LogSource): Promise<string> {
-  const { app } = buildApi({
-    ...stubParts(),
+  const { app } = buildTestApi({
     controlPlane,
     metrics,
     logs: source,

@@ -1,8 +1,7 @@
 // Of an open cluster: no machine has a certificate.
 
 import { OrionError } from '../../src/lib/errors.ts';
-import type { Locking } from '../../src/server/api/resources/locking.ts';
-import type { Registrar } from '../../src/server/api/resources/security.ts';
+import type { Locking, Registrar } from '../../src/server/api/context.ts';
 
 const refuse = async (): Promise<never> => {
   throw new OrionError('CONFLICT', 'This cluster is open.');

@@ -5,10 +5,13 @@ import { describe, expect, test } from 'vitest';
 import { z } from 'zod';
 import type { ErrorCode } from '../../src/lib/errors.ts';
 import { errorMeanings } from '../../src/protocol/api/error-meanings.ts';
+import { handle } from '../../src/server/api/handle.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import { errorsOf } from '../../src/server/api/spec/route.ts';
-import { routes } from '../../src/server/api/spec/table.ts';
-import { app, useApi } from './harness.ts';
+import { watchRoute } from '../../src/server/api/spec/watch.ts';
+import { routeTable } from '../../src/server/route-table.ts';
+import { app, peer, useApi } from './harness.ts';
+import { buildTestApi } from './rig.ts';
 
 useApi();
 
@@ -37,20 +40,31 @@ describe('the table of routes', () => {
   test('has an entry for every route that is served, and none for another', async () => {
     await app.ready();
     // The tree shows a wildcard route without its prefix.
-    const listed = routes.map(
+    const listed = routeTable.map(
       ({ method, path }) => `${method.toUpperCase()} ${path.endsWith('{path}') ? '*' : path}`,
     );
     expect(listed.toSorted()).toEqual(served());
   });
 
+  test('must match the handlers, or the API does not start', () => {
+    const route = { ...watchRoute, path: '/api/other' };
+    const handler = handle(route, async ({ reply }) => reply.send());
+    expect(() => buildTestApi({ controlPlane: peer, routeTable: [...routeTable, route] })).toThrow(
+      '/api/other has a handler',
+    );
+    expect(() => buildTestApi({ controlPlane: peer, handlers: [handler] })).toThrow(
+      '/api/other has an entry',
+    );
+  });
+
   test('is written in docs/reference/http-api.md', () => {
     const page = readFileSync(new URL('../../docs/reference/http-api.md', import.meta.url), 'utf8');
     const first = (path: string): string => path.replace(/\/\{.*$/, '');
-    expect(routes.map(({ path }) => first(path)).filter((path) => !page.includes(path))).toEqual([]);
+    expect(routeTable.map(({ path }) => first(path)).filter((path) => !page.includes(path))).toEqual([]);
   });
 
   test('names no error that means a bug of ours, and each one once', () => {
-    for (const route of routes) {
+    for (const route of routeTable) {
       const codes = errorsOf(route);
       expect(codes.filter((code) => errorMeanings[code].status === 500)).toEqual([]);
       expect(new Set(codes).size).toBe(codes.length);
@@ -63,11 +77,11 @@ describe('the OpenAPI document', () => {
     const answer = await app.inject('/api/openapi.json');
     expect(answer.statusCode).toBe(200);
     expect(answer.headers['content-type']).toBe('application/json; charset=utf-8');
-    expect(answer.json()).toEqual(JSON.parse(JSON.stringify(openApiDocument())));
+    expect(answer.json()).toEqual(JSON.parse(JSON.stringify(openApiDocument(routeTable))));
   });
 
   test('refers to nothing that it does not hold, and names each operation differently', () => {
-    const document = openApiDocument();
+    const document = openApiDocument(routeTable);
     const text = JSON.stringify(document);
     const names = [...text.matchAll(/"\$ref":"#\/components\/schemas\/(\w+)"/g)].map(([, name = '']) => name);
     expect(names.length).toBeGreaterThan(20);
@@ -80,7 +94,7 @@ describe('the OpenAPI document', () => {
   });
 
   test('names every code that a request can be answered with', () => {
-    const { code } = openApiDocument().components.schemas.Problem!['properties'] as {
+    const { code } = openApiDocument(routeTable).components.schemas.Problem!['properties'] as {
       code: { enum: ErrorCode[] };
     };
     const inside = new Set(['USAGE', 'STALE']); // of the command line, and of controllers
@@ -91,7 +105,7 @@ describe('the OpenAPI document', () => {
   });
 
   test('has schemas that can be read back', () => {
-    const { schemas } = openApiDocument().components;
+    const { schemas } = openApiDocument(routeTable).components;
     const properties = Object.fromEntries(
       Object.keys(schemas).map((name) => [name, { $ref: `#/components/schemas/${name}` }]),
     );
@@ -108,8 +122,8 @@ describe('the page of it', () => {
     const answer = await app.inject('/api/docs');
     expect(answer.statusCode).toBe(200);
     expect(answer.headers['content-type']).toBe('text/html; charset=utf-8');
-    for (const { path } of routes) expect(answer.body).toContain(`<code>${path}</code>`);
-    for (const name of Object.keys(openApiDocument().components.schemas)) {
+    for (const { path } of routeTable) expect(answer.body).toContain(`<code>${path}</code>`);
+    for (const name of Object.keys(openApiDocument(routeTable).components.schemas)) {
       expect(answer.body).toContain(`id="${name}"`);
     }
     const addresses = [...answer.body.matchAll(/(?:href|src)="([^"]*)"|url\(([^)]*)\)/g)];

@@ -3,11 +3,11 @@
 import { connect, type AddressInfo, type Socket } from 'node:net';
 import { onTestFinished } from 'vitest';
 import type { LogSource } from '../../src/protocol/agent/logs.ts';
-import { type Api, type ApiOptions, buildApi } from '../../src/server/api/api.ts';
+import type { Api } from '../../src/server/api/api.ts';
 import { type ServingLimits, servingLimits } from '../../src/server/api/limits.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { serviceRow } from './fake-rows.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi, type TestApiOptions } from './rig.ts';
 
 export interface Served {
   readonly api: Api;
@@ -19,7 +19,7 @@ export interface Served {
 
 export async function serve(
   bounds: Partial<ServingLimits> = {},
-  more: Partial<ApiOptions> = {},
+  more: Partial<TestApiOptions> = {},
 ): Promise<Served> {
   const peer = new FakeControlPlane();
   peer.write({ after: serviceRow('hello', 1) });
@@ -30,8 +30,7 @@ export async function serve(
       return () => (logs.open -= 1);
     },
   };
-  const api = buildApi({
-    ...stubParts(),
+  const api = buildTestApi({
     controlPlane: peer,
     logs: source,
     bounds: { ...servingLimits, ...bounds },

@@ -5,10 +5,10 @@ import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket, WebSocketServer } from 'ws';
-import { type Api, buildApi } from '../../src/server/api/api.ts';
+import type { Api } from '../../src/server/api/api.ts';
 import { servingLimits } from '../../src/server/api/limits.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi } from './rig.ts';
 
 let leader: WebSocketServer;
 let api: Api;
@@ -26,16 +26,9 @@ beforeEach(async () => {
   const controlPlane = new FakeControlPlane();
   controlPlane.term = undefined;
   controlPlane.leader = `http:${urlOf(leader)}`;
-  api = buildApi({
-    ...stubParts(),
+  api = buildTestApi({
     controlPlane,
-    tunnels: {
-      find: notHere,
-      open: notHere,
-      assertReachable: notHere,
-      openExport: notHere,
-      admitUpload: notHere,
-    },
+    tunnels: { find: notHere, open: notHere, admitUpload: notHere },
     bounds: { ...servingLimits, streamsPerClientMax: 1 },
   });
   await api.app.listen({ host: '127.0.0.1', port: 0 });

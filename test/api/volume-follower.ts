@@ -2,19 +2,19 @@
 
 import { expect, onTestFinished } from 'vitest';
 import type { CommandBody, Origin } from '../../src/model/command.ts';
-import { type ApiOptions, buildApi } from '../../src/server/api/api.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
+import { routeTable } from '../../src/server/route-table.ts';
 import { type Ask, Contract } from '../contract/contract.ts';
 import type { CopyWorld } from '../control/copy-world.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi, type TestApiOptions } from './rig.ts';
 
-const contract = new Contract(openApiDocument());
+const contract = new Contract(openApiDocument(routeTable));
 
 type Asking = <Body>(operation: string, outcome: string, ask?: Ask) => Promise<Body>;
 
-export async function followerOf(world: CopyWorld, parts: Partial<ApiOptions> = {}): Promise<Asking> {
+export async function followerOf(world: CopyWorld, parts: Partial<TestApiOptions> = {}): Promise<Asking> {
   const listen = (role: Partial<FakeControlPlane>): Promise<string> => {
     const controlPlane = Object.assign(new FakeControlPlane(), role, {
       view: world.lab.state,
@@ -23,7 +23,7 @@ export async function followerOf(world: CopyWorld, parts: Partial<ApiOptions> = 
         return result?.kind === 'repeated' ? result : { index: world.lab.state.appliedIndex, result };
       },
     }) as unknown as ControlPlane;
-    const { app } = buildApi({ ...stubParts(), controlPlane, volumes: world.states, ...parts });
+    const { app } = buildTestApi({ controlPlane, states: world.states, ...parts });
     onTestFinished(() => app.close());
     return app.listen({ host: '127.0.0.1', port: 0 });
   };

@@ -4,9 +4,9 @@ import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { RestoreStarted, VolumeHistory } from '../../src/model/volumes/history-schema.ts';
-import type { ApiOptions } from '../../src/server/api/api.ts';
 import { everyone } from '../../src/server/api/callers.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
+import type { TestApiOptions } from './rig.ts';
 import { followerOf } from './volume-follower.ts';
 
 const history = 'get /api/volumes/{name}/history';
@@ -23,7 +23,7 @@ function reportKept(world: CopyWorld, ...ids: readonly string[]): void {
 }
 
 /** A volume on n1 with a copy on n2, kept data of day 2, and backups of the days 1 and 3. */
-async function started(parts: Partial<ApiOptions> = {}) {
+async function started(parts: Partial<TestApiOptions> = {}) {
   const world = await CopyWorld.with();
   reportKept(world, 'before');
   const { uid } = world.row().metadata;

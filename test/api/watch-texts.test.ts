@@ -1,8 +1,7 @@
 // Which texts are kept for the watchers of a selection.
 
 import { expect, test } from 'vitest';
-import { WatchText } from '../../src/server/api/watch/feed.ts';
-import { type TextsOfFeed, WatchTexts } from '../../src/server/api/watch/texts.ts';
+import { type TextsOfFeed, WatchText, WatchTexts } from '../../src/server/api/watch/texts.ts';
 
 const text = (chars: number): WatchText =>
   new WatchText({ event: 'bookmark', id: '1', data: { resourceVersion: 'x'.repeat(chars) } });

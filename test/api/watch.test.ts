@@ -7,12 +7,12 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 import type { OrionObject } from '../../src/model/objects.ts';
 import type { WatchMessage } from '../../src/protocol/api/watch.ts';
-import { type Api, buildApi } from '../../src/server/api/api.ts';
+import type { Api } from '../../src/server/api/api.ts';
 import { servingLimits } from '../../src/server/api/limits.ts';
 import { watchRequestOf } from '../../src/server/api/watch/request.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
 import { settingRow } from './fake-rows.ts';
-import { stubParts } from './stub-parts.ts';
+import { buildTestApi } from './rig.ts';
 
 let peer: FakeControlPlane;
 let api: Api;
@@ -20,8 +20,7 @@ let port: number;
 
 beforeEach(async () => {
   peer = new FakeControlPlane();
-  api = buildApi({
-    ...stubParts(),
+  api = buildTestApi({
     controlPlane: peer,
     bounds: { ...servingLimits, streamsPerClientMax: 2 },
   });

@@ -13,12 +13,8 @@ import { systemClock } from '../../src/lib/clock.ts';
 import { nodeHttp } from '../../src/platform/net/node-http.ts';
 import type { ClusterView } from '../../src/protocol/api/api.ts';
 import type { ArchiveName } from '../../src/protocol/api/archives.ts';
-import { buildApi } from '../../src/server/api/api.ts';
-import { createBodies } from '../../src/server/api/bodies.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
-import { noPlan } from '../api/no-plan.ts';
-import { noUsage } from '../api/no-usage.ts';
-import { noLocking, openRegistrar } from '../api/open-registrar.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { service } from '../cli/objects.ts';
 import { removeTestDirectory } from '../e2e/leftovers.ts';
 
@@ -65,17 +61,9 @@ export class ArchivePeer {
       report: log,
     });
     keeper.start();
-    const { app } = buildApi({
+    const { app } = buildTestApi({
       controlPlane,
-      bodies: createBodies(),
-      metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
-      logs: { open: () => () => {} },
-      planner: noPlan,
-      usage: noUsage,
       archives: this.archives,
-      registrar: openRegistrar,
-      locking: noLocking,
-      allowedHosts: [],
       log,
     });
     await app.listen({ host: '127.0.0.1', port: this.url === '' ? 0 : Number(new URL(this.url).port) });

@@ -11,6 +11,7 @@ import { parseInvitation } from '../../src/platform/pki/invitation.ts';
 import { signatureOf } from '../../src/platform/pki/public-key.ts';
 import { type InviteResponse, provedText } from '../../src/protocol/api/machines.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
+import { routeTable } from '../../src/server/route-table.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
 import { startLocked } from '../e2e/locked.ts';
@@ -23,7 +24,7 @@ import { Contract, lockedTags } from './contract.ts';
 const ofOpenClusters = ['post /api/security/lock', 'post /api/security/offer'];
 
 let cluster: Cluster;
-const contract = new Contract(openApiDocument(), (tag) => lockedTags.includes(tag));
+const contract = new Contract(openApiDocument(routeTable), (tag) => lockedTags.includes(tag));
 
 beforeAll(async () => {
   const moreConfig = '\n[[plugin]]\nname = "one"\ncommand = ["cat"]\nevents = []\n';

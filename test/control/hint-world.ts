@@ -6,13 +6,12 @@ import type { CommandBody, Origin } from '../../src/model/command.ts';
 import type { Volume } from '../../src/model/objects.ts';
 import { placeOf } from '../../src/model/volumes/places.ts';
 import type { VolumeFault, VolumeState } from '../../src/protocol/agent/volume-orders.ts';
-import { buildApi } from '../../src/server/api/api.ts';
 import { planLoss } from '../../src/server/control/scheduler/loss.ts';
 import { OperationController } from '../../src/server/control/volumes/operation-controller.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noPlan } from '../api/no-plan.ts';
-import { stubParts } from '../api/stub-parts.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { orion, type Outcome } from '../cli/terminal.ts';
 import { manifest, nas, secret } from './backup-world.ts';
 import { CopyWorld } from './copy-world.ts';
@@ -152,10 +151,9 @@ export class HintWorld {
     }) as unknown as ControlPlane;
     const list = async ({ metadata: { uid }, status: { backup } }: Volume) =>
       backup === undefined ? [] : [{ ...backup, uid, isSuccessor: false }];
-    const { app } = buildApi({
-      ...stubParts(),
+    const { app } = buildTestApi({
       controlPlane,
-      volumes: world.states,
+      states: world.states,
       backups: { list },
       planner: {
         ...noPlan,

@@ -6,8 +6,7 @@ import { encodeInvitation, hashOf } from '../../src/features/federation/invitati
 import { federationLimits } from '../../src/features/federation/limits.ts';
 import { MemberLinks } from '../../src/features/federation/member-links.ts';
 import type { Cluster } from '../../src/features/federation/schema.ts';
-import { buildApi } from '../../src/server/api/api.ts';
-import { stubParts } from '../api/stub-parts.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { labCluster } from '../security/lab-cluster.ts';
 import type { Lab } from '../state/lab.ts';
@@ -44,8 +43,7 @@ test('an invitation admits one key, until it is replaced, expires, or its genera
 
 test('a member sends its invitation only to a hub with the CA that it names', async () => {
   const [hub, { controlPlane, registrar, security }] = [await labCluster(), await labCluster()];
-  const { app } = buildApi({
-    ...stubParts(),
+  const { app } = buildTestApi({
     controlPlane,
     registrar,
     federation: { secret: () => security.secrets.at(-1), memberLinks: () => expect.unreachable() },

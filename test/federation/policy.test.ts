@@ -7,16 +7,15 @@ import { expect, onTestFinished, test } from 'vitest';
 import { assertTarget, linkedCallerOf } from '../../src/features/federation/policy.ts';
 import type { Cluster, Hub } from '../../src/features/federation/schema.ts';
 import type { Role } from '../../src/model/security/roles.ts';
-import { buildApi } from '../../src/server/api/api.ts';
 import { everyone } from '../../src/server/api/callers.ts';
-import type { TunnelSource } from '../../src/server/api/resources/tunnels.ts';
-import { routes } from '../../src/server/api/spec/table.ts';
+import { handleUpgrade } from '../../src/server/api/handle.ts';
+import { routeTable } from '../../src/server/route-table.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
-import { stubParts } from '../api/stub-parts.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { setting } from '../cli/objects.ts';
 import { linkTo } from './ends.ts';
 
-/** Routes that a developer may call, but not through a link. A new route belongs here or in policy.ts. */
+/** Routes that a developer may call, but not through a link. A new route belongs here, or says `linked`. */
 const local = new Set([
   'get /api/docs',
   'get /api/discovery/prometheus',
@@ -31,7 +30,7 @@ const local = new Set([
 ]);
 
 const accessOf = { readonly: ['readonly'], developer: ['readonly', 'developer', 'developerOrAgent'] };
-const table = routes.map(({ method, path, access }) => ({
+const table = routeTable.map(({ method, path, access }) => ({
   name: `${method} ${path}`,
   method: method.toUpperCase(),
   path: path.replaceAll(/\{\w+\}/g, 'x'),
@@ -44,12 +43,10 @@ const expectedFor = (role: keyof typeof accessOf): string[] =>
 
 async function startMember(allow: Hub['spec']['allow'], role: Role) {
   const peer = new FakeControlPlane();
-  const { app, serveLinked } = buildApi({
-    ...stubParts(),
+  const { app, serveLinked } = buildTestApi({
     controlPlane: peer,
     access: { ...everyone, isLocked: () => true },
-    tunnels: {} as TunnelSource,
-    upgrades: { '/ws': { access: 'agent', upgrade: (_request, socket) => void socket.destroy() } },
+    handlers: [handleUpgrade({ path: '/ws', access: 'agent' }, (_request, socket) => void socket.destroy())],
   });
   await app.ready();
   onTestFinished(() => app.close());
@@ -83,10 +80,54 @@ test.each([
   },
 );
 
+/** Each has `GET /api/COLLECTION` and `GET /api/COLLECTION/NAME`. */
+const collections = `addresses alerts archives assignments backups backuptargets certificates channels clusters events hubs images jobs
+  modelusages nodes plugins queues releases repositories routes runs secrets services settings silences upgrades volumes`;
+
+/** What a link carries: paths below `/api/`, with `*` for a parameter. Adding one gives every hub a new right. */
+const pathsByMethod = {
+  GET: `${collections.replaceAll(/\w+/g, '$& $&/*')}
+    audit cluster cluster/stats openapi.json operations/* rebalance security usage watch whoami
+    archives/*/content assignments/*/metrics files/*/upload jobs/*/logs runs/*/logs volumes/*/history
+    nodes/*/loss nodes/*/usage queues/*/dead queues/*/messages queues/*/next
+    services/*/logs services/*/revisions services/*/tunnel services/*/usage`,
+  POST: `apply deploy images silences archives/*/copies jobs/*/run jobs/*/unbind
+    assistant/chat assistant/facts assistant/prompt
+    queues/*/batch queues/*/messages queues/*/messages/*/extend queues/*/messages/*/release queues/*/requeue
+    repositories/*/pause repositories/*/plan repositories/*/resume repositories/*/retry repositories/*/sync
+    services/*/move services/*/restart services/*/rollout services/*/scale
+    services/*/start services/*/stop services/*/unbind services/*/undo
+    volumes/*/accept volumes/*/backup volumes/*/copy volumes/*/failover volumes/*/move volumes/*/restore volumes/*/test
+    volumes/*/verify`,
+  PUT: 'archives/*/content repositories/* secrets/* settings/*',
+  DELETE: `alerts/* certificates/* images/* jobs/* repositories/* routes/* runs/* secrets/* services/* settings/* silences/*
+    queues/* queues/*/dead queues/*/messages/* volumes/* volumes/*/history/*`,
+};
+
+test('exactly the listed routes are linked', () => {
+  const listed = Object.entries(pathsByMethod).flatMap(([method, paths]) =>
+    paths.split(/\s+/).map((path) => `${method} /api/${path}`),
+  );
+  const linked = routeTable
+    .filter((route) => route.linked)
+    .map(({ method, path }) => `${method.toUpperCase()} ${path.replaceAll(/\{\w+\}/g, '*')}`);
+  expect(linked.toSorted()).toEqual(listed.toSorted());
+});
+
+test.each([
+  '/api/services/',
+  '/api/services//logs',
+  '/api/services/a#b',
+  '/api/services/a/b',
+  '/api/tokens?/api/services',
+])('the hub does not forward %s', (target) =>
+  expect(() => assertTarget(routeTable, 'GET', target)).toThrow('A link carries no'),
+);
+
 test('the hub forwards the same routes', () => {
   const forwarded = table.filter(({ method, path }) => {
     try {
-      assertTarget(method, path);
+      assertTarget(routeTable, method, path);
       return true;
     } catch {
       return false;

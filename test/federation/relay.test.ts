@@ -7,9 +7,8 @@ import { WebSocket } from 'ws';
 import { hashOf } from '../../src/features/federation/invitation.ts';
 import { keyHeader } from '../../src/features/federation/link.ts';
 import type { Cluster } from '../../src/features/federation/schema.ts';
-import { buildApi } from '../../src/server/api/api.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
-import { stubParts } from '../api/stub-parts.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { setting } from '../cli/objects.ts';
 import { linkTo } from './ends.ts';
 
@@ -29,8 +28,7 @@ async function startHub(response: string) {
   const status = { state: 'connected', since: '', keyHash: hashOf('key') } as const;
   const cabin: Cluster = { ...setting('cabin', ''), kind: 'Cluster', spec: {}, status };
   controlPlane.view.tableOf('cluster').rows.set('cabin', cabin);
-  const { app } = buildApi({
-    ...stubParts(),
+  const { app } = buildTestApi({
     controlPlane,
     federation: {
       secret: () => undefined,

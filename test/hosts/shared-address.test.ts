@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 import type { SharedAddress } from '../../src/model/objects.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
+import { routeTable } from '../../src/server/route-table.ts';
 import { Contract } from '../contract/contract.ts';
 import type { Cluster } from '../e2e/cluster.ts';
 import { request } from '../e2e/http.ts';
@@ -23,7 +24,7 @@ const server = `
 journey(
   'the shared address',
   (step) => {
-    const contract = new Contract(openApiDocument(), (tag) => tag === 'addresses');
+    const contract = new Contract(openApiDocument(routeTable), (tag) => tag === 'addresses');
     const api = `http://${sharedAddress}:6060`;
     let hosts: Hosts;
     let cluster: Cluster;

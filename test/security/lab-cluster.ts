@@ -10,16 +10,11 @@ import { type Founded, foundCluster } from '../../src/platform/pki/bootstrap.ts'
 import { issueHere } from '../../src/platform/pki/certificate.ts';
 import { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { newRecoveryKey } from '../../src/platform/pki/recovery-key.ts';
-import { buildApi } from '../../src/server/api/api.ts';
-import { createBodies } from '../../src/server/api/bodies.ts';
 import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { ClusterSecurity } from '../../src/server/security/cluster-security.ts';
 import { Registrar } from '../../src/server/security/registrar.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
-import { noArchives } from '../api/no-archives.ts';
-import { noPlan } from '../api/no-plan.ts';
-import { noUsage } from '../api/no-usage.ts';
-import { noLocking } from '../api/open-registrar.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { Lab } from '../state/lab.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 
@@ -86,18 +81,9 @@ export async function labCluster(): Promise<LabCluster> {
     url,
     wallMs: Date.now(),
   };
-  const { app } = buildApi({
+  const { app } = buildTestApi({
     controlPlane,
-    bodies: createBodies(),
-    metrics: { contentType: '', text: async () => '', onRequest: () => {} },
-    logs: { open: () => () => {} },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
     registrar,
-    locking: noLocking,
-    allowedHosts: [],
-    log: () => {},
   });
   await app.ready();
   const present = (): void => {

@@ -6,7 +6,6 @@ import { examineTrust } from '../../src/cli/install/trust-check.ts';
 import { archivesNeededBy } from '../../src/features/archives/needed.ts';
 import { limits } from '../../src/lib/limits.ts';
 import { mayEntrust } from '../../src/model/security/node-trust.ts';
-import { buildApi } from '../../src/server/api/api.ts';
 import { everyone } from '../../src/server/api/callers.ts';
 import { Liveness } from '../../src/server/control/liveness.ts';
 import { GitCalls } from '../../src/server/dispatcher/git-calls.ts';
@@ -15,7 +14,7 @@ import type { ControlPlane } from '../../src/server/peer/control-plane.ts';
 import { isStranger } from '../../src/server/security/peer-keys.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
 import { noArchives } from '../api/no-archives.ts';
-import { stubParts } from '../api/stub-parts.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { applying, type Lab } from '../state/lab.ts';
 import { joinMachine, lockedLab } from '../state/locked-lab.ts';
 import { secure } from '../state/roles.ts';
@@ -181,8 +180,7 @@ describe('the archives of a node', () => {
     const controlPlane = Object.assign(new FakeControlPlane(), {
       view: lab.state,
     }) as unknown as ControlPlane;
-    const { app } = buildApi({
-      ...stubParts(),
+    const { app } = buildTestApi({
       controlPlane,
       archives: { ...noArchives, list: () => [1, 2].map((digit) => noArchives.status(digestOf(digit))) },
       access: {

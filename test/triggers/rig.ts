@@ -7,19 +7,16 @@ import { QueueTimers } from '../../src/features/queues/timers.ts';
 import type { CommandBody, CommandResult, Origin } from '../../src/model/command.ts';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Run } from '../../src/model/objects.ts';
-import { type Api, buildApi } from '../../src/server/api/api.ts';
-import { createBodies } from '../../src/server/api/bodies.ts';
+import type { Api } from '../../src/server/api/api.ts';
 import { openApiDocument } from '../../src/server/api/spec/openapi.ts';
 import type { Applied, ControlPlane } from '../../src/server/peer/control-plane.ts';
+import { routeTable } from '../../src/server/route-table.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
-import { noArchives } from '../api/no-archives.ts';
-import { noPlan } from '../api/no-plan.ts';
-import { noUsage } from '../api/no-usage.ts';
-import { noLocking, openRegistrar } from '../api/open-registrar.ts';
+import { buildTestApi } from '../api/rig.ts';
 import { type Ask, Contract } from '../contract/contract.ts';
 import { Lab } from '../state/lab.ts';
 
-const contract = new Contract(openApiDocument());
+const contract = new Contract(openApiDocument(routeTable));
 
 export class Rig {
   readonly lab = new Lab();
@@ -38,18 +35,8 @@ export class Rig {
       return () => this.listeners.delete(listener);
     },
   }) as unknown as ControlPlane;
-  readonly api: Api = buildApi({
+  readonly api: Api = buildTestApi({
     controlPlane: this.controlPlane,
-    bodies: createBodies(),
-    metrics: { contentType: '', text: async () => '', onRequest: () => {} },
-    logs: { open: () => () => {} },
-    planner: noPlan,
-    usage: noUsage,
-    archives: noArchives,
-    registrar: openRegistrar,
-    locking: noLocking,
-    allowedHosts: [],
-    log: () => {},
   });
   readonly #options = {
     view: this.lab.state,

@@ -6,12 +6,12 @@ import { AddressController } from './controller.ts';
 import { addressRoutes, addressSpec } from './routes.ts';
 
 export const addressFeature = {
-  routes: { spec: addressSpec, serve: addressRoutes },
+  spec: addressSpec,
   start: ({ peer, dispatcher, log }) => {
     const controller = new AddressController(peer, dispatcher.address, (error) =>
       log({ error: messageOf(error) }, 'failed to record the holder of the shared address'),
     );
     dispatcher.address.onChange = () => controller.tick();
-    return { controllers: [controller] };
+    return { controllers: [controller], routes: addressRoutes(dispatcher.address) };
   },
 } satisfies Feature;

@@ -1,29 +1,29 @@
 // `PUT` and `DELETE /api/addresses/shared`.
 
-import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
-import { type AddressSpec, addressSpecSchema } from '../../model/network/address-schema.ts';
+import type { AddressSpec } from '../../model/network/address-schema.ts';
 import { addressName, sharedAddressIn } from '../../model/network/shared-address.ts';
-import { type ApiContext, sendWritten } from '../../server/api/context.ts';
+import { sendWritten } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
-import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import {
   idempotencyKey,
   ifMatch,
   objectResponse,
-  type Route,
+  type Spec,
   submitting,
 } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
+import type { AddressReports } from '../../server/dispatcher/address-reports.ts';
 import type { View } from '../../server/state/view.ts';
 import { addressLimits } from './limits.ts';
 import { addressModel } from './schema.ts';
 
-export const addressSpec: readonly Route[] = [
-  {
+export const addressSpec = {
+  put: {
     method: 'put',
     path: '/api/addresses/{name}',
     access: 'admin',
@@ -39,40 +39,40 @@ export const addressSpec: readonly Route[] = [
     },
     errors: ['INVALID', 'PRECONDITION_FAILED', ...submitting],
   },
-  deletion('Address', { summary: 'Remove the shared address from its holder' }, { access: 'admin' }),
-];
+  delete: deletion('Address', { summary: 'Remove the shared address from its holder' }, { access: 'admin' }),
+} as const satisfies Spec;
 
-export function addressRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, bodies } = context;
-  deleteRoute(app, context, 'Address', 'address.delete');
+export const addressRoutes = (agents: Pick<AddressReports, 'probe'>): readonly Handler[] => [
+  handleDeletion(addressSpec.delete, 'address.delete'),
 
-  app.put<{ Params: { name: string } }>('/api/addresses/:name', async (request, reply) => {
+  handle(addressSpec.put, async ({ context, request, reply, params, readBody }) => {
     queryOf(request, []);
-    const shape = { required: ['address'], optional: ['interface', 'ownMac'] };
-    const { ownMac, ...rest } = parseFields(
-      addressSpecSchema,
-      await bodies.fields(bodyTextOf(request), shape),
-    );
+    const { ownMac, ...rest } = await readBody();
     const spec = { ...rest, ...(ownMac === true && { ownMac }) };
-    if (request.params.name !== addressName)
+    if (params.name !== addressName)
       throw invalid([
         { path: 'metadata.name', message: `a cluster has one address, named "${addressName}"` },
       ]);
     const preconditions = preconditionsOf(request, { match: true, create: false });
-    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply, addressLimits.setMs);
+    if (context.controlPlane.controlTerm() === undefined)
+      return passOn(context, request, reply, addressLimits.setMs);
     const view = context.viewOf(request.raw);
     // `submit` responds to a repeated request, and reports a level that is too low.
     const isNew = view.operation(originOf(request).operation) === undefined;
-    if (isNew && view.level >= addressModel.commands['address.put']) await assertUsable(context, view, spec);
+    if (isNew && view.level >= addressModel.commands['address.put']) await assertUsable(agents, view, spec);
     return sendWritten(
       reply,
       await submit(context, request, { kind: 'address.put', spec, ...preconditions }),
     );
-  });
-}
+  }),
+];
 
 /** Throws CONFLICT. */
-async function assertUsable({ probeAddress }: ApiContext, view: View, spec: AddressSpec): Promise<void> {
+async function assertUsable(
+  agents: Pick<AddressReports, 'probe'>,
+  view: View,
+  spec: AddressSpec,
+): Promise<void> {
   const { address } = spec;
   const inUse = (user: string): OrionError =>
     new OrionError(
@@ -85,15 +85,15 @@ async function assertUsable({ probeAddress }: ApiContext, view: View, spec: Addr
   const results = await Promise.all(
     nodes.map(async ({ metadata: { name } }) => ({
       name,
-      result: await probeAddress?.(name, spec, addressLimits.inUseMs),
+      result: await agents.probe(name, spec, addressLimits.inUseMs),
     })),
   );
-  const [mac] = results.flatMap(({ result }) => result?.mac ?? []);
+  const [mac] = results.flatMap(({ result }) => result.mac ?? []);
   if (mac !== undefined && sharedAddressIn(view)?.spec.address !== address) throw inUse(`the device ${mac}`);
-  if (results.some(({ result }) => result?.problem === undefined)) return;
+  if (results.some(({ result }) => result.problem === undefined)) return;
   const reasons = results
     .slice(0, addressLimits.listedMax)
-    .map(({ name, result }) => `${name}: ${result?.problem}`);
+    .map(({ name, result }) => `${name}: ${result.problem}`);
   throw new OrionError(
     'CONFLICT',
     `No node can hold ${address}. ${reasons.join('; ') || 'Start an agent first'}.`,

@@ -7,15 +7,15 @@ import { AlertController } from './controller.ts';
 import { alertRoutes, alertSpec } from './routes.ts';
 
 export const alertFeature = {
-  routes: { spec: alertSpec, serve: alertRoutes },
-  start: ({ peer, dispatcher, repositories, clock, log }) => ({
+  spec: alertSpec,
+  start: ({ peer, dispatcher, ports, clock, log }) => ({
     controllers: [
       new AlertController({
         view: peer.view,
         states: dispatcher.volumes.states,
         cluster: () => peer.cluster(),
         peerAheadMs: (id) => peer.aheadMsOf(id),
-        lastPoll: (name) => repositories().lastPoll(name),
+        lastPoll: (name) => ports().lastPoll(name),
         usage: dispatcher.usage,
         traffic: dispatcher.traffic,
         checks: new OutsideChecks({ view: peer.view, clock, ask: dispatcher.checks.ask }),
@@ -24,5 +24,6 @@ export const alertFeature = {
         onError: (error) => log({ error: messageOf(error) }, 'failed to evaluate or record alerts'),
       }),
     ],
+    routes: alertRoutes,
   }),
 } satisfies Feature;

@@ -10,7 +10,7 @@ import { archiveRoutes } from './routes.ts';
 import { archiveSpec } from './spec.ts';
 
 export const archiveFeature = {
-  routes: { spec: archiveSpec, serve: archiveRoutes },
+  spec: archiveSpec,
   start: async (host) => {
     const { peer, dataDir, onStop, clock, log } = host;
     const archives = await PeerArchives.open({
@@ -32,7 +32,7 @@ export const archiveFeature = {
     });
     controller.start();
     onStop(async () => controller.stop());
-    return { ports: { archives } };
+    return { routes: archiveRoutes(archives), ports: { archives } };
   },
   restore: async (dataDir, header, read) => {
     if (header.archives !== undefined) await restoreArchives(join(dataDir, 'archives'), read());

@@ -10,101 +10,97 @@ import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { restrictsNodes } from '../../model/security/node-trust.ts';
 import { archiveDigestSchema } from '../../model/services/source-schema.ts';
-import type { ArchiveName } from '../../protocol/api/archives.ts';
+import type { ArchiveName, Archives } from '../../protocol/api/archives.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
-import { alwaysContinue, type Query, queryOf } from '../../server/api/request.ts';
-import { sendArchive } from '../../server/api/send-archive.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { type Query, queryOf } from '../../server/api/request.ts';
 import { archivesNeededBy } from './needed.ts';
+import { sendArchive } from './send.ts';
+import { archiveSpec } from './spec.ts';
 
-/** The only route with a binary body. */
-const archiveContentRoute = '/api/archives/:digest/content';
-
-type WithDigest = { Params: { digest: string } };
-
-export function archiveRoutes(
-  app: FastifyInstance,
-  { archives, clients, controlPlane, unredactedView }: ApiContext,
-): void {
-  /** Limits an agent to the archives that its node needs (A2). */
-  const accessOf = (request: FastifyRequest): ((digest: string) => boolean) => {
-    const { role, name } = callerOf(request.raw);
-    if (role !== 'agent' || !restrictsNodes(unredactedView)) return () => true;
-    const needed = archivesNeededBy(unredactedView, name);
-    return (digest) => needed.has(digest);
-  };
-
-  app.get('/api/archives', async (request, reply) => {
+export const archiveRoutes = (archives: Archives): readonly Handler[] => [
+  handle(archiveSpec.list, async ({ context, request, reply }) => {
     queryOf(request, []);
-    const mayRead = accessOf(request);
+    const mayRead = findAccess(context, request);
     return sendJson(reply, 200, { items: archives.list().filter(({ digest }) => mayRead(digest)) });
-  });
+  }),
 
-  app.get<WithDigest>('/api/archives/:digest', async (request, reply) => {
+  handle(archiveSpec.status, async ({ request, reply, params }) => {
     queryOf(request, []);
-    return sendJson(reply, 200, archives.status(digestOf(request)));
-  });
+    return sendJson(reply, 200, archives.status(parseDigest(params.digest)));
+  }),
 
-  app.get<WithDigest>(archiveContentRoute, async (request, reply) => {
-    const offset = sizeOf(queryOf(request, ['offset']), 'offset', 0);
-    const digest = digestOf(request);
+  handle(archiveSpec.download, async (call) => {
+    const { context, request, reply, params } = call;
+    const offset = parseSize(queryOf(request, ['offset']), 'offset', 0);
+    const digest = parseDigest(params.digest);
     // This peer may not have applied the node's new work yet.
-    if (!accessOf(request)(digest)) {
-      await controlPlane.readBarrier();
-      if (!accessOf(request)(digest))
+    if (!findAccess(context, request)(digest)) {
+      await context.controlPlane.readBarrier();
+      if (!findAccess(context, request)(digest))
         throw new OrionError(
           'FORBIDDEN',
           'No replica, build, restore test or upgrade of this node needs this archive.',
         );
     }
     reply.header('content-type', 'application/x-tar');
-    return sendArchive({ archives, clients }, reply, digest, offset);
-  });
+    return sendArchive(call, archives, digest, offset);
+  }),
 
-  app.post<WithDigest>('/api/archives/:digest/fetch', async (request, reply) =>
-    sendJson(reply, 200, archives.obtain(archiveOf(request, queryOf(request, ['bytes'])))),
-  );
+  handle(archiveSpec.fetch, async ({ request, reply, params }) =>
+    sendJson(reply, 200, archives.obtain(parseArchive(params.digest, queryOf(request, ['bytes'])))),
+  ),
 
-  app.post<WithDigest>('/api/archives/:digest/copies', async (request, reply) => {
-    const archive = archiveOf(request, queryOf(request, ['bytes']));
+  handle(archiveSpec.replicate, async ({ request, reply, params }) => {
+    const archive = parseArchive(params.digest, queryOf(request, ['bytes']));
     return sendJson(reply, 200, await archives.copy(archive, limits.requestMs));
-  });
+  }),
 
-  app.register(async (scope) => {
-    scope.addContentTypeParser('application/octet-stream', (_request, body, done) => done(null, body));
-    alwaysContinue(scope);
-    scope.put<WithDigest>(archiveContentRoute, async (request, reply) => {
+  handle(
+    archiveSpec.upload,
+    async ({ request, reply, params }) => {
       const query = queryOf(request, ['offset', 'bytes']);
-      const archive = archiveOf(request, query);
+      const archive = parseArchive(params.digest, query);
       const body = bodyOf(request);
       try {
         const content = contentOf(body, request.headers['content-encoding']);
-        return sendJson(reply, 200, await archives.append(archive, sizeOf(query, 'offset', 0), content)); // A1
+        return sendJson(reply, 200, await archives.append(archive, parseSize(query, 'offset', 0), content)); // A1
       } finally {
         body.unpipe();
         body.resume(); // Unread data would block the next request.
       }
-    });
-  });
+    },
+    { parsers: streamBody },
+  ),
+];
+
+function streamBody(scope: FastifyInstance): void {
+  scope.addContentTypeParser('application/octet-stream', (_request, body, done) => done(null, body));
+}
+
+/** Returns which archives the caller may read: an agent only those that its node needs (A2). */
+function findAccess({ unredactedView }: ApiContext, request: FastifyRequest): (digest: string) => boolean {
+  const { role, name } = callerOf(request.raw);
+  if (role !== 'agent' || !restrictsNodes(unredactedView)) return () => true;
+  const needed = archivesNeededBy(unredactedView, name);
+  return (digest) => needed.has(digest);
 }
 
 /** Throws MALFORMED. */
-function digestOf({ params }: { readonly params: WithDigest['Params'] }): string {
-  const { success, data } = archiveDigestSchema.safeParse(params.digest);
+function parseDigest(text: string): string {
+  const { success, data } = archiveDigestSchema.safeParse(text);
   if (success) return data;
   throw new OrionError('MALFORMED', 'Invalid archive digest: expected sha256: and 64 hexadecimal digits.');
 }
 
-const archiveOf = (
-  request: { readonly params: WithDigest['Params'] },
-  query: Query<string>,
-): ArchiveName => ({
-  digest: digestOf(request),
-  bytes: sizeOf(query, 'bytes'),
+const parseArchive = (digest: string, query: Query<string>): ArchiveName => ({
+  digest: parseDigest(digest),
+  bytes: parseSize(query, 'bytes'),
 });
 
 /** Throws MALFORMED. */
-function sizeOf(query: Query<string>, key: string, absent?: number): number {
+function parseSize(query: Query<string>, key: string, absent?: number): number {
   const value = query[key];
   if (value === undefined && absent !== undefined) return absent;
   if (value !== undefined && /^\d{1,15}$/.test(value)) return Number(value);

@@ -1,6 +1,6 @@
 // The OpenAPI entries of the archive routes.
 
-import { jsonResponse, type Parameter, type Route } from '../../server/api/spec/route.ts';
+import { jsonResponse, type Parameter, type Spec } from '../../server/api/spec/route.ts';
 
 const size = (name: string, description: string): Parameter => ({
   name,
@@ -14,21 +14,23 @@ const content = {
   schema: { type: 'string', format: 'binary' },
 } as const;
 
-export const archiveSpec: readonly Route[] = [
-  {
+export const archiveSpec = {
+  list: {
     method: 'get',
     path: '/api/archives',
     access: 'developerOrAgent',
+    linked: true,
     tag: 'archives',
     summary: 'List the archives on this peer',
     description: 'An agent gets only those that its node needs.',
     responses: { 200: jsonResponse('ArchiveList', 'complete and partial archives') },
     errors: [],
   },
-  {
+  status: {
     method: 'get',
     path: '/api/archives/{digest}',
     access: 'developerOrAgent',
+    linked: true,
     tag: 'archives',
     summary: 'Get the status of an archive on this peer',
     responses: {
@@ -36,10 +38,11 @@ export const archiveSpec: readonly Route[] = [
     },
     errors: [],
   },
-  {
+  download: {
     method: 'get',
     path: '/api/archives/{digest}/content',
     access: 'developerOrAgent',
+    linked: true,
     tag: 'archives',
     summary: 'Download an archive',
     description:
@@ -48,10 +51,11 @@ export const archiveSpec: readonly Route[] = [
     responses: { 200: { description: 'the tar file from that offset', content } },
     errors: ['NOT_FOUND'],
   },
-  {
+  upload: {
     method: 'put',
     path: '/api/archives/{digest}/content',
     access: 'developerOrAgent',
+    linked: true,
     tag: 'archives',
     summary: 'Upload an archive, or a part of it',
     description: [
@@ -67,10 +71,11 @@ export const archiveSpec: readonly Route[] = [
     responses: { 200: jsonResponse('ArchiveStatus', 'the status after the upload') },
     errors: ['CONFLICT', 'INVALID', 'STORE_FULL'],
   },
-  {
+  replicate: {
     method: 'post',
     path: '/api/archives/{digest}/copies',
     access: 'developerOrAgent',
+    linked: true,
     tag: 'archives',
     summary: 'Replicate an archive to a majority of the peers',
     description:
@@ -79,7 +84,7 @@ export const archiveSpec: readonly Route[] = [
     responses: { 200: jsonResponse('ArchiveCopies', 'the progress after at most 2 s') },
     errors: [],
   },
-  {
+  fetch: {
     method: 'post',
     path: '/api/archives/{digest}/fetch',
     access: 'peer',
@@ -89,4 +94,4 @@ export const archiveSpec: readonly Route[] = [
     responses: { 200: jsonResponse('ArchiveStatus', 'the current status') },
     errors: [],
   },
-];
+} as const satisfies Spec;

@@ -2,14 +2,21 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { type AiOptions, aiOptionsOf, aiSetting, contextTokensDefault } from '../../model/ai-options.ts';
-import type { Assistant } from '../../server/api/context.ts';
 import { redactedView } from '../../server/api/resources/redacted-view.ts';
 import type { Viewer } from '../../server/api/resources/visible.ts';
 import type { FeatureHost } from '../../server/feature.ts';
 import { chat } from './chat.ts';
 import { factsFor } from './facts.ts';
 import { promptFor } from './prompt.ts';
+import type { ChatBody, ChatMessage, FactsBody, PromptRequest } from './schema.ts';
 import type { Sources } from './status.ts';
+
+export interface Assistant {
+  facts(body: FactsBody, viewer: Viewer): Promise<string>;
+  prompt(request: PromptRequest, viewer: Viewer): Promise<ChatMessage[]>;
+  /** Throws at once if the model is unknown or out of reach. Abort `signal` after the iteration. */
+  chat(body: ChatBody, signal: AbortSignal): AsyncIterable<string>;
+}
 
 export function createAssistant(host: FeatureHost): Assistant {
   const { peer, dispatcher, clock } = host;

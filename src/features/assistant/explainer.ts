@@ -6,11 +6,11 @@
 import type { Clock } from '../../lib/clock.ts';
 import { isOrionError, messageOf } from '../../lib/errors.ts';
 import type { Event } from '../../model/objects.ts';
-import type { Assistant } from '../../server/api/context.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import type { View } from '../../server/state/view.ts';
 import { printable } from '../../views/text.ts';
 import type { Alert, AlertCommand } from '../alerts/schema.ts';
+import type { Assistant } from './assistant.ts';
 import { assistantLimits } from './limits.ts';
 import { cut } from './sections.ts';
 

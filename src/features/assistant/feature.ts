@@ -1,12 +1,12 @@
 // The assistant: facts and prompts for models, chat through the API, and explanations of alerts. It is loaded on first use.
 
-import type { Assistant } from '../../server/api/context.ts';
 import type { Feature } from '../../server/feature.ts';
+import type { Assistant } from './assistant.ts';
 import { Explainer } from './explainer.ts';
 import { assistantRoutes, assistantSpec } from './routes.ts';
 
 export const assistantFeature = {
-  routes: { spec: assistantSpec, serve: assistantRoutes },
+  spec: assistantSpec,
   start: (host) => {
     const { peer, onEvent, clock } = host;
     const assistant = async (): Promise<Assistant> => (await import('./assistant.ts')).createAssistant(host);
@@ -17,6 +17,6 @@ export const assistantFeature = {
       onEvent,
       clock,
     });
-    return { controllers: [explainer], ports: { assistant } };
+    return { controllers: [explainer], routes: assistantRoutes(assistant, clock) };
   },
 } satisfies Feature;

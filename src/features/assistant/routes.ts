@@ -1,20 +1,20 @@
 // `POST /api/assistant/{facts,prompt,chat}`. They need the agents, so the leader serves them.
 
-import type { FastifyInstance, FastifyReply } from 'fastify';
-import type { z } from 'zod';
-import { present } from '../../lib/assert.ts';
+import type { FastifyReply } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
-import { type ApiContext, type Assistant, sendJson } from '../../server/api/context.ts';
+import type { BodyName } from '../../protocol/api/request-bodies.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { type BodyOf, type Call, handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
 import { ReplyStream } from '../../server/api/reply-stream.ts';
-import { bodyTextOf, queryOf } from '../../server/api/request.ts';
+import { queryOf } from '../../server/api/request.ts';
 import { viewerOf } from '../../server/api/resources/visible.ts';
 import { allowResponse } from '../../server/api/serving.ts';
-import { jsonResponse, type Route, unavailable } from '../../server/api/spec/route.ts';
+import { jsonResponse, type Route, type Spec, unavailable } from '../../server/api/spec/route.ts';
+import type { Assistant } from './assistant.ts';
 import { assistantLimits } from './limits.ts';
-import { assistantModel, type ChatLine } from './schema.ts';
+import type { ChatLine } from './schema.ts';
 
 const ndjson = 'application/x-ndjson';
 const common = {
@@ -23,27 +23,30 @@ const common = {
   errors: ['INVALID', 'NOT_FOUND', ...unavailable],
 } as const;
 
-export const assistantSpec: readonly Route[] = [
-  {
+export const assistantSpec = {
+  facts: {
     ...common,
     path: '/api/assistant/facts',
     access: 'readonly',
+    linked: true,
     summary: 'Describe the cluster for a model',
     body: { schema: 'FactsBody', required: true },
     responses: { 200: jsonResponse('Facts', 'bounded text, with secrets masked') },
   },
-  {
+  prompt: {
     ...common,
     path: '/api/assistant/prompt',
     access: 'readonly',
+    linked: true,
     summary: 'Build the prompt for a question about the cluster',
     body: { schema: 'PromptBody', required: true },
     responses: { 200: jsonResponse('Prompt', 'the prompt; it was not sent to a model') },
   },
-  {
+  chat: {
     ...common,
     path: '/api/assistant/chat',
     access: 'developer',
+    linked: true,
     summary: 'Send a conversation to a model',
     body: { schema: 'ChatBody', required: true },
     responses: {
@@ -55,55 +58,51 @@ export const assistantSpec: readonly Route[] = [
     },
     errors: ['CONFLICT', ...common.errors],
   },
-];
+} as const satisfies Spec;
 
-export function assistantRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
-  const { controlPlane, bodies, clients } = context;
-  const { FactsBody, PromptBody, ChatBody } = assistantModel.bodies;
+export function assistantRoutes(load: () => Promise<Assistant>, clock: Clock): readonly Handler[] {
   let chats = 0;
 
-  function onLeader<Schema extends z.ZodObject>(
-    name: string,
-    schema: Schema,
-    serve: (assistant: Assistant, body: z.infer<Schema>, reply: FastifyReply) => Promise<FastifyReply>,
-  ): void {
-    app.post(`/api/assistant/${name}`, async (request, reply) => {
+  function handleOnLeader<Body extends BodyName>(
+    route: Route<string, Body>,
+    serve: (assistant: Assistant, body: BodyOf<Body>, call: Call) => Promise<FastifyReply>,
+  ): Handler {
+    return handle(route, async (call) => {
+      const { context, request, reply } = call;
       queryOf(request, []);
       allowResponse(request, assistantLimits.silenceMs);
-      if (controlPlane.controlTerm() === undefined)
+      if (context.controlPlane.controlTerm() === undefined)
         return passOn(context, request, reply, assistantLimits.silenceMs);
-      const fields = await bodies.fields(bodyTextOf(request), {
-        required: [],
-        optional: Object.keys(schema.shape),
-      });
-      const body = parseFields(schema, fields);
-      await controlPlane.readBarrier();
-      return serve(await present(context.assistant, 'a peer has an assistant')(), body, reply);
+      const body = await call.readBody({ required: [] });
+      await context.controlPlane.readBarrier();
+      return serve(await load(), body, call);
     });
   }
 
-  onLeader('facts', FactsBody, async (assistant, body, reply) =>
-    sendJson(reply, 200, { text: await assistant.facts(body, viewerOf(reply.request.raw)) }),
-  );
+  return [
+    handleOnLeader(assistantSpec.facts, async (assistant, body, { request, reply }) =>
+      sendJson(reply, 200, { text: await assistant.facts(body, viewerOf(request.raw)) }),
+    ),
 
-  onLeader('prompt', PromptBody, async (assistant, body, reply) =>
-    sendJson(reply, 200, { messages: await assistant.prompt(body, viewerOf(reply.request.raw)) }),
-  );
+    handleOnLeader(assistantSpec.prompt, async (assistant, body, { request, reply }) =>
+      sendJson(reply, 200, { messages: await assistant.prompt(body, viewerOf(request.raw)) }),
+    ),
 
-  onLeader('chat', ChatBody, async (assistant, body, reply) => {
-    if (chats >= assistantLimits.chatsMax)
-      throw new OrionError('BUSY', 'Too many chats are in flight; retry later.');
-    const stop = new AbortController();
-    const pieces = assistant.chat(body, stop.signal);
-    const stream = new ReplyStream(reply.request, reply, clients);
-    stream.start(200, { 'content-type': ndjson }, () => stop.abort());
-    const cancel = clock.after(assistantLimits.chatMs, () => stop.abort());
-    chats += 1;
-    await relay(pieces, stream, clock);
-    chats -= 1;
-    cancel();
-    return reply;
-  });
+    handleOnLeader(assistantSpec.chat, async (assistant, body, { context, request, reply }) => {
+      if (chats >= assistantLimits.chatsMax)
+        throw new OrionError('BUSY', 'Too many chats are in flight; retry later.');
+      const stop = new AbortController();
+      const pieces = assistant.chat(body, stop.signal);
+      const stream = new ReplyStream(request, reply, context.clients);
+      stream.start(200, { 'content-type': ndjson }, () => stop.abort());
+      const cancel = clock.after(assistantLimits.chatMs, () => stop.abort());
+      chats += 1;
+      await relay(pieces, stream, clock);
+      chats -= 1;
+      cancel();
+      return reply;
+    }),
+  ];
 }
 
 /** Never rejects. */

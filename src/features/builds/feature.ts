@@ -9,7 +9,7 @@ import { BuildController } from './controller.ts';
 const timeoutMs = 3_000;
 
 export const buildFeature = {
-  start: ({ peer, dispatcher, archives, log }) => ({
+  start: ({ peer, dispatcher, ports, log }) => ({
     controllers: [
       new BuildController(
         {
@@ -17,7 +17,7 @@ export const buildFeature = {
           ask: async (node, image, order) => dispatcher.callsOf(node)?.ask(orderBuild, { image, order }),
           send: (node, progress) => void dispatcher.sendTo(node, progress),
           withSecrets: dispatcher.withSecrets,
-          ensureStored: (image) => archives().ensure(blobsOf(image), timeoutMs),
+          ensureStored: (image) => ports().archives.ensure(blobsOf(image), timeoutMs),
           propose: (command) => peer.proposeAsLeader(command.fence.term, command),
         },
         (error) => log({ error: messageOf(error) }, 'cannot record the result of a build'),

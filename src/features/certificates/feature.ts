@@ -12,11 +12,15 @@ import { renewalInfoReader } from './renewal-info.ts';
 import { certificateRoutes, certificateSpec } from './routes.ts';
 
 export const certificateFeature = {
-  routes: { spec: certificateSpec, serve: certificateRoutes },
+  spec: certificateSpec,
   start: (host) => {
     const texts = new KeptTexts({ view: host.peer.view, security: host.security });
     const localCas = (): readonly string[] => readLocalCas(texts).map(({ certificate }) => certificate);
-    return { controllers: [certificateController(host, texts)], ports: { localCas } };
+    return {
+      controllers: [certificateController(host, texts)],
+      routes: certificateRoutes(host.clock),
+      ports: { localCas },
+    };
   },
 } satisfies Feature;
 

@@ -1,17 +1,17 @@
 // The routes that upload and delete certificates, and replace the local CAs. No response contains a private key.
 
-import type { FastifyInstance } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { parseFields } from '../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import { certificateSecret } from '../../model/security/own-secrets.ts';
 import { keepsNoSecrets } from '../../model/security/security.ts';
-import { accepted, type ApiContext, sendWritten } from '../../server/api/context.ts';
-import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { accepted, sendWritten } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion, sealedWrite } from '../../server/api/spec/object-writes.ts';
-import { idempotencyKey, nothing, type Route, submitting } from '../../server/api/spec/route.ts';
+import { idempotencyKey, nothing, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { submit } from '../../server/api/submit.ts';
 import { readCertificateFiles } from './certificate-files.ts';
 import { certificateBodySchema } from './schema.ts';
@@ -19,20 +19,19 @@ import { certificateBodySchema } from './schema.ts';
 /** Keywords of a route's `tls`, which cannot be names. */
 const reserved = new Set(['auto', 'off']);
 
-const localCasPath = '/api/security/local-authorities';
-
-export const certificateSpec: readonly Route[] = [
-  sealedWrite('Certificate', 'CertificateBody', {
+export const certificateSpec = {
+  put: sealedWrite('Certificate', 'CertificateBody', {
     summary: 'Upload a certificate',
     description: 'Routes refer to it in `tls`. Its private key cannot be read back.',
   }),
-  deletion('Certificate', {
+  delete: deletion('Certificate', {
+    linked: true,
     summary: 'Delete a certificate that no route uses',
     description: 'If a route with `tls: auto` needs it, it is ordered again.',
   }),
-  {
+  dropLocalCas: {
     method: 'delete',
-    path: localCasPath,
+    path: '/api/security/local-authorities',
     access: 'admin',
     tag: 'certificates',
     summary: 'Replace the CAs for local names',
@@ -41,23 +40,19 @@ export const certificateSpec: readonly Route[] = [
     responses: { 204: nothing('the cluster no longer has their keys') },
     errors: submitting,
   },
-];
+} as const satisfies Spec;
 
-export function certificateRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
-  deleteRoute(app, context, 'Certificate', 'certificate.delete');
-  app.delete(localCasPath, async (request, reply) => {
+export const certificateRoutes = (clock: Clock): readonly Handler[] => [
+  handleDeletion(certificateSpec.delete, 'certificate.delete'),
+  handle(certificateSpec.dropLocalCas, async ({ context, request, reply }) => {
     queryOf(request, []);
     preconditionsOf(request, { match: false, create: false });
     accepted((await submit(context, request, { kind: 'certificate.dropLocalCas' })).result);
     return reply.code(204).send();
-  });
-  app.put<{ Params: { name: string } }>('/api/certificates/:name', async (request, reply) => {
+  }),
+  handle(certificateSpec.put, async ({ context, request, reply, params: { name }, readFields }) => {
     queryOf(request, []);
-    const { name } = request.params;
-    const fields = await context.bodies.fields(bodyTextOf(request), {
-      required: ['chain', 'key'],
-      optional: [],
-    });
+    const fields = await readFields();
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     if (reserved.has(name)) {
       const message = `\`tls: ${name}\` is a keyword in routes: choose another name`;
@@ -71,5 +66,5 @@ export function certificateRoutes(app: FastifyInstance, context: ApiContext, clo
     const sealed = context.registrar.sealSecret(certificateSecret(name), Buffer.from(privateKey));
     const body = { kind: 'certificate.put', name, ...facts, sealed } as const;
     return sendWritten(reply, await submit(context, request, { ...body, ...preconditions }));
-  });
-}
+  }),
+];

@@ -12,14 +12,14 @@ import { QuorumWatch } from './no-quorum.ts';
 import { channelRoutes, channelSpec } from './routes.ts';
 
 export const channelFeature = {
-  routes: { spec: channelSpec, serve: channelRoutes },
+  spec: channelSpec,
   start: (host) => {
     const { peer, id, dataDir, log } = host;
     const options = deliveryOptions(host);
     const store = incidentFile(join(dataDir, 'no-quorum.json'), log);
     tickWhileChannelsExist(host, new QuorumWatch({ ...options, id, peer, store, log }));
     const controller = deliveryController(peer, options);
-    return { controllers: [controller], ports: { testChannel: controller.test } };
+    return { controllers: [controller], routes: channelRoutes(controller.test) };
   },
 } satisfies Feature;
 

@@ -1,20 +1,19 @@
 // `DELETE /api/channels/NAME` and `POST /api/channels/NAME/test`.
 
-import type { FastifyInstance } from 'fastify';
-import { present } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
-import type { ApiContext } from '../../server/api/context.ts';
+import type { Channel } from '../../model/objects.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
 import { queryOf } from '../../server/api/request.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
-import { nothing, type Route, unavailable } from '../../server/api/spec/route.ts';
+import { nothing, type Spec, unavailable } from '../../server/api/spec/route.ts';
 import { channelLimits } from './limits.ts';
 
-export const channelSpec: readonly Route[] = [
-  deletion('Channel', { summary: 'Delete a channel' }, { access: 'admin' }),
-  {
+export const channelSpec = {
+  delete: deletion('Channel', { summary: 'Delete a channel' }, { access: 'admin' }),
+  test: {
     method: 'post',
     path: '/api/channels/{name}/test',
     access: 'admin',
@@ -25,23 +24,25 @@ export const channelSpec: readonly Route[] = [
     responses: { 204: nothing('the receiver accepted the message') },
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
-];
+} as const satisfies Spec;
 
-export function channelRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, testChannel } = context;
-  deleteRoute(app, context, 'Channel', 'channel.delete');
+/** `test` sends a test message, and resolves to the reason if that fails. */
+export const channelRoutes = (
+  test: (channel: Channel) => Promise<string | undefined>,
+): readonly Handler[] => [
+  handleDeletion(channelSpec.delete, 'channel.delete'),
 
-  app.post<{ Params: { name: string } }>('/api/channels/:name/test', async (request, reply) => {
+  handle(channelSpec.test, async ({ context, request, reply, params: { name } }) => {
+    const { controlPlane } = context;
     queryOf(request, []);
-    const { name } = request.params;
     await controlPlane.readBarrier();
     const channel = context.viewOf(request.raw).table('channel').get(name);
     if (channel === undefined) throw new OrionError('NOT_FOUND', `There is no channel "${name}".`);
     allowResponse(request, channelLimits.testMs);
     if (controlPlane.leaderApi() !== undefined) return passOn(context, request, reply, channelLimits.testMs);
-    const error = await present(testChannel, 'a peer can send to channels')(channel);
+    const error = await test(channel);
     if (error !== undefined)
       throw new OrionError('CONFLICT', `The test of the channel "${name}" failed: ${error}.`);
     return reply.code(204).send();
-  });
-}
+  }),
+];

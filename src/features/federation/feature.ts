@@ -1,16 +1,15 @@
 // Federation: a hub manages member clusters through links that they dial (docs/internals/architecture/federation.md).
 
 import { messageOf } from '../../lib/errors.ts';
-import type { Federation } from '../../server/api/context.ts';
 import type { Feature } from '../../server/feature.ts';
 import { OnDemand } from './on-demand.ts';
-import { federationRoutes, federationUpgrades } from './routes.ts';
+import { federationRoutes } from './routes.ts';
 import { federationSpec } from './spec.ts';
 
 export const federationFeature = {
-  routes: { spec: federationSpec, serve: federationRoutes, upgrades: federationUpgrades },
+  spec: federationSpec,
   start: (host) => {
-    const { peer, security, log } = host;
+    const { peer, security, clock, log } = host;
     const onError = (error: unknown): void => log({ error: messageOf(error) }, 'failed to start federation');
     const members = new OnDemand({
       isNeeded: () => peer.view.table('cluster').size > 0,
@@ -22,10 +21,11 @@ export const federationFeature = {
       load: async () => new (await import('./hub-link.ts')).HubLink(host),
       onError,
     });
-    const federation: Federation = {
+    const routes = federationRoutes({
       memberLinks: () => members.get(),
       secret: () => security.secrets.at(-1),
-    };
-    return { controllers: [members, hub], ports: { federation } };
+      clock,
+    });
+    return { controllers: [members, hub], routes };
   },
 } satisfies Feature;

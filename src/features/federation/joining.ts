@@ -1,17 +1,15 @@
 // How a cluster becomes a member: the hub invites it, it joins, and in doing so enrols its link key at the hub.
 
-import type { FastifyRequest } from 'fastify';
 import { randomBytes } from 'node:crypto';
-import type { z } from 'zod';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
 import { nameFrom } from '../../model/names.ts';
 import { linkKeySecret } from '../../model/security/own-secrets.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
 import { derivedKey } from '../../platform/pki/sealing.ts';
-import { accepted, type ApiContext } from '../../server/api/context.ts';
-import { bodyTextOf, queryOf } from '../../server/api/request.ts';
+import { accepted } from '../../server/api/context.ts';
+import type { BodyOf, Call } from '../../server/api/handle.ts';
+import { queryOf } from '../../server/api/request.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { keylessOrigin } from '../../server/api/submit.ts';
 import type { Applied } from '../../server/peer/control-plane.ts';
@@ -21,25 +19,27 @@ import { federationLimits } from './limits.ts';
 import { dialFailureOf, readMessage, readReason } from './messages.ts';
 import {
   alreadyJoined,
-  clusterEnrolSchema,
   type ClusterInvitation,
-  clusterInviteSchema,
   type Contact,
   federationModel,
-  hubJoinSchema,
   invalidInvitation,
 } from './schema.ts';
 
-/** On the hub. */
+/** Returns the current cluster secret, if this peer has it. */
+export type GetSecret = () => OpenSecret | undefined;
+
+/** Runs on the hub. */
 export async function invite(
-  context: ApiContext,
-  request: FastifyRequest,
+  call: Call<string, 'ClusterInviteBody'>,
+  getSecret: GetSecret,
   nowMs: number,
 ): Promise<ClusterInvitation> {
+  const { context, request } = call;
   const { controlPlane } = context;
   const origin = keylessOrigin(request);
-  const { name, ...spec } = await bodyOf(context, request, clusterInviteSchema);
-  const { generation, ca } = await securityOf(context, request);
+  queryOf(request, []);
+  const { name, ...spec } = await call.readBody({ required: [] });
+  const { generation, ca } = await readSecurity(call, getSecret);
   const hub = nameFrom(controlPlane.cluster().name);
   if (name === hub)
     throw new OrionError(
@@ -54,14 +54,16 @@ export async function invite(
   return { token: encodeInvitation({ hub, member: name, secret, ca, addresses }), expires };
 }
 
-/** On the member. */
-export async function join(context: ApiContext, request: FastifyRequest): Promise<Applied> {
+/** Runs on the member. */
+export async function join(call: Call<string, 'HubJoinBody'>, getSecret: GetSecret): Promise<Applied> {
+  const { context, request } = call;
   const { controlPlane, registrar } = context;
   const origin = keylessOrigin(request);
-  const { token, allow } = await bodyOf(context, request, hubJoinSchema);
+  queryOf(request, []);
+  const { token, allow } = await call.readBody({ required: [] });
   const invitation = parseInvitation(token);
   const { hub: name, member, secret, addresses } = invitation;
-  const { keys, ca } = await securityOf(context, request);
+  const { keys, ca } = await readSecurity(call, getSecret);
   if (invitation.ca === ca)
     throw new OrionError(
       'CONFLICT',
@@ -80,11 +82,13 @@ export async function join(context: ApiContext, request: FastifyRequest): Promis
   );
 }
 
-/** On the hub, for a caller without a token. */
-export async function enrol(context: ApiContext, request: FastifyRequest, name: string): Promise<Contact> {
+/** Runs on the hub, for a caller without a token. */
+export async function enrol(call: Call<string, 'ClusterEnrolBody'>, name: string): Promise<Contact> {
+  const { context, request } = call;
   const { controlPlane } = context;
   const origin = { ...keylessOrigin(request), actor: `cluster/${name}` };
-  const { secret, keyHash, allow } = await bodyOf(context, request, clusterEnrolSchema);
+  queryOf(request, []);
+  const { secret, keyHash, allow } = await call.readBody({ required: [] });
   const invitationId = hashOf(secret);
   await controlPlane.readBarrier();
   const cluster = context.viewOf(request.raw).table('cluster').get(name);
@@ -98,7 +102,7 @@ export async function enrol(context: ApiContext, request: FastifyRequest, name: 
 /** Tries each address. Throws CONFLICT if the hub refuses, or CLUSTER_UNREACHABLE. */
 async function enrolAtHub(
   { hub, member, ca, addresses }: Invitation,
-  enrolment: z.infer<typeof clusterEnrolSchema>,
+  enrolment: BodyOf<'ClusterEnrolBody'>,
 ): Promise<Contact> {
   const failures: string[] = [];
   for (const address of addresses) {
@@ -130,28 +134,18 @@ async function enrolAtHub(
   );
 }
 
-async function bodyOf<Schema extends z.ZodObject>(
-  { bodies }: ApiContext,
-  request: FastifyRequest,
-  schema: Schema,
-): Promise<z.infer<Schema>> {
-  queryOf(request, []);
-  const names = { required: [], optional: Object.keys(schema.shape) };
-  return parseFields(schema, await bodies.fields(bodyTextOf(request), names));
-}
-
-/** The current secret and CA fingerprint. Throws unless this cluster can take part in a federation. */
-async function securityOf(
-  { controlPlane, viewOf, federation }: ApiContext,
-  { raw }: FastifyRequest,
+/** Returns the current secret and CA fingerprint. Throws unless this cluster can take part in a federation. */
+async function readSecurity(
+  { context: { controlPlane, viewOf }, request }: Call,
+  getSecret: GetSecret,
 ): Promise<OpenSecret & { readonly ca: string }> {
   await controlPlane.readBarrier();
-  const { level, security } = viewOf(raw);
+  const { level, security } = viewOf(request.raw);
   if (security.cluster?.mode !== 'locked')
     throw new OrionError('CONFLICT', 'Federation needs a secure cluster. Run `orion cluster lock` first.');
   if (level < federationModel.commands['hub.join'])
     throw new OrionError('LEVEL_TOO_LOW', 'Federation needs feature level 3: upgrade all peers.');
-  const secret = federation?.secret();
+  const secret = getSecret();
   const ca = security.cluster.authorities.at(-1)?.fingerprint;
   if (secret === undefined || ca === undefined)
     throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');

@@ -80,7 +80,7 @@ const hubSchema = z.strictObject({
     .describe('The link, as the member sees it.'),
 });
 
-export const clusterInviteSchema = z.strictObject({
+const clusterInviteSchema = z.strictObject({
   name: nameSchema.describe('The name of the member at this hub.'),
   addresses: addressesSchema.optional(),
 });
@@ -88,9 +88,9 @@ export const clusterInviteSchema = z.strictObject({
 const tokenSchema = z.string().max(federationLimits.tokenCharsMax).describe('The token of the invitation.');
 const clusterInvitationSchema = z.strictObject({ token: tokenSchema, expires: expiresSchema });
 
-export const hubJoinSchema = z.strictObject({ token: tokenSchema, allow: allowSchema.default('readonly') });
+const hubJoinSchema = z.strictObject({ token: tokenSchema, allow: allowSchema.default('readonly') });
 
-export const clusterEnrolSchema = z.strictObject({
+const clusterEnrolSchema = z.strictObject({
   secret: z.string().describe('The secret of the invitation.'),
   keyHash: keyHashSchema,
   allow: allowSchema,

@@ -5,6 +5,7 @@ import {
   jsonResponse,
   objectResponse,
   type Route,
+  type Spec,
   unavailable,
   writing,
 } from '../../server/api/spec/route.ts';
@@ -23,8 +24,8 @@ const memberRoute = (method: Route['method']): Route => ({
   errors: ['NOT_FOUND', 'CLUSTER_UNREACHABLE', ...(method === 'get' ? unavailable : writing)],
 });
 
-export const federationSpec: readonly Route[] = [
-  {
+export const federationSpec = {
+  invite: {
     method: 'post',
     path: '/api/clusters',
     access: 'admin',
@@ -35,8 +36,8 @@ export const federationSpec: readonly Route[] = [
     responses: { 201: jsonResponse('ClusterInvitation', 'the token for the member') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
-  deletion('Cluster', { summary: 'Remove a member, and close its link' }, { access: 'admin' }),
-  {
+  deleteCluster: deletion('Cluster', { summary: 'Remove a member, and close its link' }, { access: 'admin' }),
+  enrol: {
     method: 'post',
     path: '/api/clusters/{name}/enrol',
     access: 'public',
@@ -47,7 +48,7 @@ export const federationSpec: readonly Route[] = [
     responses: { 200: jsonResponse('HubContact', 'how to reach and verify this hub') },
     errors: ['INVALID', ...writing],
   },
-  {
+  join: {
     method: 'post',
     path: '/api/hubs',
     access: 'admin',
@@ -57,6 +58,9 @@ export const federationSpec: readonly Route[] = [
     responses: { 201: objectResponse('Hub', 'the hub accepted this cluster, which now dials it') },
     errors: ['INVALID', 'CONFLICT', 'CLUSTER_UNREACHABLE', ...writing],
   },
-  deletion('Hub', { summary: 'Leave the hub, and close the link' }, { access: 'admin' }),
-  ...(['get', 'put', 'post', 'delete'] as const).map(memberRoute),
-];
+  deleteHub: deletion('Hub', { summary: 'Leave the hub, and close the link' }, { access: 'admin' }),
+  getAtMember: memberRoute('get'),
+  putAtMember: memberRoute('put'),
+  postAtMember: memberRoute('post'),
+  deleteAtMember: memberRoute('delete'),
+} as const satisfies Spec;

@@ -1,6 +1,5 @@
 // On the leader: gives each repository loops of its own, so that a slow server delays no other repository.
 
-import type { RepositoryPolls } from '../../server/api/context.ts';
 import type { Controller } from '../../server/control/leader-loop.ts';
 import type { RowChange } from '../../server/state/view.ts';
 import { Poller } from './poller.ts';
@@ -16,7 +15,7 @@ interface Followed {
   readonly loops: readonly Controller[];
 }
 
-export class GitController implements Controller, RepositoryPolls {
+export class GitController implements Controller {
   readonly #host: GitHost;
   readonly #followed = new Map<string, Followed>();
   #term: number | undefined;
@@ -48,10 +47,12 @@ export class GitController implements Controller, RepositoryPolls {
     for (const { loops } of this.#followed.values()) for (const loop of loops) loop.tick();
   }
 
+  /** Requests a poll, at a limited rate. */
   wake(name: string): void {
     this.#followed.get(name)?.poller.wake();
   }
 
+  /** Requests a poll now. `lastPoll` is undefined until it has ended. */
   sync(name: string): void {
     this.#followed.get(name)?.poller.sync();
   }

@@ -7,13 +7,14 @@ import { gitRoutes } from './routes.ts';
 import { gitSpec } from './spec.ts';
 
 export const gitFeature = {
-  routes: { spec: gitSpec, serve: gitRoutes },
+  spec: gitSpec,
   start: (host) => {
-    const gitHost = { ...host, git: host.dispatcher.git };
+    const gitHost = { ...host, git: host.dispatcher.git, archives: () => host.ports().archives };
     const controller = new GitController(gitHost);
     return {
       controllers: [controller],
-      ports: { repositories: controller, repositoryPlanner: new RepositoryPlanner(gitHost) },
+      routes: gitRoutes({ polls: controller, planner: new RepositoryPlanner(gitHost) }),
+      ports: { lastPoll: (name: string) => controller.lastPoll(name) },
     };
   },
 } satisfies Feature;

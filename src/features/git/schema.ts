@@ -74,7 +74,7 @@ export const repositoryBodySchema = gitRemoteSchema.extend({
     ),
 });
 
-export const planBodySchema = repositoryBodySchema
+const planBodySchema = repositoryBodySchema
   .pick({
     url: true,
     credentials: true,

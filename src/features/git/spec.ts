@@ -5,17 +5,19 @@ import {
   idempotencyKey,
   ifMatch,
   jsonResponse,
+  type NamedRoute,
   nothing,
   objectResponse,
-  type Route,
+  type Spec,
   submitting,
   unavailable,
 } from '../../server/api/spec/route.ts';
 
-const action = (verb: string, summary: string): Route => ({
+const action = (verb: string, summary: string): NamedRoute => ({
   method: 'post',
   path: `/api/repositories/{name}/${verb}`,
   access: 'developer',
+  linked: true,
   tag: 'repositories',
   summary,
   headers: [ifMatch, idempotencyKey],
@@ -23,26 +25,28 @@ const action = (verb: string, summary: string): Route => ({
   errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
 });
 
-export const gitSpec: readonly Route[] = [
-  sealedWrite('Repository', 'RepositoryBody', {
+export const gitSpec = {
+  put: sealedWrite('Repository', 'RepositoryBody', {
+    linked: true,
     summary: 'Follow a git repository',
     description: 'The body replaces all options. A paused repository stays paused.',
   }),
-  deletion('Repository', {
+  delete: deletion('Repository', {
+    linked: true,
     summary: 'Stop following a repository',
     description: 'Its services keep running, its previews stop, and all volumes stay.',
   }),
-  action('pause', 'Stop polling a repository'),
-  action('resume', 'Poll a paused repository again'),
-  action('retry', 'Let the next poll try the failed commits again'),
-  {
+  pause: action('pause', 'Stop polling a repository'),
+  resume: action('resume', 'Poll a paused repository again'),
+  retry: action('retry', 'Let the next poll try the failed commits again'),
+  sync: {
     ...action('sync', 'Poll a repository now'),
     description: '`status.poll` is absent until that poll has ended.',
     headers: [],
     responses: { 202: nothing('the poll is due') },
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
-  {
+  plan: {
     ...action('plan', 'Plan the newest commit of a repository, without following it'),
     description:
       'A node fetches the commit and uploads its files. /api/deploy takes the manifests and values.',
@@ -51,7 +55,7 @@ export const gitSpec: readonly Route[] = [
     responses: { 200: jsonResponse('RepositoryPlan', 'what the commit would deploy') },
     errors: ['INVALID', 'CONFLICT', ...unavailable],
   },
-  {
+  webhook: {
     method: 'post',
     path: '/hooks/git/{name}',
     access: 'public',
@@ -64,4 +68,4 @@ export const gitSpec: readonly Route[] = [
     responses: { 202: nothing('the poll is due, unless the repository is paused') },
     errors: ['NOT_FOUND', 'MALFORMED', ...unavailable],
   },
-];
+} as const satisfies Spec;

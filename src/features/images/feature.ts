@@ -3,4 +3,7 @@
 import type { Feature } from '../../server/feature.ts';
 import { imageRoutes, imageSpec } from './routes.ts';
 
-export const imageFeature = { routes: { spec: imageSpec, serve: imageRoutes } } satisfies Feature;
+export const imageFeature = {
+  spec: imageSpec,
+  start: ({ ports }) => ({ routes: imageRoutes(ports) }),
+} satisfies Feature;

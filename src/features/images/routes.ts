@@ -1,32 +1,32 @@
 // `POST /api/images` and `DELETE /api/images/NAME`.
 
-import type { FastifyInstance } from 'fastify';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
 import { pushedImageName } from '../../model/services/image-name.ts';
 import { blobsOf, type StoredImage } from '../../model/services/stored-image.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
-import { type ApiContext, sendWritten } from '../../server/api/context.ts';
-import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { sendWritten } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import {
   idempotencyKey,
   ifMatch,
   objectResponse,
-  type Route,
+  type Spec,
   submitting,
 } from '../../server/api/spec/route.ts';
 import { submit } from '../../server/api/submit.ts';
-import { imagePushSchema } from './schema.ts';
+import type { Ports } from '../../server/ports.ts';
 
-export const imageSpec: readonly Route[] = [
-  {
+export const imageSpec = {
+  push: {
     method: 'post',
     path: '/api/images',
     access: 'developer',
+    linked: true,
     tag: 'images',
     summary: 'Push an image',
     description:
@@ -39,18 +39,20 @@ export const imageSpec: readonly Route[] = [
     },
     errors: ['INVALID', 'MISSING_ARCHIVE', 'PRECONDITION_FAILED', ...submitting],
   },
-  deletion('Image', { summary: 'Delete a pushed image; revisions that use it keep their copy' }),
-];
+  delete: deletion('Image', {
+    linked: true,
+    summary: 'Delete a pushed image; revisions that use it keep their copy',
+  }),
+} as const satisfies Spec;
 
-export function imageRoutes(app: FastifyInstance, context: ApiContext): void {
-  deleteRoute(app, context, 'Image', 'image.delete');
+export const imageRoutes = (ports: () => Pick<Ports, 'archives'>): readonly Handler[] => [
+  handleDeletion(imageSpec.delete, 'image.delete'),
 
-  app.post('/api/images', async (request, reply) => {
+  handle(imageSpec.push, async ({ context, request, reply, readBody }) => {
     queryOf(request, []);
-    const shape = { required: ['reference', 'image'], optional: [] };
-    const body = parseFields(imagePushSchema, await context.bodies.fields(bodyTextOf(request), shape));
+    const body = await readBody();
     const preconditions = preconditionsOf(request, { match: true, create: false });
-    await assertStored(context.archives, body.image);
+    await assertStored(ports().archives, body.image);
     const byDeveloper = restrictedRoleOf(request.raw) === 'developer';
     const variant = { ...body.image, ...(byDeveloper && { byDeveloper }) };
     const reference = pushedImageName(body.reference);
@@ -58,8 +60,8 @@ export function imageRoutes(app: FastifyInstance, context: ApiContext): void {
       reply,
       await submit(context, request, { kind: 'image.push', reference, variant, ...preconditions }),
     );
-  });
-}
+  }),
+];
 
 /** Throws MISSING_ARCHIVE, INVALID or BUSY. */
 async function assertStored(archives: Archives, image: StoredImage): Promise<void> {

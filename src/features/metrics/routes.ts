@@ -1,15 +1,18 @@
 // The routes for Prometheus. Followers forward those that need the agents to the leader.
 
-import type { FastifyInstance } from 'fastify';
+import type { Duplex } from 'node:stream';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { type ApiContext, sendJson } from '../../server/api/context.ts';
+import type { Assignment } from '../../model/objects.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
 import { ReplyStream } from '../../server/api/reply-stream.ts';
 import { queryOf } from '../../server/api/request.ts';
 import { absent, viewFor } from '../../server/api/resources/reading.ts';
-import { consistency, fresh, type Route, unavailable } from '../../server/api/spec/route.ts';
+import { consistency, fresh, type Spec, unavailable } from '../../server/api/spec/route.ts';
+import type { View } from '../../server/state/view.ts';
 import { endpointOf, targetGroups } from './discovery.ts';
 import { textFormat } from './exposition.ts';
 import { scrapeLimits } from './limits.ts';
@@ -30,15 +33,15 @@ const targetGroupsSchema = {
   },
 };
 
-export const metricsSpec: readonly Route[] = [
-  {
+export const metricsSpec = {
+  cluster: {
     ...common,
     path: '/metrics/cluster',
     summary: 'Get the metrics of the cluster, for Prometheus',
     description: "Every peer returns the leader's values.",
     responses: { 200: { description: 'in the text format of Prometheus', content: text } },
   },
-  {
+  discovery: {
     ...common,
     path: '/api/discovery/prometheus',
     summary: 'List the replicas that Prometheus can scrape',
@@ -51,9 +54,10 @@ export const metricsSpec: readonly Route[] = [
       }),
     },
   },
-  {
+  scrape: {
     ...common,
     path: '/api/assignments/{name}/metrics',
+    linked: true,
     summary: 'Scrape a replica',
     description:
       'Requests the port and path in `metrics` of its service, with the Accept and Accept-Encoding of this request.',
@@ -65,48 +69,55 @@ export const metricsSpec: readonly Route[] = [
     },
     errors: ['NOT_FOUND', 'SCRAPE_FAILED', ...unavailable],
   },
-];
+} as const satisfies Spec;
 
-export function metricsRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
-  const { controlPlane, viewOf, monitoring, clients, access } = context;
+interface MetricsSources {
+  /** Renders the metrics of the cluster in the text format of Prometheus. */
+  clusterMetrics(view: View): string;
+  /** Connects to a port of a replica, by its name, until `signal` aborts. */
+  openPort(replica: Assignment, port: string, signal: AbortSignal): Promise<Duplex>;
+}
+
+export function metricsRoutes(sources: MetricsSources, clock: Clock): readonly Handler[] {
   const scraper = new Scraper(clock);
-  const isFollower = (): boolean => controlPlane.controlTerm() === undefined;
+  return [
+    handle(metricsSpec.cluster, async ({ context, request, reply }) => {
+      queryOf(request, []);
+      if (context.controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+      return reply
+        .header('content-type', textFormat)
+        .send(sources.clusterMetrics(context.viewOf(request.raw)));
+    }),
 
-  app.get('/metrics/cluster', async (request, reply) => {
-    queryOf(request, []);
-    if (isFollower() || monitoring === undefined) return passOn(context, request, reply);
-    return reply.header('content-type', textFormat).send(monitoring.clusterMetrics(viewOf(request.raw)));
-  });
+    handle(metricsSpec.discovery, async ({ context, request, reply }) => {
+      const view = await viewFor(request, reply, context);
+      return sendJson(reply, 200, targetGroups(view, request.host, context.access.isLocked()));
+    }),
 
-  app.get('/api/discovery/prometheus', async (request, reply) => {
-    const view = await viewFor(request, reply, context);
-    return sendJson(reply, 200, targetGroups(view, request.host, access.isLocked()));
-  });
-
-  app.get<{ Params: { name: string } }>('/api/assignments/:name/metrics', async (request, reply) => {
-    queryOf(request, []);
-    if (isFollower() || monitoring === undefined)
-      return passOn(context, request, reply, scrapeLimits.timeoutMs + limits.requestMs);
-    const { name } = request.params;
-    const view = viewOf(request.raw);
-    const replica = view.assignments.get(name);
-    if (replica === undefined) throw absent('assignments', name);
-    const endpoint = endpointOf(view, replica);
-    if (endpoint === undefined) {
-      throw new OrionError(
-        'NOT_FOUND',
-        `Replica ${name} has no metrics: add \`metrics: { port }\` to its service.`,
+    handle(metricsSpec.scrape, async ({ context, request, reply, params: { name } }) => {
+      queryOf(request, []);
+      if (context.controlPlane.controlTerm() === undefined)
+        return passOn(context, request, reply, scrapeLimits.timeoutMs + limits.requestMs);
+      const view = context.viewOf(request.raw);
+      const replica = view.assignments.get(name);
+      if (replica === undefined) throw absent('assignments', name);
+      const endpoint = endpointOf(view, replica);
+      if (endpoint === undefined) {
+        throw new OrionError(
+          'NOT_FOUND',
+          `Replica ${name} has no metrics: add \`metrics: { port }\` to its service.`,
+        );
+      }
+      await scraper.relay(
+        {
+          replica: name,
+          path: endpoint.path,
+          headers: request.headers,
+          connect: (signal) => sources.openPort(replica, endpoint.port, signal),
+        },
+        new ReplyStream(request, reply, context.clients),
       );
-    }
-    await scraper.relay(
-      {
-        replica: name,
-        path: endpoint.path,
-        headers: request.headers,
-        connect: (signal) => monitoring.openPort(replica, endpoint.port, signal),
-      },
-      new ReplyStream(request, reply, clients),
-    );
-    return reply;
-  });
+      return reply;
+    }),
+  ];
 }

@@ -6,7 +6,7 @@ import { PlaceController } from './controller.ts';
 import { placeRoutes, placeSpec } from './routes.ts';
 
 export const placeFeature = {
-  routes: { spec: placeSpec, serve: placeRoutes },
+  spec: placeSpec,
   start: ({ peer, dispatcher, log }) => ({
     controllers: [
       new PlaceController({
@@ -16,5 +16,6 @@ export const placeFeature = {
         onError: (error) => log({ error: messageOf(error) }, 'failed to record the disks of a node'),
       }),
     ],
+    routes: placeRoutes(dispatcher.volumes.states),
   }),
 } satisfies Feature;

@@ -1,29 +1,26 @@
 // `POST /api/nodes/NAME/accept-disk` and `POST /api/volumes/NAME/accept`.
 
-import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import type { CommandBody } from '../../model/command.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
 import type { Volume } from '../../model/objects.ts';
 import { defaultPlace } from '../../model/volumes/places.ts';
-import { accepted, type ApiContext, sendObject } from '../../server/api/context.ts';
+import { accepted, sendObject } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
-import { optionalBodyOf, queryOf } from '../../server/api/request.ts';
+import { queryOf } from '../../server/api/request.ts';
 import { absent } from '../../server/api/resources/reading.ts';
-import { volumeNamed } from '../../server/api/resources/volume-access.ts';
-import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
+import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
 import { volumeEpoch, type VolumeFacts } from '../../server/control/volumes/copies.ts';
 import { isHeldBack } from '../../server/control/volumes/faults.ts';
 import { groupIn } from '../../server/control/volumes/groups.ts';
-import { directoryIn } from '../../server/control/volumes/states.ts';
-import { acceptDiskBodySchema, acceptVolumeBodySchema } from './schema.ts';
+import { directoryIn, type VolumeStates } from '../../server/control/volumes/states.ts';
+import { volumeNamed } from '../volumes/access.ts';
 
-type Named = { Params: { name: string } };
 type Acceptance = Extract<CommandBody, { kind: 'volume.accept' }>;
 
-export const placeSpec: readonly Route[] = [
-  {
+export const placeSpec = {
+  acceptDisk: {
     method: 'post',
     path: '/api/nodes/{name}/accept-disk',
     access: 'admin',
@@ -35,10 +32,11 @@ export const placeSpec: readonly Route[] = [
     responses: { 200: objectResponse('Node', 'the node') },
     errors: ['NOT_FOUND', 'INVALID', ...submitting],
   },
-  {
+  acceptVolume: {
     method: 'post',
     path: '/api/volumes/{name}/accept',
     access: 'developer',
+    linked: true,
     tag: 'volumes',
     summary: 'Release a volume that is held back',
     description:
@@ -48,41 +46,36 @@ export const placeSpec: readonly Route[] = [
     responses: { 200: objectResponse('Volume', 'the volume') },
     errors: ['NOT_FOUND', 'INVALID', ...submitting],
   },
-];
+} as const satisfies Spec;
 
-export function placeRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, viewOf, bodies } = context;
-
-  app.post<Named>('/api/nodes/:name/accept-disk', async (request, reply) => {
+export const placeRoutes = (states: VolumeStates): readonly Handler[] => [
+  handle(placeSpec.acceptDisk, async ({ context, request, reply, params: { name }, readBody }) => {
     queryOf(request, []);
-    const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['disk'] });
-    const { disk = defaultPlace } = parseFields(acceptDiskBodySchema, fields);
-    const { name } = request.params;
-    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    const { disk = defaultPlace } = await readBody();
+    if (context.controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     accepted((await submit(context, request, { kind: 'node.acceptDisk', name, disk })).result);
-    const node = viewOf(request.raw).nodes.get(name);
+    const node = context.viewOf(request.raw).nodes.get(name);
     if (node === undefined) throw absent('nodes', name);
     return sendObject(reply, 200, node);
-  });
+  }),
 
-  app.post<Named>('/api/volumes/:name/accept', async (request, reply) => {
+  handle(placeSpec.acceptVolume, async ({ context, request, reply, params: { name }, readBody }) => {
+    const { controlPlane } = context;
     queryOf(request, []);
-    const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['epoch'] });
-    const { epoch } = parseFields(acceptVolumeBodySchema, fields);
+    const { epoch } = await readBody();
     const { operation } = originOf(request);
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();
-    const { name } = request.params;
-    const view = viewOf(request.raw);
+    const view = context.viewOf(request.raw);
     // The log answers a repeated request with its first result. Planning it again would find nothing held back.
     const command: Acceptance =
       view.operation(operation) === undefined
-        ? planAcceptance(volumeNamed(view, name), epoch, { view, states: context.volumes })
+        ? planAcceptance(volumeNamed(view, name), epoch, { view, states })
         : { kind: 'volume.accept', volumes: [] };
     accepted((await submit(context, request, command)).result);
     return sendObject(reply, 200, volumeNamed(view, name));
-  });
-}
+  }),
+];
 
 /** Throws CONFLICT. */
 export function planAcceptance(

@@ -5,11 +5,11 @@ import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import type { Fenced } from '../../model/preconditions.ts';
 import { type Place, placeSchema } from '../../model/volumes/place-schema.ts';
 
-export const acceptDiskBodySchema = z.strictObject({
+const acceptDiskBodySchema = z.strictObject({
   disk: placeSchema.shape.name.optional().describe('The name of the disk. Absent: `default`.'),
 });
 
-export const acceptVolumeBodySchema = z.strictObject({
+const acceptVolumeBodySchema = z.strictObject({
   epoch: z
     .int()
     .min(1)

@@ -7,7 +7,7 @@ import { Plugins } from './plugins.ts';
 import { pluginRoutes, pluginSpec } from './routes.ts';
 
 export const pluginFeature = {
-  routes: { spec: pluginSpec, serve: pluginRoutes },
+  spec: pluginSpec,
   startEarly: ({ peer, id, config, configFile, openSecret, serve, onStop, clock, log }) => {
     const plugins = new Plugins({
       configs: config.plugins,
@@ -23,6 +23,6 @@ export const pluginFeature = {
       log,
     });
     onStop(() => plugins.close());
-    return { controllers: [plugins], ports: { score: plugins.score.bind(plugins) } };
+    return { controllers: [plugins], routes: pluginRoutes, ports: { score: plugins.score.bind(plugins) } };
   },
 } satisfies Feature;

@@ -1,13 +1,12 @@
 // The route that deletes a plugin.
 
-import type { FastifyInstance } from 'fastify';
-import type { ApiContext } from '../../server/api/context.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import type { Handler } from '../../server/api/handle.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
-import type { Route } from '../../server/api/spec/route.ts';
+import type { Spec } from '../../server/api/spec/route.ts';
 
-export const pluginSpec: readonly Route[] = [
-  deletion(
+export const pluginSpec = {
+  delete: deletion(
     'Plugin',
     {
       summary: 'Forget a plugin and its undelivered events',
@@ -16,8 +15,6 @@ export const pluginSpec: readonly Route[] = [
     },
     { access: 'admin' },
   ),
-];
+} as const satisfies Spec;
 
-export function pluginRoutes(app: FastifyInstance, context: ApiContext): void {
-  deleteRoute(app, context, 'Plugin', 'plugin.delete');
-}
+export const pluginRoutes: readonly Handler[] = [handleDeletion(pluginSpec.delete, 'plugin.delete')];

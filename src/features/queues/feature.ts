@@ -9,8 +9,12 @@ import { queueSpec } from './spec.ts';
 import { QueueTimers } from './timers.ts';
 
 export const queueFeature = {
-  routes: { spec: queueSpec, serve: queueRoutes },
-  start: (host) => ({ controllers: queueControllers(host), metrics: queueMetrics(host) }),
+  spec: queueSpec,
+  start: (host) => ({
+    controllers: queueControllers(host),
+    routes: queueRoutes(host.peer, host.clock),
+    metrics: queueMetrics(host),
+  }),
 } satisfies Feature;
 
 function queueControllers({ peer, clock, log }: FeatureHost): readonly [QueueTimers, QueueConsumers] {

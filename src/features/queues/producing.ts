@@ -1,46 +1,52 @@
 // The routes that push messages. The id of a message follows from the request's Idempotency-Key, if it has one: a repeated
 // request then adds nothing (src/features/queues/apply.ts, M4).
 
-import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { hash128 } from '../../lib/hash.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
 import type { StepOutcome } from '../../model/jobs/queue-records.ts';
-import { type ApiContext, sendJson } from '../../server/api/context.ts';
-import { bodyTextOf, queryOf } from '../../server/api/request.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Batcher } from './batcher.ts';
 import { queueLimits } from './limits.ts';
-import { type OfQueue, queueOf } from './requests.ts';
-import { type ParsedPush, pushBatchBodySchema, pushBodySchema } from './schema.ts';
+import { guardQueue, type QueueCall, readQueueName } from './requests.ts';
+import type { ParsedPush } from './schema.ts';
+import { queueSpec } from './spec.ts';
 
-export function producerRoutes(app: FastifyInstance, { bodies }: ApiContext, batcher: Batcher): void {
-  const push = async (request: FastifyRequest<OfQueue>, pushed: readonly ParsedPush[]): Promise<string[]> => {
-    queryOf(request, []);
-    const queue = queueOf(request);
-    const { operation } = originOf(request);
-    const messages = pushed.map(({ data, priority, retries, delaySeconds }, at) => {
-      const json = jsonOf(data, pushed.length === 1 ? 'The message' : `messages[${at}]`);
-      return { id: hash128(`${operation}/${at}`).slice(0, idChars), json, priority, retries, delaySeconds };
-    });
-    const { outcome } = await batcher.submit({ kind: 'push', queue, messages });
-    if (outcome !== 'done') throw refusalOf(outcome, queue);
-    return messages.map(({ id }) => id);
-  };
+export const producerRoutes = (batcher: Batcher): readonly Handler[] => [
+  handle(
+    queueSpec.push,
+    guardQueue(async (call) => {
+      const [id] = await push(call, batcher, [await call.readBody()]);
+      return sendJson(call.reply, 201, { id });
+    }),
+  ),
 
-  app.post<OfQueue>('/api/queues/:name/messages', async (request, reply) => {
-    const names = { required: ['data'], optional: Object.keys(pushBodySchema.shape) };
-    const body = parseFields(pushBodySchema, await bodies.fields(bodyTextOf(request), names));
-    const [id] = await push(request, [body]);
-    return sendJson(reply, 201, { id });
+  handle(
+    queueSpec.pushBatch,
+    guardQueue(async (call) => {
+      const { messages } = await call.readBody();
+      return sendJson(call.reply, 201, { ids: await push(call, batcher, messages) });
+    }),
+  ),
+];
+
+async function push(
+  { request, params }: QueueCall,
+  batcher: Batcher,
+  pushed: readonly ParsedPush[],
+): Promise<string[]> {
+  queryOf(request, []);
+  const queue = readQueueName({ request, params });
+  const { operation } = originOf(request);
+  const messages = pushed.map(({ data, priority, retries, delaySeconds }, at) => {
+    const json = jsonOf(data, pushed.length === 1 ? 'The message' : `messages[${at}]`);
+    return { id: hash128(`${operation}/${at}`).slice(0, idChars), json, priority, retries, delaySeconds };
   });
-
-  app.post<OfQueue>('/api/queues/:name/batch', async (request, reply) => {
-    const fields = await bodies.fields(bodyTextOf(request), { required: ['messages'], optional: [] });
-    return sendJson(reply, 201, {
-      ids: await push(request, parseFields(pushBatchBodySchema, fields).messages),
-    });
-  });
+  const { outcome } = await batcher.submit({ kind: 'push', queue, messages });
+  if (outcome !== 'done') throw refusalOf(outcome, queue);
+  return messages.map(({ id }) => id);
 }
 
 const idChars = 20;

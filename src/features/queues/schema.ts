@@ -28,7 +28,7 @@ const data = z
 const receipt = z.string().min(1).max(64).describe('identifies one delivery of the message');
 const delaySeconds = integer(0, timerSecondsMax).default(0).describe('time until the message becomes ready');
 
-export const pushBodySchema = z.strictObject({
+const pushBodySchema = z.strictObject({
   data: data
     .nonoptional('it is required')
     .refine(
@@ -42,11 +42,11 @@ export const pushBodySchema = z.strictObject({
   delaySeconds,
 });
 
-export const pushBatchBodySchema = z.strictObject({
+const pushBatchBodySchema = z.strictObject({
   messages: z.array(pushBodySchema).min(1).max(queueLimits.batchMessagesMax),
 });
 
-export const releaseBodySchema = z.strictObject({
+const releaseBodySchema = z.strictObject({
   receipt,
   delaySeconds,
   reason: z
@@ -55,12 +55,12 @@ export const releaseBodySchema = z.strictObject({
     .describe(`why the delivery failed; the first ${queueLimits.reasonCharsMax} characters are kept`),
 });
 
-export const extendBodySchema = z.strictObject({
+const extendBodySchema = z.strictObject({
   receipt,
   hideSeconds: integer(1, timerSecondsMax).default(queueLimits.hideSeconds).describe('counted from now'),
 });
 
-export const requeueBodySchema = z.strictObject({
+const requeueBodySchema = z.strictObject({
   id: z.string().optional().describe('one dead letter; absent: all of them'),
 });
 

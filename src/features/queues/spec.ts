@@ -7,14 +7,14 @@ import {
   idempotencyKey,
   jsonResponse,
   nothing,
-  type Route,
+  type Spec,
   unavailable,
   writing,
 } from '../../server/api/spec/route.ts';
 import { queueLimits } from './limits.ts';
 
 const queue = '/api/queues/{name}';
-const common = { tag: 'queues', access: 'developer' } as const;
+const common = { tag: 'queues', access: 'developer', linked: true } as const;
 const read = { ...common, method: 'get', query: [consistency], errors: ['INVALID', ...unavailable] } as const;
 const writeErrors = ['INVALID', 'CONFLICT', ...writing] as const;
 
@@ -51,8 +51,8 @@ const change = {
 } as const;
 const bulk = { ...change, responses: { 200: jsonResponse('MessageCount', 'the number of messages') } };
 
-export const queueSpec: readonly Route[] = [
-  {
+export const queueSpec = {
+  list: {
     ...read,
     path: '/api/queues',
     access: 'readonly',
@@ -60,14 +60,14 @@ export const queueSpec: readonly Route[] = [
     responses: { 200: fresh(jsonResponse('QueueList', 'sorted by name')) },
     errors: unavailable,
   },
-  {
+  count: {
     ...read,
     path: queue,
     access: 'readonly',
     summary: 'Count the messages of a queue',
     responses: { 200: fresh(jsonResponse('Queue', 'zeros for a queue that was never used')) },
   },
-  {
+  push: {
     ...push,
     path: `${queue}/messages`,
     summary: 'Push a message',
@@ -75,14 +75,14 @@ export const queueSpec: readonly Route[] = [
     body: { schema: 'PushBody', required: true },
     responses: { 201: jsonResponse('Pushed', 'a majority of the peers has stored the message') },
   },
-  {
+  pushBatch: {
     ...push,
     path: `${queue}/batch`,
     summary: 'Push several messages, all or none',
     body: { schema: 'PushBatchBody', required: true },
     responses: { 201: jsonResponse('PushedBatch', 'their ids, in the same order') },
   },
-  {
+  take: {
     ...common,
     method: 'get',
     path: `${queue}/next`,
@@ -102,34 +102,39 @@ export const queueSpec: readonly Route[] = [
     },
     errors: writeErrors,
   },
-  { ...change, method: 'delete', path: `${queue}/messages/{id}`, summary: 'Delete a message that is done' },
-  {
+  deleteMessage: {
+    ...change,
+    method: 'delete',
+    path: `${queue}/messages/{id}`,
+    summary: 'Delete a message that is done',
+  },
+  release: {
     ...change,
     method: 'post',
     path: `${queue}/messages/{id}/release`,
     summary: 'Return a message after a failure',
     body: { schema: 'ReleaseBody', required: true },
   },
-  {
+  extend: {
     ...change,
     method: 'post',
     path: `${queue}/messages/{id}/extend`,
     summary: 'Restart the visibility timeout of a message',
     body: { schema: 'ExtendBody', required: true },
   },
-  {
+  messages: {
     ...list,
     path: `${queue}/messages`,
     summary: 'List hidden, ready and delayed messages without taking them',
   },
-  { ...list, path: `${queue}/dead`, summary: 'List dead letters' },
-  {
+  dead: { ...list, path: `${queue}/dead`, summary: 'List dead letters' },
+  requeue: {
     ...bulk,
     method: 'post',
     path: `${queue}/requeue`,
     summary: 'Make dead letters ready again, with all their retries',
     body: { schema: 'RequeueBody', required: false },
   },
-  { ...bulk, method: 'delete', path: `${queue}/dead`, summary: 'Delete all dead letters' },
-  { ...bulk, method: 'delete', path: queue, summary: 'Delete all messages, dead letters included' },
-];
+  discardDead: { ...bulk, method: 'delete', path: `${queue}/dead`, summary: 'Delete all dead letters' },
+  purge: { ...bulk, method: 'delete', path: queue, summary: 'Delete all messages, dead letters included' },
+} as const satisfies Spec;

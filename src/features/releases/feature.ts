@@ -5,11 +5,6 @@ import { installRoutes, installSpec } from './install-routes.ts';
 import { releaseRoutes, releaseSpec } from './routes.ts';
 
 export const releaseFeature = {
-  routes: {
-    spec: [...releaseSpec, ...installSpec],
-    serve: (app, context) => {
-      releaseRoutes(app, context);
-      installRoutes(app, context);
-    },
-  },
+  spec: { ...releaseSpec, ...installSpec },
+  start: ({ ports }) => ({ routes: [...releaseRoutes(ports), ...installRoutes(ports)] }),
 } satisfies Feature;

@@ -3,23 +3,23 @@
 // I1. Only archives of releases are served, by the name of the release.
 // I2. Few downloads run at once, so anonymous clients leave agents most slots, and their share of the bandwidth.
 
-import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { version } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { clientAddressOf } from '../../server/api/client-address.ts';
-import type { ApiContext } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { queryOf } from '../../server/api/request.ts';
-import { sendArchive } from '../../server/api/send-archive.ts';
-import type { Route } from '../../server/api/spec/route.ts';
+import type { Spec } from '../../server/api/spec/route.ts';
+import type { Ports } from '../../server/ports.ts';
+import { sendArchive } from '../archives/send.ts';
 import { installScript } from './install-script.ts';
 import { releaseLimits } from './limits.ts';
 
 const script = { type: 'text/plain', schema: { type: 'string' } } as const;
 const tarball = { type: 'application/gzip', schema: { type: 'string', format: 'binary' } } as const;
 
-export const installSpec: readonly Route[] = [
-  {
+export const installSpec = {
+  script: {
     method: 'get',
     path: '/api/install',
     access: 'public',
@@ -29,7 +29,7 @@ export const installSpec: readonly Route[] = [
     responses: { 200: { description: 'a shell script', content: script } },
     errors: [],
   },
-  {
+  download: {
     method: 'get',
     path: '/api/install/{name}',
     access: 'public',
@@ -38,35 +38,38 @@ export const installSpec: readonly Route[] = [
     responses: { 200: { description: 'the tar.gz file', content: tarball } },
     errors: ['NOT_FOUND'],
   },
-];
+} as const satisfies Spec;
 
-export function installRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { viewOf } = context;
+export function installRoutes(ports: () => Pick<Ports, 'archives'>): readonly Handler[] {
   /** The client address of each download. */
   const downloads: string[] = [];
+  return [
+    handle(installSpec.script, async ({ context, request, reply }) => {
+      queryOf(request, []);
+      const text = installScript(buildOf(version), [
+        ...context.viewOf(request.raw).table('release').values(),
+      ]);
+      return reply.header('content-type', `${script.type}; charset=utf-8`).send(text);
+    }),
 
-  app.get('/api/install', async (request, reply) => {
-    queryOf(request, []);
-    const text = installScript(buildOf(version), [...viewOf(request.raw).table('release').values()]);
-    return reply.header('content-type', `${script.type}; charset=utf-8`).send(text);
-  });
-
-  app.get<{ Params: { name: string } }>('/api/install/:name', async (request, reply) => {
-    queryOf(request, []);
-    const release = viewOf(request.raw).table('release').get(request.params.name); // I1
-    if (release === undefined) throw new OrionError('NOT_FOUND', 'There is no such release.');
-    const { socket } = request.raw;
-    const client = clientAddressOf(socket);
-    const isFull =
-      downloads.length >= releaseLimits.downloadsMax ||
-      downloads.filter((other) => other === client).length >= releaseLimits.downloadsPerClientMax;
-    // I2
-    if (isFull || socket.destroyed)
-      throw new OrionError('BUSY', 'this peer is sending too many releases; retry later');
-    // The slot belongs to the connection, because a pipelined response that never starts reports no end.
-    downloads.push(client);
-    socket.once('close', () => downloads.splice(downloads.indexOf(client), 1));
-    reply.headers({ 'content-type': tarball.type, connection: 'close' });
-    return sendArchive(context, reply, release.spec.digest, 0);
-  });
+    handle(installSpec.download, async (call) => {
+      const { context, request, reply, params } = call;
+      queryOf(request, []);
+      const release = context.viewOf(request.raw).table('release').get(params.name); // I1
+      if (release === undefined) throw new OrionError('NOT_FOUND', 'There is no such release.');
+      const { socket } = request.raw;
+      const client = clientAddressOf(socket);
+      const isFull =
+        downloads.length >= releaseLimits.downloadsMax ||
+        downloads.filter((other) => other === client).length >= releaseLimits.downloadsPerClientMax;
+      // I2
+      if (isFull || socket.destroyed)
+        throw new OrionError('BUSY', 'this peer is sending too many releases; retry later');
+      // The slot belongs to the connection, because a pipelined response that never starts reports no end.
+      downloads.push(client);
+      socket.once('close', () => downloads.splice(downloads.indexOf(client), 1));
+      reply.headers({ 'content-type': tarball.type, connection: 'close' });
+      return sendArchive(call, ports().archives, release.spec.digest, 0);
+    }),
+  ];
 }

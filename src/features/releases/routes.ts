@@ -1,19 +1,18 @@
 // `POST /api/releases` and `DELETE /api/releases/NAME`.
 
-import type { FastifyInstance } from 'fastify';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
-import { type ApiContext, sendWritten } from '../../server/api/context.ts';
-import { bodyTextOf, queryOf } from '../../server/api/request.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { sendWritten } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { queryOf } from '../../server/api/request.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
-import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
+import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { submit } from '../../server/api/submit.ts';
-import { releaseSpecSchema } from './schema.ts';
+import type { Ports } from '../../server/ports.ts';
 
-export const releaseSpec: readonly Route[] = [
-  {
+export const releaseSpec = {
+  add: {
     method: 'post',
     path: '/api/releases',
     access: 'admin',
@@ -29,22 +28,21 @@ export const releaseSpec: readonly Route[] = [
     },
     errors: ['INVALID', 'MISSING_ARCHIVE', ...submitting],
   },
-  deletion('Release', { summary: 'Delete a release' }, { access: 'admin' }),
-];
+  delete: deletion('Release', { summary: 'Delete a release' }, { access: 'admin' }),
+} as const satisfies Spec;
 
-export function releaseRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, bodies, archives } = context;
-  deleteRoute(app, context, 'Release', 'release.delete');
+export const releaseRoutes = (ports: () => Pick<Ports, 'archives'>): readonly Handler[] => [
+  handleDeletion(releaseSpec.delete, 'release.delete'),
 
-  app.post('/api/releases', async (request, reply) => {
+  handle(releaseSpec.add, async ({ context, request, reply, readBody }) => {
     queryOf(request, []);
-    const shape = { required: Object.keys(releaseSpecSchema.shape), optional: [] };
-    const spec = parseFields(releaseSpecSchema, await bodies.fields(bodyTextOf(request), shape));
+    const spec = await readBody();
+    const { archives } = ports();
     await archives.ensure([spec], limits.requestMs - limits.commitReserveMs).catch((error: unknown) => {
       if (!isOrionError(error, 'MISSING_ARCHIVE')) throw error;
       throw new OrionError('MISSING_ARCHIVE', `No peer has the archive ${spec.digest}: upload it first.`);
     });
-    const running = controlPlane.cluster().peers.flatMap(({ version }) => version ?? []);
+    const running = context.controlPlane.cluster().peers.flatMap(({ version }) => version ?? []);
     return sendWritten(reply, await submit(context, request, { kind: 'release.put', spec, running }));
-  });
-}
+  }),
+];

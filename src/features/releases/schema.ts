@@ -9,7 +9,7 @@ import { archiveDigestSchema } from '../../model/services/source-schema.ts';
 
 const info = releaseInfoSchema.shape;
 
-export const releaseSpecSchema = z.strictObject({
+const releaseSpecSchema = z.strictObject({
   version: info.version.describe('The version of orion.'),
   build: info.build.describe('The version with the digest of the program, as `orion version` shows it.'),
   level: info.level.describe('The highest feature level that it supports.'),

@@ -12,7 +12,7 @@ import { uploadBackup } from './upload.ts';
 import { BackupWorker } from './worker.ts';
 
 export const stateBackupFeature = {
-  routes: { spec: stateBackupSpec, serve: stateBackupRoutes },
+  spec: stateBackupSpec,
   start: (host) => {
     const { id, peer, dataDir, clock, log } = host;
     const stopping = new AbortController();
@@ -47,15 +47,15 @@ export const stateBackupFeature = {
       stopping.abort();
       return worker.wake();
     });
-    return {};
+    return { routes: stateBackupRoutes };
   },
 } satisfies Feature;
 
 async function* currentState(
-  { peer, archives }: FeatureHost,
+  { peer, ports }: FeatureHost,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void, undefined> {
-  const { content, close } = await openBackupFile(peer, archives());
+  const { content, close } = await openBackupFile(peer, ports().archives);
   try {
     for await (const piece of content) {
       signal.throwIfAborted();

@@ -1,14 +1,14 @@
 // `POST /api/backups`.
 
-import type { FastifyInstance } from 'fastify';
-import { type ApiContext, sendWritten } from '../../server/api/context.ts';
+import { sendWritten } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { queryOf } from '../../server/api/request.ts';
-import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
+import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { submit } from '../../server/api/submit.ts';
 import { beginCommand } from './schedule.ts';
 
-export const stateBackupSpec: readonly Route[] = [
-  {
+export const stateBackupSpec = {
+  begin: {
     method: 'post',
     path: '/api/backups',
     access: 'admin',
@@ -19,14 +19,14 @@ export const stateBackupSpec: readonly Route[] = [
     responses: { 201: objectResponse('Backup', 'the backup has begun') },
     errors: [...submitting],
   },
-];
+} as const satisfies Spec;
 
-export function stateBackupRoutes(app: FastifyInstance, context: ApiContext): void {
-  app.post('/api/backups', async (request, reply) => {
+export const stateBackupRoutes: readonly Handler[] = [
+  handle(stateBackupSpec.begin, async ({ context, request, reply }) => {
     queryOf(request, []);
     const { controlPlane, unredactedView: view } = context;
     await controlPlane.readBarrier();
     const command = beginCommand({ view, cluster: () => controlPlane.cluster() }, 'manual');
     return sendWritten(reply, await submit(context, request, command));
-  });
-}
+  }),
+];

@@ -6,12 +6,13 @@ import { UpgradeController } from './controller.ts';
 import { upgradeRoutes, upgradeSpec } from './routes.ts';
 
 export const upgradeFeature = {
-  routes: { spec: upgradeSpec, serve: upgradeRoutes },
+  spec: upgradeSpec,
   start: ({ peer, dispatcher, clock, log }) => {
     const onError = (error: unknown): void =>
       log({ error: messageOf(error) }, 'failed to advance the upgrade');
     return {
       controllers: [new UpgradeController({ peer, agents: dispatcher.upgradeCalls, clock, onError })],
+      routes: upgradeRoutes(dispatcher.upgradeCalls),
     };
   },
 } satisfies Feature;

@@ -1,22 +1,22 @@
 // `POST /api/upgrades` and `DELETE /api/upgrades/cluster`.
 
-import type { FastifyInstance } from 'fastify';
 import { limits } from '../../lib/limits.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
 import { upgradeName } from '../../model/level.ts';
 import { type ApiContext, sendWritten } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
-import { bodyTextOf, invalid, queryOf, renewDeadline } from '../../server/api/request.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { invalid, queryOf, renewDeadline } from '../../server/api/request.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
-import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
+import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
+import type { UpgradeCalls } from '../../server/dispatcher/upgrade-calls.ts';
 import type { View } from '../../server/state/view.ts';
 import { type RequestFacts, specOf } from './request.ts';
-import { type UpgradeRequest, upgradeBodySchema, upgradeModel } from './schema.ts';
+import { type UpgradeRequest, upgradeModel } from './schema.ts';
 
-export const upgradeSpec: readonly Route[] = [
-  {
+export const upgradeSpec = {
+  start: {
     method: 'post',
     path: '/api/upgrades',
     access: 'admin',
@@ -31,42 +31,42 @@ export const upgradeSpec: readonly Route[] = [
     },
     errors: ['INVALID', 'QUORUM_AT_RISK', ...submitting],
   },
-  deletion(
+  delete: deletion(
     'Upgrade',
     { summary: 'Give up an upgrade, and its hold on the feature level' },
     { access: 'admin' },
   ),
-];
+} as const satisfies Spec;
 
 /** For a request that `submit` does not apply: a repeated one, or one below its level. */
 const unusedSpec: UpgradeRequest = { machines: [], level: 1, undo: false, force: false };
 
-export function upgradeRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, bodies } = context;
-  deleteRoute(app, context, 'Upgrade', 'upgrade.delete');
+export const upgradeRoutes = (agents: Pick<UpgradeCalls, 'ask'>): readonly Handler[] => [
+  handleDeletion(upgradeSpec.delete, 'upgrade.delete'),
 
-  app.post('/api/upgrades', async (request, reply) => {
+  handle(upgradeSpec.start, async ({ context, request, reply, readBody }) => {
     queryOf(request, []);
-    const shape = { required: [], optional: Object.keys(upgradeBodySchema.shape) };
-    const body = parseFields(upgradeBodySchema, await bodies.fields(bodyTextOf(request), shape));
+    const body = await readBody();
     if ((body.undo === true) === (body.digests ?? []).length > 0)
       throw invalid([{ path: 'digests', message: 'give either the digests of releases, or undo' }]);
-    if (controlPlane.controlTerm() === undefined)
+    if (context.controlPlane.controlTerm() === undefined)
       return passOn(context, request, reply, limits.upgradeRequestMs);
     const view = context.viewOf(request.raw);
     const isNew = view.operation(originOf(request).operation) === undefined;
     const isApplied = isNew && view.level >= upgradeModel.commands['upgrade.start'];
-    const spec = isApplied ? specOf(body, await factsOf(context, view)) : unusedSpec;
+    const spec = isApplied ? specOf(body, await collectFacts(context, agents, view)) : unusedSpec;
     renewDeadline(request);
     return sendWritten(reply, await submit(context, request, { kind: 'upgrade.start', spec }));
-  });
-}
+  }),
+];
 
-async function factsOf({ controlPlane, upgradeCalls }: ApiContext, view: View): Promise<RequestFacts> {
+async function collectFacts(
+  { controlPlane }: ApiContext,
+  agents: Pick<UpgradeCalls, 'ask'>,
+  view: View,
+): Promise<RequestFacts> {
   const reports = await Promise.all(
-    [...view.nodes.values()].map(
-      async ({ metadata: { name } }) => [name, await upgradeCalls?.ask(name)] as const,
-    ),
+    [...view.nodes.values()].map(async ({ metadata: { name } }) => [name, await agents.ask(name)] as const),
   );
   return {
     cluster: controlPlane.cluster(),

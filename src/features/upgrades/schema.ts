@@ -57,7 +57,7 @@ const upgradeSchema = z.strictObject({
   status: statusSchema.describe('The progress.'),
 });
 
-export const upgradeBodySchema = z.strictObject({
+const upgradeBodySchema = z.strictObject({
   digests: z.array(archiveDigestSchema).max(8).optional().describe('Uploaded releases of one build.'),
   undo: z.boolean().optional().describe('Instead of `digests`: undo the last upgrade.'),
   skip: z.array(nameSchema).max(1_000).optional().describe('Machines to leave as they are.'),

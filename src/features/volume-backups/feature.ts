@@ -11,7 +11,7 @@ import { backupRoutes, backupSpec } from './routes.ts';
 import { TargetReview } from './target-review.ts';
 
 export const backupFeature = {
-  routes: { spec: backupSpec, serve: backupRoutes },
+  spec: backupSpec,
   start: ({ peer, dispatcher, onEvent, clock, log }) => {
     const { view } = peer;
     const { targets } = dispatcher.backups;
@@ -34,6 +34,7 @@ export const backupFeature = {
     const upkeep = { ...facts, clock, onError };
     return {
       controllers: [controller, new TargetReview(upkeep), new RepositoryChecks(upkeep)],
+      routes: backupRoutes(targets),
       metrics: backupMetrics(view),
     };
   },

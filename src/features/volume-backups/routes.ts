@@ -1,20 +1,21 @@
 // The routes that start a backup or a restore test, and that delete a target.
 
-import type { FastifyInstance } from 'fastify';
 import { type ScheduledKind, scheduledKinds } from '../../model/volumes/backups.ts';
-import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
+import { accepted, sendJson } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { queryOf } from '../../server/api/request.ts';
-import { deleteRoute } from '../../server/api/resources/deleting.ts';
+import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
-import { idempotencyKey, type Route, submitting } from '../../server/api/spec/route.ts';
+import { idempotencyKey, type NamedRoute, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { originOf, submit } from '../../server/api/submit.ts';
 import { operationBegun } from '../volumes/operation-routes.ts';
-import { targetRoutes, targetSpec } from './target-routes.ts';
+import { type TargetReplacements, targetRoutes, targetSpec } from './target-routes.ts';
 
-const taskRoute = (kind: ScheduledKind, summary: string, description: string): Route => ({
+const taskRoute = (kind: ScheduledKind, summary: string, description: string): NamedRoute => ({
   method: 'post',
   path: `/api/volumes/{name}/${kind}`,
   access: 'developer',
+  linked: true,
   tag: 'volumes',
   summary,
   description,
@@ -23,14 +24,18 @@ const taskRoute = (kind: ScheduledKind, summary: string, description: string): R
   errors: ['NOT_FOUND', ...submitting],
 });
 
-export const backupSpec: readonly Route[] = [
-  taskRoute('backup', 'Back up a volume now', 'The backup has all that was written before the request.'),
-  taskRoute(
+export const backupSpec = {
+  backup: taskRoute(
+    'backup',
+    'Back up a volume now',
+    'The backup has all that was written before the request.',
+  ),
+  test: taskRoute(
     'test',
     'Test the last backup of a volume',
     'Starts its service on the restored data, in isolation, and checks it.',
   ),
-  deletion(
+  delete: deletion(
     'BackupTarget',
     {
       summary: 'Delete a backup target',
@@ -39,20 +44,19 @@ export const backupSpec: readonly Route[] = [
     { access: 'admin' },
   ),
   ...targetSpec,
-];
+} as const satisfies Spec;
 
-export function backupRoutes(app: FastifyInstance, context: ApiContext): void {
-  deleteRoute(app, context, 'BackupTarget', 'backupTarget.delete');
-  targetRoutes(app, context);
-  for (const task of scheduledKinds) {
-    app.post<{ Params: { name: string } }>(`/api/volumes/:name/${task}`, async (request, reply) => {
+export const backupRoutes = (targets: TargetReplacements): readonly Handler[] => [
+  handleDeletion(backupSpec.delete, 'backupTarget.delete'),
+  ...targetRoutes(targets),
+  ...scheduledKinds.map((task) =>
+    handle(backupSpec[task], async ({ context, request, reply, params }) => {
       queryOf(request, []);
       const id = originOf(request).operation;
       accepted(
-        (await submit(context, request, { kind: 'volume.startTask', name: request.params.name, id, task }))
-          .result,
+        (await submit(context, request, { kind: 'volume.startTask', name: params.name, id, task })).result,
       );
       return sendJson(reply, 202, { id });
-    });
-  }
-}
+    }),
+  ),
+];

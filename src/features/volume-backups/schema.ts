@@ -85,7 +85,7 @@ type TargetStatus = z.infer<typeof statusSchema>;
 /** The fields of the status that change. `checkedUpTo`: this request for a check is done. */
 export type TargetReport = Omit<TargetStatus, 'checkRequest'> & { readonly checkedUpTo?: number };
 
-export const acceptTargetBodySchema = z.strictObject({
+const acceptTargetBodySchema = z.strictObject({
   node: nameSchema
     .optional()
     .describe('The only node that sees the target. Absent: two nodes must see a path.'),

@@ -1,22 +1,19 @@
 // The routes that accept a replaced target, and that request a check of its repositories.
 
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
-import { OrionError } from '../../lib/errors.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
 import type { BackupTarget } from '../../model/objects.ts';
-import { accepted, type ApiContext, sendObject } from '../../server/api/context.ts';
+import { accepted, sendObject } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
-import { optionalBodyOf, queryOf, renewDeadline } from '../../server/api/request.ts';
+import { queryOf, renewDeadline } from '../../server/api/request.ts';
 import { absent } from '../../server/api/resources/reading.ts';
-import { idempotencyKey, objectResponse, type Route, submitting } from '../../server/api/spec/route.ts';
+import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
 import { submit } from '../../server/api/submit.ts';
+import type { BackupLists } from '../../server/dispatcher/backup-lists.ts';
+import type { View } from '../../server/state/view.ts';
 import { backupLimits } from './limits.ts';
-import { acceptTargetBodySchema } from './schema.ts';
 
-type Named = { Params: { name: string } };
-
-export const targetSpec: readonly Route[] = [
-  {
+export const targetSpec = {
+  accept: {
     method: 'post',
     path: '/api/backuptargets/{name}/accept',
     access: 'admin',
@@ -29,7 +26,7 @@ export const targetSpec: readonly Route[] = [
     responses: { 200: objectResponse('BackupTarget', 'the target') },
     errors: ['NOT_FOUND', 'INVALID', ...submitting],
   },
-  {
+  check: {
     method: 'post',
     path: '/api/backuptargets/{name}/check',
     access: 'admin',
@@ -40,42 +37,39 @@ export const targetSpec: readonly Route[] = [
     responses: { 202: objectResponse('BackupTarget', 'the check has begun') },
     errors: ['NOT_FOUND', ...submitting],
   },
-];
+} as const satisfies Spec;
 
-export function targetRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, viewOf, bodies } = context;
-  const targetOf = ({ raw, params: { name } }: FastifyRequest<Named>): BackupTarget => {
-    const target = viewOf(raw).table('backupTarget').get(name);
-    if (target === undefined) throw absent('backuptargets', name);
-    return target;
-  };
+export type TargetReplacements = Pick<BackupLists['targets'], 'replacementOf'>;
 
-  app.post<Named>('/api/backuptargets/:name/accept', async (request, reply): Promise<FastifyReply> => {
+export const targetRoutes = (targets: TargetReplacements): readonly Handler[] => [
+  handle(targetSpec.accept, async ({ context, request, reply, params: { name }, readBody }) => {
+    const { controlPlane } = context;
     queryOf(request, []);
-    const { node } = parseFields(
-      acceptTargetBodySchema,
-      await bodies.fields(optionalBodyOf(request), { required: [], optional: ['node'] }),
-    );
+    const { node } = await readBody();
     if (controlPlane.controlTerm() === undefined)
       return passOn(context, request, reply, backupLimits.acceptMs);
     await controlPlane.readBarrier();
-    const { name } = request.params;
-    const target = targetOf(request);
-    const identity = await context.backupTargets?.replacementOf(target, node);
-    if (identity === undefined) throw new OrionError('CONFLICT', 'No node is connected to run restic.');
+    const target = targetNamed(context.viewOf(request.raw), name);
+    const identity = await targets.replacementOf(target, node);
     renewDeadline(request); // restic may have used it up.
     const { repository } = target.spec;
     accepted(
       (await submit(context, request, { kind: 'backupTarget.accept', name, repository, identity })).result,
     );
-    return sendObject(reply, 200, targetOf(request));
-  });
+    return sendObject(reply, 200, targetNamed(context.viewOf(request.raw), name));
+  }),
 
-  app.post<Named>('/api/backuptargets/:name/check', async (request, reply) => {
+  handle(targetSpec.check, async ({ context, request, reply, params: { name } }) => {
     queryOf(request, []);
-    const { name } = request.params;
-    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    if (context.controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     accepted((await submit(context, request, { kind: 'backupTarget.check', name })).result);
-    return sendObject(reply, 202, targetOf(request));
-  });
+    return sendObject(reply, 202, targetNamed(context.viewOf(request.raw), name));
+  }),
+];
+
+/** Throws NOT_FOUND. */
+function targetNamed(view: View, name: string): BackupTarget {
+  const target = view.table('backupTarget').get(name);
+  if (target === undefined) throw absent('backuptargets', name);
+  return target;
 }

@@ -1,91 +1,101 @@
 // The routes that list, restore and remove the entries of a volume's history, and that import data. All but the import need the
 // reports of agents, so the leader serves them.
 
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { agentSupports } from '../../model/capabilities.ts';
-import { parseFields } from '../../model/documents/parse-fields.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Volume } from '../../model/objects.ts';
-import { importBodySchema, restoreBodySchema } from '../../model/volumes/history-schema.ts';
 import { chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
+import type { AgentDown } from '../../protocol/agent/agent.ts';
 import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
+import { type Call, handle, type Handler } from '../../server/api/handle.ts';
 import { passOn } from '../../server/api/pass-on.ts';
-import { bodyTextOf, optionalBodyOf, queryOf, renewDeadline } from '../../server/api/request.ts';
-import { assertUnprotected, volumeNamed } from '../../server/api/resources/volume-access.ts';
+import { queryOf, renewDeadline } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
 import { restoreOf } from '../../server/control/volumes/failover-plan.ts';
-import { backupsOf, entriesOnNodes, type Restorable, withoutSource } from './history.ts';
+import type { VolumeStates } from '../../server/control/volumes/states.ts';
+import type { BackupLists } from '../../server/dispatcher/backup-lists.ts';
+import { assertUnprotected, volumeNamed } from './access.ts';
+import { historySpec } from './history-spec.ts';
+import { entriesOnNodes, listBackups, type Restorable, withoutSource } from './history.ts';
 import { volumeLimits } from './limits.ts';
 import { beginOperation } from './operation-routes.ts';
 
-type Request = FastifyRequest<{ Params: { name: string; id?: string } }>;
+export interface HistoryParts {
+  readonly states: VolumeStates;
+  readonly backups: Pick<BackupLists, 'list'>;
+  /** Returns false if the node has no session with this peer. */
+  readonly sendToAgent: (node: string, message: AgentDown) => boolean;
+  readonly clock: Clock;
+}
 
-export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
-  const onLeader =
-    (serve: (volume: Volume, request: Request, reply: FastifyReply) => Promise<FastifyReply>) =>
-    async (request: Request, reply: FastifyReply): Promise<FastifyReply> => {
-      queryOf(request, []);
-      const { controlPlane } = context;
-      if (controlPlane.controlTerm() === undefined)
-        return passOn(context, request, reply, volumeLimits.historyMs);
-      await controlPlane.readBarrier();
-      return serve(volumeNamed(context.viewOf(request.raw), request.params.name), request, reply);
-    };
+/** Forwards the request to the leader, which calls `serve` with the volume that the path names. */
+function onLeader<Own extends Call<'/api/volumes/{name}'>>(
+  serve: (volume: Volume, call: Own) => Promise<FastifyReply>,
+): (call: Own) => Promise<FastifyReply> {
+  return async (call) => {
+    const { context, request, reply } = call;
+    const { controlPlane, viewOf } = context;
+    queryOf(request, []);
+    if (controlPlane.controlTerm() === undefined)
+      return passOn(context, request, reply, volumeLimits.historyMs);
+    await controlPlane.readBarrier();
+    return serve(volumeNamed(viewOf(request.raw), call.params.name), call);
+  };
+}
 
-  app.get(
-    '/api/volumes/:name/history',
-    onLeader(async (volume, request, reply) => {
+export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
+  handle(
+    historySpec.history,
+    onLeader(async (volume, { context, request, reply }) => {
       const view = context.viewOf(request.raw);
-      const backups = await backupsOf(context, volume);
-      const entries = inHistoryOrder([...entriesOnNodes(context, volume), ...backups.entries]).map(
+      const backups = await listBackups(parts.backups, volume);
+      const entries = inHistoryOrder([...entriesOnNodes(parts.states, volume), ...backups.entries]).map(
         withoutSource,
       );
       const silent = [...view.nodes.values()]
         .filter(
           (node) =>
-            !context.volumes.current.has(node.metadata.name) &&
+            !parts.states.current.has(node.metadata.name) &&
             (node.status.state !== 'ready' || agentSupports(node, 'level3')),
         )
         .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
       return sendJson(reply, 200, {
         entries,
-        ...(view.level >= 4 && { asOf: new Date(clock.wallMs()).toISOString() }),
+        ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
         warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent],
       });
     }),
-  );
+  ),
 
-  app.delete(
-    '/api/volumes/:name/history/:id',
-    onLeader(async (volume, request, reply) => {
-      const { name } = volume.metadata;
-      const { id = '' } = request.params;
-      assertUnprotected(context.unredactedView, request.raw, volume);
-      const entry = entriesOnNodes(context, volume).find((one) => one.id === id);
-      if (entry?.kind !== 'kept')
-        throw new OrionError(
-          'NOT_FOUND',
-          `The volume "${name}" has no kept data "${id}": see \`orion volume history ${name}\`. Copies and backups expire on their own.`,
-        );
-      await forget(context, clock, { node: entry.node, name, id });
-      context.log({ caller: callerOf(request.raw).name, volume: name, id }, 'kept data removed');
-      return reply.code(204).send();
-    }),
-  );
+  handle(
+    historySpec.forget,
+    onLeader(
+      async (volume, { context, request, reply, params: { id } }: Call<typeof historySpec.forget.path>) => {
+        const { name } = volume.metadata;
+        assertUnprotected(context.unredactedView, request.raw, volume);
+        const entry = entriesOnNodes(parts.states, volume).find((one) => one.id === id);
+        if (entry?.kind !== 'kept')
+          throw new OrionError(
+            'NOT_FOUND',
+            `The volume "${name}" has no kept data "${id}": see \`orion volume history ${name}\`. Copies and backups expire on their own.`,
+          );
+        await forget(parts, { node: entry.node, name, id });
+        context.log({ caller: callerOf(request.raw).name, volume: name, id }, 'kept data removed');
+        return reply.code(204).send();
+      },
+    ),
+  ),
 
-  app.post(
-    '/api/volumes/:name/restore',
-    onLeader(async (volume, request, reply) => {
-      const fields = await context.bodies.fields(optionalBodyOf(request), {
-        required: [],
-        optional: ['at', 'as'],
-      });
-      const { at, as } = parseFields(restoreBodySchema, fields);
+  handle(
+    historySpec.restore,
+    onLeader(async (volume, { context, request, reply, readBody }) => {
+      const { at, as } = await readBody();
       assertUnprotected(context.unredactedView, request.raw, volume);
-      const entry = await entryAt(context, volume, at);
+      const entry = await entryAt(parts, volume, at);
       // Nothing tells whether the services of that volume were privileged.
       if (entry.uid !== volume.metadata.uid && restrictedRoleOf(request.raw) !== undefined)
         throw new OrionError(
@@ -95,7 +105,7 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       renewDeadline(request); // The list of backups may have used it up.
       if (as !== undefined) assertFree(context, request, as);
       const name = as ?? volume.metadata.name;
-      const site = restoreOf(volume, { view: context.viewOf(request.raw), states: context.volumes });
+      const site = restoreOf(volume, { view: context.viewOf(request.raw), states: parts.states });
       const to = entry.kind === 'backup' ? site?.to : entry.node;
       if (to === undefined)
         throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
@@ -108,21 +118,16 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       });
       return sendJson(reply, 202, { id, volume: name, entry: withoutSource(entry) });
     }),
-  );
+  ),
 
-  app.post('/api/volumes/:name/import', async (request: Request, reply) => {
+  handle(historySpec.import, async ({ context, request, reply, params: { name }, readBody }) => {
     queryOf(request, []);
-    const { name } = request.params;
     if (!nameSchema.safeParse(name).success)
       throw new OrionError(
         'INVALID',
         `"${name}" cannot be the name of a volume: use lower-case letters, digits and hyphens.`,
       );
-    const fields = await context.bodies.fields(bodyTextOf(request), {
-      required: ['node', 'source'],
-      optional: [],
-    });
-    const { node: to, source } = parseFields(importBodySchema, fields);
+    const { node: to, source } = await readBody();
     const id = await beginOperation(context, request, {
       operation: 'import',
       name,
@@ -130,20 +135,20 @@ export function historyRoutes(app: FastifyInstance, context: ApiContext, clock: 
       sources: { [name]: source },
     });
     return sendJson(reply, 202, { id });
-  });
-}
+  }),
+];
 
 /** An id on a node needs no list of backups, which is slow and may fail. Anything else might get the wrong entry without it. */
-async function entryAt(context: ApiContext, volume: Volume, at: string | undefined): Promise<Restorable> {
-  const named = entriesOnNodes(context, volume).find(({ id }) => id === at);
+async function entryAt(parts: HistoryParts, volume: Volume, at: string | undefined): Promise<Restorable> {
+  const named = entriesOnNodes(parts.states, volume).find(({ id }) => id === at);
   if (named !== undefined) return named;
-  const { entries, error, doubt } = await backupsOf(context, volume);
+  const { entries, error, doubt } = await listBackups(parts.backups, volume);
   if (error !== undefined)
     throw new OrionError('CONFLICT', `${error} Kept data can still be restored with --at ID.`);
   if (at === undefined && doubt !== undefined) throw new OrionError('CONFLICT', doubt);
   return chooseEntry(
     volume.metadata.name,
-    inHistoryOrder([...entriesOnNodes(context, volume), ...entries]),
+    inHistoryOrder([...entriesOnNodes(parts.states, volume), ...entries]),
     at,
   );
 }
@@ -159,11 +164,10 @@ function assertFree({ viewOf }: ApiContext, request: FastifyRequest, name: strin
 
 /** Resolves when the node no longer reports the entry. */
 async function forget(
-  { volumes, sendToAgent }: ApiContext,
-  clock: Clock,
+  { states, sendToAgent, clock }: HistoryParts,
   { node, name, id }: { readonly node: string; readonly name: string; readonly id: string },
 ): Promise<void> {
-  if (sendToAgent?.(node, { type: 'volumes.forget', name, id }) !== true)
+  if (!sendToAgent(node, { type: 'volumes.forget', name, id }))
     throw new OrionError('CONFLICT', `The node ${node} has this data, and is not connected.`);
   const isGone = await new Promise<boolean>((resolve) => {
     const settle = (result: boolean): void => {
@@ -172,8 +176,8 @@ async function forget(
       resolve(result);
     };
     const cancel = clock.after(volumeLimits.forgetMs, () => settle(false));
-    const unsubscribe = volumes.onChange(() => {
-      if (volumes.current.get(node)?.kept.every((one) => one.id !== id) === true) settle(true);
+    const unsubscribe = states.onChange(() => {
+      if (states.current.get(node)?.kept.every((one) => one.id !== id) === true) settle(true);
     });
   });
   if (!isGone)

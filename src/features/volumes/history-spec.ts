@@ -4,36 +4,39 @@ import {
   idempotencyKey,
   jsonResponse,
   nothing,
-  type Route,
+  type Spec,
   submitting,
   unavailable,
 } from '../../server/api/spec/route.ts';
 import { operationBegun } from './operation-routes.ts';
 
-export const historySpec: readonly Route[] = [
-  {
+export const historySpec = {
+  history: {
     method: 'get',
     path: '/api/volumes/{name}/history',
     access: 'readonly',
+    linked: true,
     tag: 'volumes',
     summary: 'List the copies, backups and kept data of a volume',
     description: 'An agent lists the backups, which may take half a minute.',
     responses: { 200: jsonResponse('VolumeHistory', 'its history') },
     errors: ['NOT_FOUND', ...unavailable],
   },
-  {
+  forget: {
     method: 'delete',
     path: '/api/volumes/{name}/history/{id}',
     access: 'developer',
+    linked: true,
     tag: 'volumes',
     summary: 'Delete data that a node has kept or set aside',
     responses: { 204: nothing('it is deleted') },
     errors: ['NOT_FOUND', 'CONFLICT', 'OUTCOME_UNKNOWN', ...unavailable],
   },
-  {
+  restore: {
     method: 'post',
     path: '/api/volumes/{name}/restore',
     access: 'developer',
+    linked: true,
     tag: 'volumes',
     summary: 'Restore an entry of the history',
     description:
@@ -43,7 +46,7 @@ export const historySpec: readonly Route[] = [
     responses: { 202: jsonResponse('RestoreStarted', 'it has begun') },
     errors: ['NOT_FOUND', 'INVALID', ...submitting],
   },
-  {
+  import: {
     method: 'post',
     path: '/api/volumes/{name}/import',
     access: 'admin',
@@ -56,7 +59,7 @@ export const historySpec: readonly Route[] = [
     responses: { 202: operationBegun },
     errors: ['NOT_FOUND', 'INVALID', ...submitting],
   },
-  {
+  export: {
     method: 'get',
     path: '/api/volumes/{name}/export',
     access: 'developer',
@@ -72,4 +75,4 @@ export const historySpec: readonly Route[] = [
     },
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
-];
+} as const satisfies Spec;

@@ -5,8 +5,8 @@ import type { Volume } from '../../model/objects.ts';
 import { doubtAboutNewest } from '../../model/volumes/backups.ts';
 import type { HistoryEntry } from '../../model/volumes/history-schema.ts';
 import type { DataSource } from '../../model/volumes/status-schema.ts';
-import type { ApiContext } from '../../server/api/context.ts';
-import { copyIn } from '../../server/control/volumes/states.ts';
+import { copyIn, type VolumeStates } from '../../server/control/volumes/states.ts';
+import type { BackupLists } from '../../server/dispatcher/backup-lists.ts';
 
 /** An entry, with how a node stages it, and the uid of the volume that had this data. */
 export type Restorable = HistoryEntry & { readonly source: DataSource; readonly uid: string };
@@ -19,13 +19,13 @@ export interface Backups {
   readonly doubt?: string | undefined;
 }
 
-/** Also those of disconnected nodes, as last reported. */
-export function entriesOnNodes({ volumes }: Pick<ApiContext, 'volumes'>, { metadata }: Volume): Restorable[] {
+/** Includes the entries of disconnected nodes, as last reported. */
+export function entriesOnNodes(states: VolumeStates, { metadata }: Volume): Restorable[] {
   const { name: volume } = metadata;
-  return [...volumes.last].flatMap(([node, state]) => {
+  return [...states.last].flatMap(([node, state]) => {
     // By name: after a restore of the cluster, kept data may have an earlier uid.
     const kept = state.kept
-      .filter(({ name, uid }) => name === volume && !volumes.isDeleted(uid))
+      .filter(({ name, uid }) => name === volume && !states.isDeleted(uid))
       .map(({ id, uid, reason, cause, time, path }): Restorable => {
         const source = { kind: 'kept', volume, id } as const;
         return {
@@ -49,9 +49,9 @@ export function entriesOnNodes({ volumes }: Pick<ApiContext, 'volumes'>, { metad
   });
 }
 
-export async function backupsOf({ backups }: Pick<ApiContext, 'backups'>, volume: Volume): Promise<Backups> {
+export async function listBackups(backups: Pick<BackupLists, 'list'>, volume: Volume): Promise<Backups> {
   try {
-    const listed = (await backups?.list(volume)) ?? [];
+    const listed = await backups.list(volume);
     const entries = listed.map(({ snapshot, uid, time, target }): Restorable => {
       const source = { kind: 'backup', volume: volume.metadata.name, target, snapshot } as const;
       return { kind: 'backup', id: snapshot.slice(0, 8), uid, time, target, source };

@@ -9,7 +9,6 @@
 
 import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { assert } from '../../lib/assert.ts';
-import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { hash128, randomId } from '../../lib/hash.ts';
 import { jobLimits } from '../../lib/limits.ts';
@@ -18,12 +17,15 @@ import { payloadOf } from '../../model/jobs/payload.ts';
 import { findHook } from '../../model/jobs/triggers.ts';
 import { webhookUse } from '../../model/security/secret-uses.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
-import { alwaysContinue, queryOf } from '../../server/api/request.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
+import type { PeerHost } from '../../server/feature.ts';
 import { Privileges } from '../../server/state/privileged.ts';
 import type { View } from '../../server/state/view.ts';
 import { webhookLimits } from './limits.ts';
 import { isFromGitLab, provenDelivery } from './signatures.ts';
+import { webhookSpec } from './spec.ts';
 
 type HookCommand = Extract<CommandBody, { kind: 'job.hook' }>;
 
@@ -31,21 +33,17 @@ type Outcome =
   | { readonly kind: 'started'; readonly run: string }
   | { readonly kind: 'replay'; readonly run: string | undefined };
 
-const hookRoute = '/hooks/:name';
-
-export function hookRoutes(app: FastifyInstance, context: ApiContext, clock: Clock): void {
-  app.register(async (scope) => {
-    // Signatures cover the exact bytes, of any type.
-    scope.removeAllContentTypeParsers();
-    scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
-    alwaysContinue(scope);
-    scope.post<{ Params: { name: string }; Body: Buffer | undefined }>(hookRoute, async (request, reply) => {
+export const webhookRoutes = ({
+  openSecret,
+  clock,
+}: Pick<PeerHost, 'openSecret' | 'clock'>): readonly Handler[] => [
+  handle(
+    webhookSpec.deliver,
+    async ({ context, request, reply, params }) => {
       queryOf(request, []);
-      const {
-        headers,
-        params: { name: hook },
-        body = Buffer.alloc(0),
-      } = request;
+      const { headers } = request;
+      const hook = params.name;
+      const body = Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0);
       const deadlineMs = clock.monotonicMs() + webhookLimits.deliveryMs; // W4
       const leftMs = (): number => deadlineMs - clock.monotonicMs();
       await context.controlPlane.readBarrier(leftMs());
@@ -53,7 +51,7 @@ export function hookRoutes(app: FastifyInstance, context: ApiContext, clock: Clo
       if (found === undefined)
         throw new OrionError('NOT_FOUND', `No job has a hook "${hook}" among its triggers.`);
       const { job, secret } = found;
-      const proven = provenDelivery(headers, body, secretText(context, secret));
+      const proven = provenDelivery(headers, body, readSecret(context.unredactedView, openSecret, secret));
       if (proven === undefined) throw unproven();
       assertUnreadable(context.unredactedView, found);
       if (proven.event === 'ping') return sendJson(reply, 200, { job });
@@ -65,8 +63,15 @@ export function hookRoutes(app: FastifyInstance, context: ApiContext, clock: Clo
       const { kind, run } = await startRun(context, request, command, { identity, leftMs });
       if (kind === 'replay' && !isFromGitLab(headers)) throw replayed(run); // W5
       return sendJson(reply, kind === 'started' ? 201 : 200, { job, run });
-    });
-  });
+    },
+    { parsers: bufferBody },
+  ),
+];
+
+/** Signatures cover the exact bytes, of any type. */
+function bufferBody(scope: FastifyInstance): void {
+  scope.removeAllContentTypeParsers();
+  scope.addContentTypeParser('*', { parseAs: 'buffer' }, (_request, body, done) => done(null, body));
 }
 
 async function startRun(
@@ -97,7 +102,7 @@ async function startRun(
   return { kind: 'started', run: created.object.metadata.name };
 }
 
-/** W1. The operation that started the run of this delivery, or else an unused id. */
+/** Returns the operation that started the run of this delivery, or else an unused id (W1). */
 function operationFor(view: View, identity: string): string {
   for (let id = hash128(identity); ; id = hash128(id)) {
     const earlier = view.operation(id);
@@ -105,9 +110,9 @@ function operationFor(view: View, identity: string): string {
   }
 }
 
-function secretText({ unredactedView: view, openSecret }: ApiContext, name: string): string {
+function readSecret(view: View, openSecret: PeerHost['openSecret'], name: string): string {
   if (view.security.secret(name) === undefined) return view.settings.get(name)?.spec.data ?? '';
-  const text = openSecret?.(webhookUse(name));
+  const text = openSecret(webhookUse(name));
   if (text === undefined)
     throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet.');
   return text;

@@ -1,10 +1,10 @@
 // The OpenAPI entry of the webhook route.
 
 import {
-  type ResponseSpec,
   idempotencyKey,
   type Parameter,
-  type Route,
+  type ResponseSpec,
+  type Spec,
   writing,
 } from '../../server/api/spec/route.ts';
 
@@ -26,8 +26,8 @@ const names = (description: string, required: readonly string[]): ResponseSpec =
   },
 });
 
-export const webhookSpec: readonly Route[] = [
-  {
+export const webhookSpec = {
+  deliver: {
     method: 'post',
     path: '/hooks/{name}',
     access: 'public',
@@ -51,4 +51,4 @@ export const webhookSpec: readonly Route[] = [
     },
     errors: ['UNAUTHENTICATED', 'NOT_FOUND', 'CONFLICT', ...writing],
   },
-];
+} as const satisfies Spec;

@@ -5,14 +5,10 @@
 //     are validated by hand, for speed; the fuzz test checks that their schemas here agree.)
 
 import { z } from 'zod';
-import { limits } from '../../lib/limits.ts';
 import { mergeParts } from '../../lib/merge-parts.ts';
-import { rolloutActions } from '../../model/command.ts';
 import * as features from '../../model/features.ts';
 import { embeddable, type JsonSchema, showPiped } from '../../model/json-schema.ts';
-import { manifestSchema } from '../../model/manifest/schema.ts';
 import { objectSchemas } from '../../model/objects.ts';
-import { unbindBodySchema } from '../../model/services/data-schema.ts';
 import { nodeHistorySchema, serviceUsageSchema, usageSchema } from '../agent/usage.ts';
 import {
   applyResponseSchema,
@@ -28,45 +24,27 @@ import {
   transferResponseSchema,
 } from './api.ts';
 import { archiveCopiesSchema, archiveListSchema, archiveStatusSchema } from './archives.ts';
-import { deployBodySchema, repositoryPlanSchema } from './deploy.ts';
+import { repositoryPlanSchema } from './deploy.ts';
 import {
-  inviteBodySchema,
   inviteResponseSchema,
-  joinBodySchema,
   joinResponseSchema,
-  lockBodySchema,
-  newMachineSchema,
-  offerBodySchema,
-  renewBodySchema,
   renewResponseSchema,
-  rotateBodySchema,
   securityResponseSchema,
 } from './machines.ts';
-import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
-import { addSchema } from './members.ts';
 import { auditResponseSchema, operationSchema } from './operations.ts';
 import { problemSchema } from './problem-schema.ts';
-import { moveBodySchema, rebalanceResponseSchema } from './rebalance.ts';
-import { runBodySchema } from './run-body.ts';
-import { secretBodySchema } from './secrets.ts';
-import {
-  loginLinkSchema,
-  newTokenSchema,
-  sessionResponseSchema,
-  tokenBodySchema,
-  whoAmISchema,
-} from './tokens.ts';
+import { rebalanceResponseSchema } from './rebalance.ts';
+import { type BodyName, bodySchemas } from './request-bodies.ts';
+import { loginLinkSchema, newTokenSchema, sessionResponseSchema, whoAmISchema } from './tokens.ts';
 
 type ListName = `${keyof typeof objectSchemas}List`;
 
-/** Of each kind of objects. */
 function listSchemas(): Readonly<Record<ListName, z.ZodType>> {
   const entries = Object.entries(objectSchemas).map(([kind, schema]) => [`${kind}List`, listSchema(schema)]);
   return Object.fromEntries(entries) as Record<ListName, z.ZodType>;
 }
 
-/** Response bodies. */
-const given = {
+const responseSchemas = {
   ...objectSchemas,
   ...listSchemas(),
   ...mergeParts(features, 'responses'),
@@ -101,64 +79,7 @@ const given = {
   LoginLink: loginLinkSchema,
 };
 
-/** What a peer takes, as it is sent: before defaults are filled in. */
-const taken = {
-  Manifest: manifestSchema,
-  Manifests: z
-    .union([manifestSchema, z.array(manifestSchema).min(1)])
-    .describe('one manifest, or several; in YAML also as several documents'),
-  SettingBody: z.strictObject({
-    data: z.string().describe(`the text; at most ${limits.settingBytesMax} bytes of UTF-8`),
-  }),
-  ScaleBody: z.strictObject({ replicas: z.int().min(0).max(limits.replicasMax) }),
-  UndoBody: z.strictObject({
-    revision: z
-      .int()
-      .min(1)
-      .optional()
-      .describe('a retained revision; absent: the one before the running revision'),
-  }),
-  RestartBody: z.strictObject({
-    pull: z
-      .boolean()
-      .optional()
-      .describe('Pull the tag of its image again, instead of running the pinned image.'),
-  }),
-  StopBody: z.strictObject({}),
-  StartBody: z.strictObject({}),
-  CordonBody: z.strictObject({}),
-  DrainBody: drainBodySchema,
-  RunBody: runBodySchema,
-  MoveBody: moveBodySchema,
-  UnbindBody: unbindBodySchema,
-  LabelsBody: labelsBodySchema,
-  RolloutBody: z.strictObject({
-    action: z
-      .enum(rolloutActions)
-      .describe(
-        'promote: continue without waiting for the canary; abort: roll back to the last complete revision; pause: stop replacing replicas; resume: continue',
-      ),
-  }),
-  PromoteBody: z.strictObject({}),
-  ...mergeParts(features, 'bodies'),
-  DeployBody: deployBodySchema,
-  SecretBody: secretBodySchema,
-  TokenBody: tokenBodySchema,
-  InviteBody: inviteBodySchema,
-  JoinBody: joinBodySchema,
-  RenewBody: renewBodySchema,
-  RotateBody: rotateBodySchema,
-  LockBody: lockBodySchema,
-  OfferBody: offerBodySchema,
-  NewMachine: newMachineSchema,
-  AddPeerBody: addSchema,
-  PauseBody: z.strictObject({ seconds: z.int().min(1).max(limits.pauseSecondsMax) }),
-  TransferBody: z.strictObject({
-    to: z.string().min(1).optional().describe('id of a voter; absent: the voter with the longest log'),
-  }),
-};
-
-export type SchemaName = keyof typeof given | keyof typeof taken;
+export type SchemaName = keyof typeof responseSchemas | BodyName;
 
 export type { JsonSchema };
 
@@ -166,7 +87,10 @@ export type { JsonSchema };
 export const schemaPath = (name: string): string => `#/components/schemas/${name}`;
 
 export function jsonSchemas(): Readonly<Record<SchemaName, JsonSchema>> {
-  return { ...generated(given, 'output'), ...generated(taken, 'input') } as Record<SchemaName, JsonSchema>;
+  return { ...generated(responseSchemas, 'output'), ...generated(bodySchemas, 'input') } as Record<
+    SchemaName,
+    JsonSchema
+  >;
 }
 
 function generated(

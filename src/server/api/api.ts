@@ -1,5 +1,5 @@
 // The HTTP API of one peer (docs/reference/http-api.md).
-// Owns: the routes, the guards before them, and the format of errors. Does not own: the server's lifetime.
+// Owns: the routes of the core, the guards before all routes, and the format of errors. Does not own: the server's lifetime.
 //
 // H1. Every error response comes from the table in errors.ts; 500 means a bug in orion.
 // H2. An insecure cluster rejects requests with an unknown Host, or from a foreign page. Routes with `anyHost` are exempt: webhooks
@@ -8,15 +8,15 @@
 
 import Fastify, { type FastifyInstance, type FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
+import { WebSocketServer } from 'ws';
+import { present } from '../../lib/assert.ts';
 import { type Clock, systemClock } from '../../lib/clock.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
+import { limits } from '../../lib/limits.ts';
 import type { Log } from '../../lib/log.ts';
 import { sharedApiOf } from '../../model/network/shared-address.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
-import { VolumeStates } from '../control/volumes/states.ts';
-import type { Feature } from '../feature.ts';
-import * as features from '../features.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
 import { type CallerFacts, Callers, everyone } from './callers.ts';
 import { noteForwarding } from './client-address.ts';
@@ -29,6 +29,7 @@ import { dashboardPages, type ServePage } from './dashboard/pages.ts';
 import { sessionRoutes } from './dashboard/sessions.ts';
 import { Drain } from './drain.ts';
 import { asOrionError, problemOf, unknownHere } from './errors.ts';
+import type { Handler } from './handle.ts';
 import { LargeWrites } from './large-writes.ts';
 import { type ServingLimits, servingLimits } from './limits.ts';
 import { admitLinked, isLinked, createLinkedListener, type ServeLinked } from './linked.ts';
@@ -36,49 +37,47 @@ import { PluginRequests } from './plugin-requests.ts';
 import { acceptBodies } from './request.ts';
 import { applyRoutes } from './resources/apply.ts';
 import { backupRoutes } from './resources/backup.ts';
-import { bindingRoutes } from './resources/bindings.ts';
 import { clusterRoutes } from './resources/cluster.ts';
-import { deleteRoutes } from './resources/deleting.ts';
+import { documentRoutes } from './resources/documents.ts';
 import { jobRoutes } from './resources/jobs.ts';
-import { lockingRoutes } from './resources/locking.ts';
 import { logRoutes } from './resources/logs.ts';
 import { countRequests, metricRoutes } from './resources/metrics.ts';
 import { nodeRoutes } from './resources/nodes.ts';
 import { operationRoutes } from './resources/operations.ts';
 import { pauseRoutes } from './resources/pause.ts';
 import { readRoutes } from './resources/reading.ts';
-import { rebalanceRoutes } from './resources/rebalance.ts';
 import { redactedView } from './resources/redacted-view.ts';
 import { secretRoutes } from './resources/secrets.ts';
 import { securityRoutes } from './resources/security.ts';
 import { serviceRoutes } from './resources/services.ts';
 import { settingRoutes } from './resources/settings.ts';
 import { tokenRoutes } from './resources/tokens.ts';
-import {
-  exportUpgrade,
-  tunnelRoute,
-  type TunnelSource,
-  tunnelUpgrade,
-  uploadUpgrade,
-} from './resources/tunnels.ts';
+import { tunnelRoutes } from './resources/tunnels.ts';
 import { usageRoutes } from './resources/usage.ts';
 import { viewerOf } from './resources/visible.ts';
+import { deleteRoutes } from './resources/writing.ts';
+import { registerRoutes } from './router.ts';
 import { assertHeaders, boundServer, servingOptions } from './serving.ts';
-import { documentRoutes } from './spec/documents.ts';
-import { accessTo, pathsWith } from './spec/table.ts';
 import { operationOf } from './submit.ts';
 import { Turns } from './turns.ts';
 import { type GuardedUpgrade, routeUpgrades } from './upgrades.ts';
 import { WatchHub } from './watch/hub.ts';
-import { watchRoutes, watchUpgrade } from './watch/watch.ts';
+import { watchMessageBytesMax, watchRoutes } from './watch/watch.ts';
 
 export interface ApiOptions extends Omit<
   ApiContext,
-  'controlPlane' | 'viewOf' | 'unredactedView' | 'clients' | 'turns' | 'largeWrites' | 'access' | 'volumes'
+  | 'controlPlane'
+  | 'viewOf'
+  | 'unredactedView'
+  | 'clients'
+  | 'turns'
+  | 'largeWrites'
+  | 'access'
+  | 'tunnelServer'
 > {
   readonly controlPlane: ControlPlane;
-  /** Default: no agent reports. */
-  readonly volumes?: VolumeStates;
+  /** Serve the entries of `routeTable` that do not belong to the core, and further WebSocket endpoints. */
+  readonly handlers: readonly Handler[];
   /** Default: everyone may do everything. */
   readonly access?: CallerFacts;
   /** Host names, or URLs that hold them, by which this peer may be called beside the loopback ones. */
@@ -87,10 +86,6 @@ export interface ApiOptions extends Omit<
   readonly ownApi?: () => string;
   /** The folder of the built dashboard. Default: none is served. */
   readonly dashboardDirectory?: string;
-  /** Default: there are none. */
-  readonly tunnels?: TunnelSource;
-  /** What becomes a WebSocket here, by path, beside a watch; default: nothing. */
-  readonly upgrades?: Readonly<Record<string, GuardedUpgrade>>;
   /** Why nothing may be asked over this connection, or undefined. Default: everything may. */
   readonly refusalOf?: (socket: object) => OrionError | undefined;
   /** Default: the system's. */
@@ -140,7 +135,6 @@ export function buildApi(options: ApiOptions): Api {
   boundServer(app.server, clients, bounds);
   trackForwarding(app, clients, options);
   const context: ApiContext = {
-    volumes: new VolumeStates(clock),
     ...options,
     viewOf: (request) => redactedView(controlPlane.view, viewerOf(request)),
     unredactedView: controlPlane.view,
@@ -148,17 +142,19 @@ export function buildApi(options: ApiOptions): Api {
     clients,
     turns: new Turns(),
     largeWrites: new LargeWrites(),
+    tunnelServer: createSocketServer(app, limits.tunnelFrameBytesMax),
   };
   const hub = new WatchHub({ controlPlane, clock, bounds, log });
-  addRoutes(app, context);
-  watchRoutes(app, context, hub);
-  sessionRoutes(app, context, { credentials, clock });
-  for (const { routes } of Object.values<Feature>(features)) routes?.serve(app, context, clock);
+  const handlers = [
+    ...createCoreRoutes(),
+    ...watchRoutes(hub, createSocketServer(app, watchMessageBytesMax)),
+    ...sessionRoutes(credentials, clock),
+    ...options.handlers,
+  ];
+  countRequests(app, context);
+  registerRoutes(app, context, handlers);
   routeUpgrades(app.server, {
-    routes: {
-      ...upgradesOf(app, context, options),
-      '/api/watch': { access: 'readonly', upgrade: watchUpgrade(app, context, hub) },
-    },
+    routes: bindUpgrades(context, handlers),
     admit: (request) => {
       const { socket, rawHeaders } = request;
       const ending = endingOf(socket);
@@ -182,32 +178,24 @@ export function buildApi(options: ApiOptions): Api {
   };
 }
 
-function upgradesOf(
-  app: FastifyInstance,
-  context: ApiContext,
-  options: ApiOptions,
-): Record<string, GuardedUpgrade> {
-  const ofFeatures = Object.values<Feature>(features).flatMap(({ routes }) =>
-    Object.entries(routes?.upgrades?.(context) ?? {}),
-  );
-  return {
-    ...Object.fromEntries(ofFeatures),
-    ...options.upgrades,
-    ...(options.tunnels !== undefined && {
-      '/api/services/:name/tunnel': {
-        access: 'developer' as const,
-        upgrade: tunnelUpgrade(app, context, options.tunnels),
-      },
-      '/api/files/:name/upload': {
-        access: 'developer' as const,
-        upgrade: uploadUpgrade(app, context, options.tunnels),
-      },
-      '/api/volumes/:name/export': {
-        access: 'developer' as const,
-        upgrade: exportUpgrade(app, context, options.tunnels),
-      },
-    }),
-  };
+/** Its WebSockets end when `app` closes. */
+function createSocketServer(app: FastifyInstance, maxPayload: number): WebSocketServer {
+  const server = new WebSocketServer({ noServer: true, maxPayload, perMessageDeflate: false });
+  app.addHook('preClose', async () => {
+    for (const client of server.clients) client.terminate();
+    server.close();
+  });
+  return server;
+}
+
+function bindUpgrades(context: ApiContext, handlers: readonly Handler[]): Record<string, GuardedUpgrade> {
+  const upgrades: Record<string, GuardedUpgrade> = {};
+  for (const { route, upgrade } of handlers.filter((handler) => handler.kind === 'upgrade'))
+    upgrades[route.path] = {
+      ...route,
+      upgrade: (request, socket, head) => upgrade(request, socket, head, context),
+    };
+  return upgrades;
 }
 
 /** Runs before all guards, which need the address of the client. */
@@ -218,31 +206,27 @@ function trackForwarding({ server }: FastifyInstance, clients: Clients, { contro
   server.prependListener('request', track).prependListener('upgrade', track);
 }
 
-function addRoutes(app: FastifyInstance, context: ApiContext): void {
-  countRequests(app, context);
-  readRoutes(app, context);
-  deleteRoutes(app, context);
-  serviceRoutes(app, context);
-  jobRoutes(app, context);
-  settingRoutes(app, context);
-  secretRoutes(app, context);
-  tokenRoutes(app, context);
-  nodeRoutes(app, context);
-  rebalanceRoutes(app, context);
-  bindingRoutes(app, context);
-  applyRoutes(app, context);
-  operationRoutes(app, context);
-  logRoutes(app, context);
-  tunnelRoute(app);
-  usageRoutes(app, context);
-  backupRoutes(app, context);
-  clusterRoutes(app, context);
-  pauseRoutes(app, context);
-  securityRoutes(app, context);
-  lockingRoutes(app, context);
-  metricRoutes(app, context);
-  documentRoutes(app);
-}
+const createCoreRoutes = (): readonly Handler[] => [
+  ...readRoutes,
+  ...deleteRoutes,
+  ...serviceRoutes,
+  ...jobRoutes,
+  ...settingRoutes,
+  ...secretRoutes,
+  ...tokenRoutes,
+  ...nodeRoutes,
+  ...applyRoutes,
+  ...operationRoutes,
+  ...logRoutes,
+  ...tunnelRoutes,
+  ...usageRoutes,
+  ...backupRoutes(),
+  ...clusterRoutes,
+  ...pauseRoutes(),
+  ...securityRoutes,
+  ...metricRoutes,
+  ...documentRoutes(),
+];
 
 /** H2. Foreign pages have no credentials for a locked cluster: people may call its peers by any name. */
 function originGuard(
@@ -258,7 +242,7 @@ function originGuard(
   };
 }
 
-/** What is refused before any route sees it. */
+/** Refuses requests before any route sees them. */
 function guardRoutes(
   app: FastifyInstance,
   guards: {
@@ -271,8 +255,6 @@ function guardRoutes(
 ): void {
   const { permitted, clients, endingOf, origins, servePage } = guards;
   const methodsOf = trackMethods(app);
-  const gzipPaths = pathsWith('acceptsGzip');
-  const anyHostPaths = pathsWith('anyHost');
   app.addHook('onRequest', (request, reply, done) => {
     const { socket } = request.raw;
     const ending = endingOf(socket);
@@ -282,9 +264,9 @@ function guardRoutes(
       return location === undefined ? done(ending) : void reply.redirect(location, 307);
     }
     clients.take(socket);
-    const mayCompress = gzipPaths.has(request.routeOptions.url);
-    assertHeaders(request.method, request.raw.rawHeaders, { mayCompress });
-    if (!anyHostPaths.has(request.routeOptions.url) && !permitted(request.raw)) return done(unknownHere()); // H2
+    const { route } = request.routeOptions.config;
+    assertHeaders(request.method, request.raw.rawHeaders, { mayCompress: route?.acceptsGzip === true });
+    if (route?.anyHost !== true && !permitted(request.raw)) return done(unknownHere()); // H2
     if (origins.share(request, reply)) return;
     if (!request.is404) return done();
     const methods = methodsOf(request.url);
@@ -298,19 +280,16 @@ function guardRoutes(
   });
 }
 
-/** In a locked cluster, and for plugins, the table of routes decides who may call each of them. */
+/** In a locked cluster, and for plugins and hubs, the entry of a route decides who may call it. */
 function guardAccess(app: FastifyInstance, callers: Callers, plugins: PluginRequests): void {
   app.addHook('onRequest', (request, _reply, done) => {
+    const route = present(request.routeOptions.config.route, 'a request without a route was refused');
     if (plugins.isPlugin(request.raw.socket)) {
-      plugins.admit(request);
+      plugins.admit(request, route);
       return done();
     }
-    if (!callers.isLocked && !isLinked(request.raw.socket)) return done();
-    const method = request.method === 'HEAD' ? 'GET' : request.method;
-    const { url: route = '' } = request.routeOptions;
-    const access = accessTo(method, route);
-    if (admitLinked(request.raw, method, route, access)) return done();
-    callers.admit(request.raw, access).then(() => done(), done);
+    if (admitLinked(request.raw, route) || !callers.isLocked) return done();
+    callers.admit(request.raw, route.access).then(() => done(), done);
   });
   app.addHook('onClose', async () => callers.close());
 }

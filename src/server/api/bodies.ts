@@ -50,8 +50,6 @@ export interface Bodies {
   newMember(body: BodyText): Promise<MemberRequest>;
   /** Throws MALFORMED, INVALID or BUSY. */
   fields(body: BodyText, names: FieldNames): Promise<Readonly<Record<string, unknown>>>;
-  /** The value of the one key that it must and may have. Throws MALFORMED, INVALID or BUSY. */
-  field(body: BodyText, key: string): Promise<unknown>;
   /** The line of each of `paths` (as in an issue), where the text has lines. Throws BUSY. */
   lines(body: BodyText, paths: readonly string[]): Promise<readonly (number | undefined)[]>;
   close(): Promise<void>;
@@ -85,13 +83,11 @@ export function createBodies(worker?: URL, patienceMs: (task: BodyQuestion) => n
     const isCheap = task.body.text.length <= apiLimits.inlineBodyChars || isPlainJson(task);
     return thread === undefined || isCheap ? readBody(task) : thread.read(task, patienceMs(task));
   };
-  const fields: Bodies['fields'] = (body, names) =>
-    read({ kind: 'fields', body, names }) as Promise<Readonly<Record<string, unknown>>>;
   return {
     manifests: async (body) => (await read({ kind: 'manifests', body })) as readonly Manifest[],
     newMember: async (body) => (await read({ kind: 'newMember', body })) as MemberRequest,
-    fields,
-    field: async (body, key) => (await fields(body, { required: [key], optional: [] }))[key],
+    fields: (body, names) =>
+      read({ kind: 'fields', body, names }) as Promise<Readonly<Record<string, unknown>>>,
     lines: async (body, paths) =>
       (await read({ kind: 'lines', body, paths })) as readonly (number | undefined)[],
     close: async () => thread?.close(),

@@ -2,40 +2,39 @@
 
 import type { FastifyReply } from 'fastify';
 import type { IncomingMessage } from 'node:http';
-import type { Duplex } from 'node:stream';
-import type { WebSocket } from 'ws';
-import type { ChatBody, ChatMessage, FactsBody, PromptRequest } from '../../features/assistant/schema.ts';
-import type { Cluster } from '../../features/federation/schema.ts';
-import type { PlanBody } from '../../features/git/schema.ts';
+import type { WebSocket, WebSocketServer } from 'ws';
 import { present } from '../../lib/assert.ts';
 import type { Security } from '../../lib/endpoint.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import type { CommandResult } from '../../model/command.ts';
-import type { Assignment, Channel, OrionObject, Repository } from '../../model/objects.ts';
-import type { Role } from '../../model/security/roles.ts';
-import type { SecretUse } from '../../model/security/secret-uses.ts';
-import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
-import type { AgentDown } from '../../protocol/agent/agent.ts';
+import type { CommandResult, Origin } from '../../model/command.ts';
+import type { OrionObject } from '../../model/objects.ts';
+import type { MachineRole, SealedSecret } from '../../model/security/security.ts';
 import type { LogSource } from '../../protocol/agent/logs.ts';
+import type { FileUpload } from '../../protocol/agent/named-files.ts';
+import type { TunnelTarget } from '../../protocol/agent/tunnel.ts';
 import type { UsageSource } from '../../protocol/agent/usage.ts';
-import type { Archives } from '../../protocol/api/archives.ts';
-import type { RepositoryPlan } from '../../protocol/api/deploy.ts';
 import type { DryRunPlan, PlannedReplica } from '../../protocol/api/dry-run.ts';
+import type {
+  AgentRenewalBody,
+  InviteResponse,
+  JoinBody,
+  JoinResponse,
+  LockBody,
+  NewMachine,
+  RenewResponse,
+  SecurityResponse,
+} from '../../protocol/api/machines.ts';
 import type { PlannedMove } from '../../protocol/api/rebalance.ts';
-import type { VolumeStates } from '../control/volumes/states.ts';
-import type { AddressReports } from '../dispatcher/address-reports.ts';
-import type { BackupLists } from '../dispatcher/backup-lists.ts';
-import type { UpgradeCalls } from '../dispatcher/upgrade-calls.ts';
 import type { Applied, ControlPlane } from '../peer/control-plane.ts';
+import type { Ports } from '../ports.ts';
 import type { RowChange, View } from '../state/view.ts';
 import type { Bodies } from './bodies.ts';
 import type { CallerFacts } from './callers.ts';
 import type { Clients } from './clients.ts';
 import type { LargeWrites } from './large-writes.ts';
-import type { Locking } from './resources/locking.ts';
-import type { Registrar } from './resources/security.ts';
-import { redact, type Viewer, viewerOf } from './resources/visible.ts';
+import { redact, viewerOf } from './resources/visible.ts';
+import type { Route } from './spec/route.ts';
 import type { Turns } from './turns.ts';
 
 /** Records API requests, and renders the metrics page. */
@@ -59,35 +58,18 @@ export interface ApiContext {
   readonly unredactedView: View;
   readonly logs: LogSource;
   readonly usage: UsageSource;
-  /** What agents report about volumes. Only the leader has reports. */
-  readonly volumes: VolumeStates;
-  /** False if the node has no session with this peer. Default: none has. */
-  readonly sendToAgent?: (node: string, message: AgentDown) => boolean;
-  readonly archives: Archives;
-  /** Only on the leader. Default: there are none. */
-  readonly backups?: Pick<BackupLists, 'list'>;
-  readonly backupTargets?: Pick<BackupLists['targets'], 'replacementOf'>;
-  /** Only on the leader. Default: no address is probed. */
-  readonly probeAddress?: AddressReports['probe'];
-  /** Only on the leader. Default: no agent responds. */
-  readonly upgradeCalls?: Pick<UpgradeCalls, 'ask'>;
-  /** Only on the leader. Default: none is polled. */
-  readonly repositories?: RepositoryPolls;
-  readonly repositoryPlanner?: { plan(app: string, body: PlanBody): Promise<RepositoryPlan> };
+  readonly tunnels: TunnelSource;
+  /** Accepts the WebSockets of clients that open tunnels. */
+  readonly tunnelServer: WebSocketServer;
+  /** The entries of all routes. */
+  readonly routeTable: readonly Route[];
+  /** The routes of the core call these. A feature's routes get what they need from its `start`. */
+  readonly ports: Pick<Ports, 'archives' | 'lastPoll' | 'addVolumeReports' | 'planVolumeLoss'>;
   readonly log: Log;
-  /** Mutual authentication with other peers. Default: none. */
-  readonly securityToPeers?: () => Security | undefined;
-  /** The text of a secret; undefined if this peer cannot open it. Default: it opens none. */
-  readonly openSecret?: (use: SecretUse) => string | undefined;
-  /** Sends a test message, and resolves to the reason if that fails. */
-  readonly testChannel?: (channel: Channel) => Promise<string | undefined>;
-  /** Loads it. Only on the leader. */
-  readonly assistant?: () => Promise<Assistant>;
-  readonly federation?: Federation;
+  /** The TLS settings for requests to other peers; undefined in an insecure cluster. */
+  readonly securityToPeers: () => Security | undefined;
   readonly bodies: Bodies;
   readonly metrics: MetricSink;
-  /** Only on the leader. Default: such requests are forwarded. */
-  readonly monitoring?: Monitoring;
   readonly clients: Clients;
   readonly turns: Turns;
   readonly largeWrites: LargeWrites;
@@ -97,49 +79,50 @@ export interface ApiContext {
   readonly locking: Locking;
 }
 
-export interface Assistant {
-  facts(body: FactsBody, viewer: Viewer): Promise<string>;
-  prompt(request: PromptRequest, viewer: Viewer): Promise<ChatMessage[]>;
-  /** Throws at once if the model is unknown or out of reach. Abort `signal` after the iteration. */
-  chat(body: ChatBody, signal: AbortSignal): AsyncIterable<string>;
+/** Connects clients with replicas and nodes. */
+interface TunnelSource {
+  /** Without `index`, it finds any replica that is ready. Throws CONFLICT or BUSY. */
+  find(service: string, index: number | undefined): TunnelTarget;
+  /** The audit records `caller`. */
+  open(client: WebSocket, target: TunnelTarget, caller: string): void;
+  /** Throws BUSY. */
+  admitUpload(upload: FileUpload, caller: string): (client: WebSocket) => void;
 }
 
-export interface Federation {
-  /** Throws NO_LEADER unless this peer leads. */
-  memberLinks(): Promise<{
-    attach(member: Cluster, link: WebSocket): void;
-    openStream(member: Cluster, caller: { readonly name: string; readonly role: Role }): Duplex;
-  }>;
-  /** The current cluster secret, if this peer has it. */
-  secret(): OpenSecret | undefined;
+/** Admits machines (security/registrar.ts). */
+export interface Registrar {
+  status(): SecurityResponse;
+  invite(role: MachineRole, origin: Origin): Promise<InviteResponse>;
+  join(body: JoinBody, origin: Origin): Promise<JoinResponse>;
+  /** Renews the certificate of the machine at the other end of `socket`. */
+  renew(
+    socket: object,
+    addresses: readonly string[],
+    origin: Origin,
+    agent?: AgentRenewalBody,
+  ): Promise<RenewResponse>;
+  /** Encrypts a secret for the state. Throws CONFLICT unless the cluster is locked. */
+  sealSecret(name: string, secret: Uint8Array): SealedSecret;
+  rotate(options: { readonly finish: boolean }, origin: Origin): Promise<SecurityResponse>;
 }
 
-export interface Monitoring {
-  /** In the text format of Prometheus. */
-  clusterMetrics(view: View): string;
-  /** Connects to a port of a replica, by its name, until `signal` aborts. */
-  openPort(replica: Assignment, port: string, signal: AbortSignal): Promise<Duplex>;
+/** Locks an insecure cluster (security/locking.ts). */
+export interface Locking {
+  lock(body: LockBody, origin: Origin): Promise<void>;
+  /** Returns the public keys of this peer. */
+  offer(nonce: string): NewMachine;
 }
 
-/** The polls of followed git repositories. */
-export interface RepositoryPolls {
-  /** Requests a poll, at a limited rate. */
-  wake(name: string): void;
-  /** Requests a poll now. `lastPoll` is undefined until it has ended. */
-  sync(name: string): void;
-  lastPoll(name: string): Repository['status']['poll'];
-}
-
-/** What the scheduler would do, a step for each turn. */
+/** Plans what the scheduler would do, a step for each turn. */
 export interface Planner {
-  /** Were these changes made. */
+  /** Plans as if these changes were made. */
   readonly dryRun: (changes: readonly RowChange[]) => Generator<void, DryRunPlan>;
-  /** Were this node gone: the replicas that run there. `failovers`: the new node of the volumes, by service. */
+  /** Places the replicas of a node as if it were gone. `failovers` has the new node of the volumes, by service. */
   readonly loss: (
     node: string,
     failovers: ReadonlyMap<string, string>,
   ) => Generator<void, readonly PlannedReplica[]>;
-  /** Until nodes are even. */
+  /** Plans moves until the nodes are even. */
   readonly rebalance: () => Generator<void, readonly PlannedMove[]>;
 }
 

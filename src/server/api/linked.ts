@@ -2,20 +2,20 @@
 // limits, routes and audit as all others.
 //
 // N1. The connection determines the caller. Credentials in its requests are ignored.
-// N2. The link must allow the route, even a public one.
+// N2. The entry of the route must say `linked`, even that of a public one. The router chooses the entry, so no spelling of a path matters.
 
 import type { IncomingMessage, Server } from 'node:http';
 import type { Duplex } from 'node:stream';
-import type { Access, Role } from '../../model/security/roles.ts';
+import { OrionError } from '../../lib/errors.ts';
+import type { Role } from '../../model/security/roles.ts';
 import { admitAs } from './callers.ts';
+import type { Guard } from './spec/route.ts';
 
 export interface LinkedCaller {
   /** In place of an IP address, for limits and the audit. */
   readonly address: string;
   readonly name: string;
   readonly role: Role;
-  /** `route`: a pattern such as `/api/services/:name`. Throws FORBIDDEN. */
-  readonly assertRoute: (method: string, route: string) => void;
 }
 
 export type ServeLinked = (connection: Duplex, caller: LinkedCaller) => void;
@@ -33,16 +33,17 @@ export function createLinkedListener(server: Server): ServeLinked {
   };
 }
 
+export const notLinked = (): OrionError =>
+  new OrionError(
+    'FORBIDDEN',
+    'A link carries no administration, tokens, keys, backups or volume exports. Log in to that cluster itself for this request.',
+  );
+
 /** Returns false for a request that did not come through a link. Throws FORBIDDEN. */
-export function admitLinked(
-  request: IncomingMessage,
-  method: string,
-  route: string,
-  access: Access,
-): boolean {
+export function admitLinked(request: IncomingMessage, { access, linked }: Guard): boolean {
   const caller = callers.get(request.socket);
   if (caller === undefined) return false;
-  caller.assertRoute(method, route); // N2
+  if (linked !== true) throw notLinked(); // N2
   admitAs(request, { kind: 'hub', name: caller.name, role: caller.role }, access); // N1
   return true;
 }

@@ -43,7 +43,7 @@ export async function passOn(
   const gone = new AbortController();
   const stream = new ReplyStream(request, reply, clients);
   const response = await leaderResponse(
-    { target: leader, security: securityToPeers?.() },
+    { target: leader, security: securityToPeers() },
     request,
     gone,
     timeoutMs,

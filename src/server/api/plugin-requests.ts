@@ -10,7 +10,7 @@ import type { Role } from '../../model/security/roles.ts';
 import type { PluginRequest, PluginResponse } from '../../protocol/plugin-messages.ts';
 import { admitAs } from './callers.ts';
 import type { ClientSocket } from './clients.ts';
-import { accessTo, returnsJson } from './spec/table.ts';
+import type { Route } from './spec/route.ts';
 
 export class PluginRequests {
   readonly #app: FastifyInstance;
@@ -45,13 +45,17 @@ export class PluginRequests {
     return this.#roles.has(remoteAddress);
   }
 
-  /** Q2, Q3. Throws FORBIDDEN. */
-  admit({ raw, ip: name, method, routeOptions: { url = '' } }: FastifyRequest): void {
+  /** Throws FORBIDDEN unless the plugin's role permits the route (Q2), and the route returns JSON (Q3). */
+  admit({ raw, ip: name }: FastifyRequest, { access, responses }: Route): void {
     const role = this.#roles.get(name);
     if (role === undefined)
       throw new OrionError('FORBIDDEN', `${name} has no role: give it one in cluster.toml.`);
-    admitAs(raw, { kind: 'plugin', name, role }, accessTo(method, url));
-    if (!returnsJson(method, url)) {
+    admitAs(raw, { kind: 'plugin', name, role }, access);
+    if (
+      Object.values(responses).some(
+        ({ content }) => content !== undefined && content.type !== 'application/json',
+      )
+    ) {
       throw new OrionError(
         'FORBIDDEN',
         'Plugins can call only routes that return JSON: use the client library for streams.',

@@ -7,11 +7,11 @@
 import type { WebSocketServer } from 'ws';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
-import type { Access } from '../../model/security/roles.ts';
 import type { Callers } from './callers.ts';
 import { asOrionError } from './errors.ts';
 import { admitLinked } from './linked.ts';
 import { endWith } from './serving.ts';
+import type { Guard } from './spec/route.ts';
 
 type Arguments = Parameters<WebSocketServer['handleUpgrade']>;
 
@@ -22,13 +22,11 @@ export type Upgrade = (
   head: Arguments[2],
 ) => void | Promise<void>;
 
-export interface GuardedUpgrade {
-  /** The access that it requires in a secure cluster. */
-  readonly access: Access;
+export interface GuardedUpgrade extends Guard {
   readonly upgrade: Upgrade;
 }
 
-/** G2. Throws MALFORMED. */
+/** Throws MALFORMED unless the request asks for a WebSocket of version 13 (G2). */
 function assertWebSocket({ method, headers }: Arguments[0]): void {
   const protocol = headers.upgrade ?? '';
   if (protocol.toLowerCase() !== 'websocket') {
@@ -46,24 +44,24 @@ function assertWebSocket({ method, headers }: Arguments[0]): void {
   }
 }
 
-/** The route of a path, and its pattern, in which `:name` stands for one part and a final `*` for the rest. */
-function routeOf(
+/** In the path of a route, `{name}` stands for one part and a final `{path}` for the rest. */
+function findRoute(
   routes: Readonly<Record<string, GuardedUpgrade>>,
   url: string | undefined,
-): readonly [string, GuardedUpgrade] | undefined {
+): GuardedUpgrade | undefined {
   const parts = (url ?? '').split('?', 1)[0]?.split('/') ?? [];
   const isRoute = (pattern: string): boolean => {
     const wanted = pattern.split('/');
-    const fits = wanted.at(-1) === '*' ? wanted.length <= parts.length : wanted.length === parts.length;
-    return fits && wanted.every((part, i) => part === ':name' || part === '*' || part === parts[i]);
+    const fits = wanted.at(-1) === '{path}' ? wanted.length <= parts.length : wanted.length === parts.length;
+    return fits && wanted.every((part, i) => part.startsWith('{') || part === parts[i]);
   };
-  return Object.entries(routes).find(([pattern]) => isRoute(pattern));
+  return Object.entries(routes).find(([pattern]) => isRoute(pattern))?.[1];
 }
 
 export function routeUpgrades(
   server: { on(event: 'upgrade', listener: Upgrade): unknown },
   options: {
-    /** By path. */
+    /** The keys are paths. */
     readonly routes: Readonly<Record<string, GuardedUpgrade>>;
     /** Throws if the request is not admitted. */
     readonly admit: (request: Arguments[0]) => void;
@@ -80,11 +78,10 @@ export function routeUpgrades(
   const serve: Upgrade = async (request, socket, head) => {
     admit(request);
     assertWebSocket(request); // G2
-    const [pattern = '', route] = routeOf(routes, request.url) ?? [];
+    const route = findRoute(routes, request.url);
     if (route === undefined)
       throw new OrionError('NOT_FOUND', 'There is no WebSocket endpoint at this path.');
-    if (!admitLinked(request, 'GET', pattern, route.access) && callers.isLocked)
-      await callers.admit(request, route.access);
+    if (!admitLinked(request, route) && callers.isLocked) await callers.admit(request, route.access);
     if (!socket.destroyed) await route.upgrade(request, socket, head);
   };
   server.on('upgrade', (request, socket, head) => {

@@ -13,6 +13,7 @@ import { sendJson } from './context.ts';
 import { problemOf, unknownHere } from './errors.ts';
 import { servingLimits } from './limits.ts';
 import { servingOptions } from './serving.ts';
+import { healthSpec, memberSpec } from './spec/cluster.ts';
 
 export interface WaitingApiOptions {
   readonly clusterName: string;
@@ -40,15 +41,15 @@ export function buildWaitingApi(options: WaitingApiOptions): FastifyInstance {
     if (permitted({ host, origin })) return done();
     return void sendJson(reply, ...refused(unknownHere(), request.method));
   });
-  for (const path of ['/health', '/livez']) {
+  for (const { path } of [healthSpec.health, healthSpec.livez]) {
     app.get(path, async (_request, reply) => sendJson(reply, 200, { status: 'ok' }));
   }
-  for (const path of ['/ready', '/readyz']) {
+  for (const { path } of [healthSpec.ready, healthSpec.readyz]) {
     const response: ReadyResponse = { status: 'unavailable', reasons: [reason] };
     app.get(path, async (_request, reply) => sendJson(reply, 503, response));
   }
   const view = viewOf(options);
-  app.get('/api/cluster', async (_request, reply) => sendJson(reply, 200, view));
+  app.get(memberSpec.view.path, async (_request, reply) => sendJson(reply, 200, view));
   app.setNotFoundHandler((request, reply) =>
     sendJson(reply, ...refused(new OrionError('NO_LEADER', `${reason} Try another peer.`), request.method)),
   );

@@ -12,6 +12,7 @@ import { verdictOf } from '../../platform/pki/tls.ts';
 import type { CallerFacts } from '../api/callers.ts';
 import { JoiningPeers } from '../control/joining-peers.ts';
 import type { Peer } from '../peer/peer.ts';
+import type { Ports } from '../ports.ts';
 import { ClusterSecurity } from './cluster-security.ts';
 import { Conversion, type ConversionOptions } from './conversion.ts';
 import { Enrolment } from './enrolment.ts';
@@ -45,7 +46,7 @@ export function createPeerSecurity(options: {
   readonly links: ConversionOptions['links'];
   /** Called when plain text is no longer allowed. */
   readonly onLocked: () => void;
-  readonly localCas: () => readonly string[];
+  readonly ports: () => Pick<Ports, 'localCas'>;
   readonly log: Log;
 }): PeerSecurity {
   const { peer, id, dataDir, credentials, links, onLocked, log } = options;
@@ -84,7 +85,7 @@ export function createPeerSecurity(options: {
     registrar: new Registrar({
       controlPlane: peer,
       security,
-      localCas: options.localCas,
+      localCas: () => options.ports().localCas(),
       wallMs,
       renewOwn: () => renewal.look(),
     }),

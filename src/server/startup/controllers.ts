@@ -19,13 +19,10 @@ export interface PeerControl {
   readonly levelRaise: LevelRaise;
 }
 
-export function createControl(
-  { peer, id, clock, log }: PeerHost,
-  score: ConstructorParameters<typeof PluginScores>[0]['ask'],
-): PeerControl {
+export function createControl({ peer, id, ports, clock, log }: PeerHost): PeerControl {
   const scores = new PluginScores({
     view: peer.view,
-    ask: score,
+    ask: (plugin, question) => ports().score(plugin, question),
     onEvent: (event) => recorder.record(event),
     nowMs: () => clock.monotonicMs(),
   });

@@ -1,8 +1,10 @@
-// Starts the features of the registry, and collects their metrics and ports.
+// Starts the features of the registry, and collects their routes, metrics and ports.
 
 import { type Merged, mergeParts } from '../../lib/merge-parts.ts';
+import type { Handler } from '../api/handle.ts';
 import type { Feature, FeatureHost, PeerHost, RunningFeature } from '../feature.ts';
 import * as features from '../features.ts';
+import type { Ports } from '../ports.ts';
 import type { Metric } from '../telemetry/registry.ts';
 import { runControllers } from './controllers.ts';
 
@@ -11,35 +13,39 @@ type Listed = (typeof features)[keyof typeof features];
 type Results<One, Hook extends string> =
   One extends Readonly<Record<Hook, (host: never) => infer Result>> ? Awaited<Result> : never;
 
-export interface StartedFeatures<Hook extends 'start' | 'startEarly'> {
+type ImplementedPorts = Merged<Results<Listed, 'start'> | Results<Listed, 'startEarly'>, 'ports'>;
+
+export interface StartedFeatures {
+  readonly routes: readonly Handler[];
   readonly metrics: readonly Metric[];
-  readonly ports: Merged<Results<Listed, Hook>, 'ports'>;
+  readonly ports: Ports;
 }
 
-export function startEarlyFeatures(host: PeerHost): StartedFeatures<'startEarly'> {
-  return run(
-    host,
-    Object.values<Feature>(features).flatMap(({ startEarly }) => startEarly?.(host) ?? []),
-  );
-}
-
-export async function startFeatures(host: FeatureHost): Promise<StartedFeatures<'start'>> {
-  const running: RunningFeature[] = [];
-  for (const { start } of Object.values<Feature>(features))
-    if (start !== undefined) running.push(await start(host));
-  return run(host, running);
-}
-
-function run<Hook extends 'start' | 'startEarly'>(
-  host: PeerHost,
-  running: readonly RunningFeature[],
-): StartedFeatures<Hook> {
+export function startEarlyFeatures(host: PeerHost): readonly RunningFeature[] {
+  const running = Object.values<Feature>(features).flatMap(({ startEarly }) => startEarly?.(host) ?? []);
   runControllers(
     host,
     running.flatMap(({ controllers = [] }) => controllers),
   );
+  return running;
+}
+
+/** The result includes the features that were started `early`. */
+export async function startFeatures(
+  host: FeatureHost,
+  early: readonly RunningFeature[],
+): Promise<StartedFeatures> {
+  const running: RunningFeature[] = [];
+  for (const { start } of Object.values<Feature>(features))
+    if (start !== undefined) running.push(await start(host));
+  runControllers(
+    host,
+    running.flatMap(({ controllers = [] }) => controllers),
+  );
+  const all = [...early, ...running];
   return {
-    metrics: running.flatMap(({ metrics = [] }) => metrics),
-    ports: mergeParts(running, 'ports') as StartedFeatures<Hook>['ports'],
+    routes: all.flatMap(({ routes = [] }) => routes),
+    metrics: all.flatMap(({ metrics = [] }) => metrics),
+    ports: mergeParts(all, 'ports') as ImplementedPorts,
   };
 }

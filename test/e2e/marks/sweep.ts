@@ -7,6 +7,7 @@ import type { Security } from '../../../src/lib/endpoint.ts';
 import { includes, type Role, roles } from '../../../src/model/security/roles.ts';
 import { connectSecurely } from '../../../src/platform/pki/dialling.ts';
 import { openApiDocument, type Operation } from '../../../src/server/api/spec/openapi.ts';
+import { routeTable } from '../../../src/server/route-table.ts';
 import { until } from '../until.ts';
 import type { Receipt } from './marks.ts';
 
@@ -52,7 +53,7 @@ interface Schema {
   readonly properties?: Readonly<Record<string, Schema>>;
 }
 
-const document = openApiDocument();
+const document = openApiDocument(routeTable);
 
 /** These cut callers off. */
 const last = ['delete /api/hubs/{name}', 'delete /api/nodes/{name}', 'post /api/security/rotate'];

@@ -1,6 +1,6 @@
 // `/api/session`: login, renewal, logout, and the login links of `orion ui`.
 
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../../../lib/clock.ts';
 import { OrionError } from '../../../lib/errors.ts';
 import { randomId } from '../../../lib/hash.ts';
@@ -9,78 +9,83 @@ import type { LoginLink } from '../../../protocol/api/tokens.ts';
 import { callerOf, invalidSession } from '../callers.ts';
 import { isForwarded } from '../client-address.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
 import { apiLimits } from '../limits.ts';
 import { queryOf } from '../request.ts';
+import { sessionSpec } from '../spec/sessions.ts';
 import { keylessOrigin } from '../submit.ts';
 import type { TokenSubject } from '../token-connections.ts';
 import type { SessionCredentials } from './credentials.ts';
 import { isCrossOrigin } from './origins.ts';
 
-export function sessionRoutes(
-  app: FastifyInstance,
-  { controlPlane }: ApiContext,
-  { credentials, clock }: { readonly credentials: SessionCredentials; readonly clock: Clock },
-): void {
+export function sessionRoutes(credentials: SessionCredentials, clock: Clock): readonly Handler[] {
   const start = (lifeMs: number): Session => {
     const startedMs = clock.wallMs();
     return { id: randomId(), startedMs, endsMs: startedMs + lifeMs };
   };
-  /** False if another request ended it first. It takes no Idempotency-Key, which would let a link succeed twice. */
-  const end = async (request: FastifyRequest, token: string, session: Session): Promise<boolean> => {
-    const { result } = await controlPlane.propose(
-      { kind: 'session.end', token, session },
-      keylessOrigin(request),
-    );
-    if (result.kind === 'refused' && result.code === 'CONFLICT') return false;
-    accepted(result);
-    return true;
-  };
+  return [
+    handle(sessionSpec.start, async ({ context, request, reply }) => {
+      queryOf(request, []);
+      const { name, role } = callerOf(request.raw);
+      const token = tokenOf(request);
+      if (token === undefined) return sendJson(reply, 200, { name, role });
+      let { session } = token;
+      if (session !== undefined && credentials.find(request.raw)?.form === 'link') {
+        if (!(await endSession(context, request, name, session))) throw invalidSession('link');
+        session = undefined;
+      }
+      const subject = { ...token, session: session ?? start(apiLimits.sessionLifeMs) };
+      if (!isCrossOrigin(request.raw)) reply.header('set-cookie', credentials.cookie(request.raw, subject));
+      return sendJson(reply, 200, {
+        name,
+        role,
+        ticket: credentials.issue('ticket', subject),
+        ...(isForwarded(request.raw.socket) && { routed: true }),
+      });
+    }),
 
-  app.post('/api/session', async (request, reply) => {
-    queryOf(request, []);
-    const { name, role } = callerOf(request.raw);
-    const token = tokenOf(request);
-    if (token === undefined) return sendJson(reply, 200, { name, role });
-    let { session } = token;
-    if (session !== undefined && credentials.find(request.raw)?.form === 'link') {
-      if (!(await end(request, name, session))) throw invalidSession('link');
-      session = undefined;
-    }
-    const subject = { ...token, session: session ?? start(apiLimits.sessionLifeMs) };
-    if (!isCrossOrigin(request.raw)) reply.header('set-cookie', credentials.cookie(request.raw, subject));
-    return sendJson(reply, 200, {
-      name,
-      role,
-      ticket: credentials.issue('ticket', subject),
-      ...(isForwarded(request.raw.socket) && { routed: true }),
-    });
-  });
+    handle(sessionSpec.end, async ({ context, request, reply }) => {
+      queryOf(request, []);
+      const token = tokenOf(request);
+      if (token?.session !== undefined) {
+        // The browser drops the cookie even if the cluster has no quorum to record the end.
+        reply.headers({ 'set-cookie': credentials.cookie(request.raw, undefined), connection: 'close' });
+        await endSession(context, request, token.name, token.session);
+      }
+      return reply.code(204).send();
+    }),
 
-  app.delete('/api/session', async (request, reply) => {
-    queryOf(request, []);
-    const token = tokenOf(request);
-    if (token?.session !== undefined) {
-      // The browser drops the cookie even if the cluster has no quorum to record the end.
-      reply.headers({ 'set-cookie': credentials.cookie(request.raw, undefined), connection: 'close' });
-      await end(request, token.name, token.session);
-    }
-    return reply.code(204).send();
-  });
+    handle(sessionSpec.createLink, async ({ request, reply }) => {
+      queryOf(request, []);
+      const token = tokenOf(request);
+      if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
+      if (token.session !== undefined) {
+        throw new OrionError(
+          'FORBIDDEN',
+          'A session cannot make login links: use a token, as `orion ui` does.',
+        );
+      }
+      const code = credentials.issue('link', { ...token, session: start(apiLimits.loginLinkMs) });
+      const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: apiLimits.loginLinkMs / 1_000 };
+      return sendJson(reply, 200, link);
+    }),
+  ];
+}
 
-  app.post('/api/session/links', async (request, reply) => {
-    queryOf(request, []);
-    const token = tokenOf(request);
-    if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
-    if (token.session !== undefined) {
-      throw new OrionError(
-        'FORBIDDEN',
-        'A session cannot make login links: use a token, as `orion ui` does.',
-      );
-    }
-    const code = credentials.issue('link', { ...token, session: start(apiLimits.loginLinkMs) });
-    const link: LoginLink = { path: `/${loginFragment}${code}`, ttlSeconds: apiLimits.loginLinkMs / 1_000 };
-    return sendJson(reply, 200, link);
-  });
+/** False if another request ended it first. It takes no Idempotency-Key, which would let a link succeed twice. */
+async function endSession(
+  { controlPlane }: ApiContext,
+  request: FastifyRequest,
+  token: string,
+  session: Session,
+): Promise<boolean> {
+  const { result } = await controlPlane.propose(
+    { kind: 'session.end', token, session },
+    keylessOrigin(request),
+  );
+  if (result.kind === 'refused' && result.code === 'CONFLICT') return false;
+  accepted(result);
+  return true;
 }
 
 /** Undefined in an open cluster. */

@@ -1,23 +1,23 @@
 // `POST /api/apply`: applies manifests atomically. `POST /api/deploy` does so together with secrets and settings.
 
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { CommandBody, CommandResult } from '../../../model/command.ts';
-import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
 import { releasedManifest } from '../../../model/manifest/released-form.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
-import { deployBodySchema } from '../../../protocol/api/deploy.ts';
 import type { Applied } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';
 import { restrictedRoleOf } from '../callers.ts';
 import { type ApiContext, accepted, sendJson } from '../context.ts';
+import { type Call, handle, type Handler } from '../handle.ts';
 import { type BodyText, bodyTextOf, flag, leftMs, preconditionsOf, queryOf } from '../request.ts';
+import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
 import { candidatesFor } from './secrets.ts';
@@ -27,33 +27,31 @@ type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
 /** `body` has the manifests. */
 type Content = Pick<ApplyCommand, 'values' | 'isNew'> & { readonly body: BodyText };
 
-export function applyRoutes(app: FastifyInstance, context: ApiContext): void {
-  app.post('/api/apply', (request, reply) =>
-    apply(context, request, reply, async () => ({ body: bodyTextOf(request) })),
-  );
-  app.post('/api/deploy', (request, reply) =>
-    apply(context, request, reply, () => deploymentIn(context, bodyTextOf(request))),
-  );
-}
+export const applyRoutes: readonly Handler[] = [
+  handle(manifestSpec.apply, (call) => apply(call, async () => ({ body: bodyTextOf(call.request) }))),
+  handle(manifestSpec.deploy, (call) => apply(call, () => readDeployment(call))),
+];
 
-async function deploymentIn({ bodies, registrar }: ApiContext, body: BodyText): Promise<Content> {
-  const fields = await bodies.fields(body, { required: ['manifests'], optional: ['values', 'isNew'] });
-  const { manifests, values, isNew } = parseFields(deployBodySchema, fields);
+async function readDeployment({
+  context: { registrar },
+  request,
+  readBody,
+}: Call<string, 'DeployBody'>): Promise<Content> {
+  const { manifests, values, isNew } = await readBody();
   const secrets = values
     .filter(({ kind }) => kind === 'secret')
     .map(({ name, data }) => registrar.sealSecret(name, Buffer.from(data)));
   const settings = values
     .filter(({ kind }) => kind === 'setting')
     .map(({ name, data, isGenerated = false }) => ({ name, data, isGenerated }));
-  return { body: { ...body, text: manifests, format: 'yaml' }, values: { secrets, settings }, isNew };
+  return {
+    body: { ...bodyTextOf(request), text: manifests, format: 'yaml' },
+    values: { secrets, settings },
+    isNew,
+  };
 }
 
-async function apply(
-  context: ApiContext,
-  request: FastifyRequest,
-  reply: FastifyReply,
-  read: () => Promise<Content>,
-): Promise<FastifyReply> {
+async function apply({ context, request, reply }: Call, read: () => Promise<Content>): Promise<FastifyReply> {
   const query = queryOf(request, ['dryRun', 'prune']);
   const dryRun = flag(query, 'dryRun');
   const prune = flag(query, 'prune');
@@ -71,7 +69,7 @@ async function apply(
     ...more,
   };
   if (dryRun) return sendJson(reply, 200, await tried(context, request, command, body));
-  await context.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
+  await context.ports.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
   const { index, result } = await submit(context, request, command);
   const located = await withLines(context.bodies, body, result);
   const response = responseOf('accepted', { index, result: located });
@@ -86,7 +84,7 @@ async function apply(
   return sendJson(reply, 202, warnings.length === 0 ? response : { ...response, warnings });
 }
 
-/** Each once. */
+/** Lists each archive once. */
 export function archivesIn({ manifests }: Pick<ApplyCommand, 'manifests'>): readonly ArchiveName[] {
   const sources = manifests.flatMap(programsIn).flatMap(({ spec }) => spec.source ?? []);
   return [...new Map(sources.map((source) => [source.digest, source])).values()];

@@ -3,49 +3,50 @@
 // A1. A peer writes one backup at a time; the next request fails with BUSY.
 // A2. The backup is aborted if the client disconnects, or reads nothing for `responseStallMs`.
 
-import type { FastifyInstance } from 'fastify';
 import { Readable } from 'node:stream';
 import { messageOf, OrionError } from '../../../lib/errors.ts';
 import type { ArchiveName, Archives } from '../../../protocol/api/archives.ts';
 import { type BackupHeader, writeBackup } from '../../../protocol/backup.ts';
 import type { BackupSource, ControlPlane } from '../../peer/control-plane.ts';
-import type { ApiContext } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
+import { backupRoute } from '../spec/cluster.ts';
 import { viewFor } from './reading.ts';
 
-export function backupRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane, archives, clients, log } = context;
+export function backupRoutes(): readonly Handler[] {
   let isTaken = false; // A1
-
-  app.get('/api/backup', async (request, reply) => {
-    if (request.method === 'HEAD') {
-      await viewFor(request, reply, context);
-      return reply.header('content-type', 'application/octet-stream').send();
-    }
-    if (isTaken) {
-      throw new OrionError(
-        'BUSY',
-        'this peer is already writing a backup; wait for it to finish, or try another peer',
-      );
-    }
-    isTaken = true;
-    try {
-      await viewFor(request, reply, context);
-      const { socket } = request.raw;
-      clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
-      clients.onWaiting(socket, true); // A2: it is never silent by itself
-      const { content, close } = await openBackupFile(controlPlane, archives);
-      const stream = Readable.from(content, { objectMode: false });
-      stream.once('end', () => (isTaken = false)); // before the client sees the end
-      stream.once('close', () => {
+  return [
+    handle(backupRoute, async ({ context, request, reply }) => {
+      const { controlPlane, ports, clients, log } = context;
+      if (request.method === 'HEAD') {
+        await viewFor(request, reply, context);
+        return reply.header('content-type', 'application/octet-stream').send();
+      }
+      if (isTaken) {
+        throw new OrionError(
+          'BUSY',
+          'this peer is already writing a backup; wait for it to finish, or try another peer',
+        );
+      }
+      isTaken = true;
+      try {
+        await viewFor(request, reply, context);
+        const { socket } = request.raw;
+        clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
+        clients.onWaiting(socket, true); // A2: it is never silent by itself
+        const { content, close } = await openBackupFile(controlPlane, ports.archives);
+        const stream = Readable.from(content, { objectMode: false });
+        stream.once('end', () => (isTaken = false)); // before the client sees the end
+        stream.once('close', () => {
+          isTaken = false;
+          close().catch((error: unknown) => log({ error: messageOf(error) }, 'a backup was not closed')); // A2
+        });
+        return await reply.header('content-type', 'application/octet-stream').send(stream);
+      } catch (error) {
         isTaken = false;
-        close().catch((error: unknown) => log({ error: messageOf(error) }, 'a backup was not closed')); // A2
-      });
-      return await reply.header('content-type', 'application/octet-stream').send(stream);
-    } catch (error) {
-      isTaken = false;
-      throw error;
-    }
-  });
+        throw error;
+      }
+    }),
+  ];
 }
 
 /** The bytes of a backup of the current state. The caller must close it. Throws BUSY. */

@@ -1,76 +1,73 @@
 // Cluster status and health, served from local state; and membership changes, which any peer forwards to the leader.
 
-import type { FastifyInstance, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { sharedAddressIn, sharedApiOf } from '../../../model/network/shared-address.ts';
 import { holdsLastAdminToken } from '../../../model/security/machine-tokens.ts';
 import type { ClusterView, MembersResponse, ReadyResponse } from '../../../protocol/api/api.ts';
 import type { View } from '../../state/view.ts';
-import type { Bodies } from '../bodies.ts';
 import { type ApiContext, sendJson } from '../context.ts';
-import { bodyTextOf, invalid, optionalBodyOf, queryOf } from '../request.ts';
+import { handle, type Handler } from '../handle.ts';
+import { bodyTextOf, invalid, queryOf } from '../request.ts';
+import { healthSpec, memberSpec } from '../spec/cluster.ts';
 import { keylessOrigin, memberOrigin } from '../submit.ts';
 import { sparing } from '../token-connections.ts';
 
-export function clusterRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { controlPlane } = context;
-
-  app.get('/api/cluster', async (request, reply) => {
+export const clusterRoutes: readonly Handler[] = [
+  handle(memberSpec.view, async ({ context, request, reply }) => {
     queryOf(request, []);
     return sendJson(reply, 200, {
-      ...controlPlane.cluster(),
+      ...context.controlPlane.cluster(),
       ...addressOf(context, context.viewOf(request.raw)),
     });
-  });
+  }),
 
-  app.get('/api/cluster/stats', async (request, reply) => {
+  handle(memberSpec.stats, async ({ context, request, reply }) => {
     queryOf(request, []);
-    return sendJson(reply, 200, await controlPlane.stats());
-  });
+    return sendJson(reply, 200, await context.controlPlane.stats());
+  }),
 
-  app.post('/api/cluster/peers', async (request, reply) => {
+  handle(memberSpec.add, async ({ context, request, reply }) => {
     const origin = memberOrigin(request);
     queryOf(request, []);
     const asked = await context.bodies.newMember(bodyTextOf(request));
-    return sendJson(reply, 202, await controlPlane.changeMembers(asked, origin));
-  });
+    return sendJson(reply, 202, await context.controlPlane.changeMembers(asked, origin));
+  }),
 
-  app.delete<{ Params: { id: string } }>('/api/cluster/peers/:id', async (request, reply) => {
+  handle(memberSpec.remove, async ({ context, request, reply, params: { id } }) => {
     const origin = memberOrigin(request);
     queryOf(request, []);
-    const { id } = request.params;
     await assertAdminRemains(context, id);
-    const remove = (): Promise<MembersResponse> => controlPlane.changeMembers({ kind: 'remove', id }, origin);
+    const remove = (): Promise<MembersResponse> =>
+      context.controlPlane.changeMembers({ kind: 'remove', id }, origin);
     return sendJson(reply, 200, await sparing(request.raw.socket, remove));
-  });
+  }),
 
-  app.post<{ Params: { id: string } }>('/api/cluster/peers/:id/promote', async (request, reply) => {
+  handle(memberSpec.promote, async ({ context, request, reply, params: { id }, readFields }) => {
     const origin = memberOrigin(request);
     queryOf(request, []);
-    const { id } = request.params;
-    await context.bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
-    return sendJson(reply, 200, await controlPlane.changeMembers({ kind: 'promote', id }, origin));
-  });
+    await readFields();
+    return sendJson(reply, 200, await context.controlPlane.changeMembers({ kind: 'promote', id }, origin));
+  }),
 
-  app.post('/api/cluster/transfer', async (request, reply) => {
+  handle(memberSpec.transfer, async ({ context, request, reply, readFields }) => {
     const origin = keylessOrigin(request);
     queryOf(request, []);
-    const to = await targetOf(request, context.bodies);
-    return sendJson(reply, 200, await controlPlane.transferLeadership(to, origin));
-  });
+    const to = parseTarget((await readFields()).to);
+    return sendJson(reply, 200, await context.controlPlane.transferLeadership(to, origin));
+  }),
 
-  for (const path of ['/health', '/livez']) {
-    app.get(path, async (_request, reply) => sendJson(reply, 200, { status: 'ok' }));
-  }
+  ...[healthSpec.health, healthSpec.livez].map((route) =>
+    handle(route, async ({ reply }) => sendJson(reply, 200, { status: 'ok' })),
+  ),
 
-  for (const path of ['/ready', '/readyz']) {
-    app.get(path, async (_request, reply) => {
-      const reasons = controlPlane.notReady();
+  ...[healthSpec.ready, healthSpec.readyz].map((route) =>
+    handle(route, async ({ context, reply }) => {
+      const reasons = context.controlPlane.notReady();
       const response: ReadyResponse = { status: reasons.length === 0 ? 'ok' : 'unavailable', reasons };
       return sendJson(reply, reasons.length === 0 ? 200 : 503, response);
-    });
-  }
-}
+    }),
+  ),
+];
 
 function addressOf({ controlPlane }: ApiContext, view: View): Pick<ClusterView, 'address'> {
   const shared = sharedAddressIn(view);
@@ -95,9 +92,7 @@ async function assertAdminRemains({ controlPlane, unredactedView }: ApiContext, 
   );
 }
 
-/** `to` of a transfer; undefined for a request without a body. */
-async function targetOf(request: FastifyRequest, bodies: Bodies): Promise<string | undefined> {
-  const { to } = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['to'] });
+function parseTarget(to: unknown): string | undefined {
   if (to === undefined || (typeof to === 'string' && to !== '')) return to;
   throw invalid([{ path: 'to', message: 'must be the id of a peer' }]);
 }

@@ -1,29 +1,26 @@
-// Starting and cancelling runs. Jobs are written by `POST /api/apply`; their logs are in logs.ts.
+// Starts and cancels runs, and unbinds jobs. Jobs are written by `POST /api/apply`; their logs are in logs.ts.
 
-import type { FastifyInstance } from 'fastify';
-import { parseFields } from '../../../model/documents/parse-fields.ts';
-import { runBodySchema } from '../../../protocol/api/run-body.ts';
-import { type ApiContext, sendWritten } from '../context.ts';
-import { optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
+import { serviceNameOf } from '../../../model/jobs/jobs.ts';
+import { sendWritten } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
+import { preconditionsOf, queryOf } from '../request.ts';
+import { jobSpec } from '../spec/jobs.ts';
 import { submit } from '../submit.ts';
+import { handleUpdate } from './writing.ts';
 
-type Named = { Params: { name: string } };
-
-export function jobRoutes(app: FastifyInstance, context: ApiContext): void {
-  app.post<Named>('/api/jobs/:name/run', async (request, reply) => {
+export const jobRoutes: readonly Handler[] = [
+  handle(jobSpec.run, async ({ context, request, reply, params, readBody }) => {
     queryOf(request, []);
-    const target = { name: request.params.name, ...preconditionsOf(request, { match: true, create: false }) };
-    const fields = await context.bodies.fields(optionalBodyOf(request), {
-      required: [],
-      optional: ['env', 'args', 'input'],
-    });
-    const asked = parseFields(runBodySchema, fields);
+    const target = { name: params.name, ...preconditionsOf(request, { match: true, create: false }) };
+    const asked = await readBody();
     return sendWritten(reply, await submit(context, request, { kind: 'job.run', ...target, ...asked }));
-  });
+  }),
 
-  app.delete<Named>('/api/runs/:name', async (request, reply) => {
-    queryOf(request, []);
-    const target = { name: request.params.name, ...preconditionsOf(request, { match: true, create: false }) };
-    return sendWritten(reply, await submit(context, request, { kind: 'run.cancel', ...target }));
-  });
-}
+  handleUpdate(jobSpec.cancelRun, ({ params: { name } }) => ({ kind: 'run.cancel', name })),
+
+  handleUpdate(jobSpec.unbind, async ({ params, readBody }) => ({
+    kind: 'service.unbind',
+    name: serviceNameOf(params.name),
+    ...(await readBody()),
+  })),
+];

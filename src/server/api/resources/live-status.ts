@@ -2,7 +2,6 @@
 
 import type { FastifyRequest } from 'fastify';
 import { type TableName, tableOf } from '../../../model/kinds.ts';
-import { withLiveStatus } from '../../control/volumes/live-status.ts';
 import type { ObjectRow } from '../../state/row.ts';
 import type { ApiContext } from '../context.ts';
 import { forwardedHeader } from '../pass-on.ts';
@@ -21,7 +20,7 @@ export function needsLeader(
 
 /** `row` itself, unless it is the current row of a volume or repository on the leader. */
 export function withLive(
-  { controlPlane, viewOf, volumes: states, repositories }: ApiContext,
+  { controlPlane, viewOf, ports }: ApiContext,
   request: FastifyRequest,
   row: ObjectRow,
 ): ObjectRow {
@@ -31,8 +30,8 @@ export function withLive(
   if (row !== view.table(tableOf(row)).get(name) || controlPlane.controlTerm() === undefined) return row;
   const live =
     row.kind === 'Volume'
-      ? withLiveStatus(row, { view, states })
-      : { ...row, status: { ...row.status, poll: repositories?.lastPoll(name) } };
+      ? ports.addVolumeReports(row, view)
+      : { ...row, status: { ...row.status, poll: ports.lastPoll(name) } };
   // The ETag is the version of the row, which does not change with the live status.
   if (live !== row) delete request.headers['if-none-match'];
   return live;

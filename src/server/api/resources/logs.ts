@@ -1,7 +1,7 @@
 // `GET /api/{services,jobs,runs}/:name/logs`: streams lines from the agents, with backpressure.
 // Agents are connected to the leader, so other peers forward the request (pass-on.ts).
 
-import type { FastifyInstance, FastifyRequest } from 'fastify';
+import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseMoment } from '../../../lib/moment.ts';
@@ -14,31 +14,29 @@ import { type LogLevel, logLevels } from '../../../protocol/agent/log-level.ts';
 import type { LogSelection } from '../../../protocol/agent/log-selection.ts';
 import { type LogLine, type LogRequest, logSubjectOf } from '../../../protocol/agent/logs.ts';
 import type { View } from '../../state/view.ts';
-import type { ApiContext } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
 import { passOn } from '../pass-on.ts';
 import { ReplyStream } from '../reply-stream.ts';
 import { count, flag, type Query, queryOf } from '../request.ts';
+import { jobSpec } from '../spec/jobs.ts';
+import { serviceSpec } from '../spec/objects.ts';
+import type { NamedRoute } from '../spec/route.ts';
 import { absent } from './reading.ts';
 import { viewerOf } from './visible.ts';
 
 const ndjson = 'application/x-ndjson';
 const plain = 'text/plain; charset=utf-8';
 
-export function logRoutes(app: FastifyInstance, context: ApiContext): void {
-  logRoute(app, context, { collection: 'services', prefix: '' });
-  logRoute(app, context, { collection: 'jobs', prefix: 'job/' });
-  logRoute(app, context, { collection: 'runs', prefix: 'run/' });
-}
+export const logRoutes: readonly Handler[] = [
+  handleLogs(serviceSpec.logs, ''),
+  handleLogs(jobSpec.logs, 'job/'),
+  handleLogs(jobSpec.runLogs, 'run/'),
+];
 
-function logRoute(
-  app: FastifyInstance,
-  context: ApiContext,
-  { collection, prefix }: { readonly collection: string; readonly prefix: string },
-): void {
-  const { controlPlane, viewOf, logs } = context;
-
-  app.get<{ Params: { name: string } }>(`/api/${collection}/:name/logs`, async (request, reply) => {
-    const logRequest = logRequestOf(request, `${prefix}${request.params.name}`);
+function handleLogs(route: NamedRoute, prefix: string): Handler {
+  return handle(route, async ({ context, request, reply, params }) => {
+    const { controlPlane, viewOf, logs } = context;
+    const logRequest = logRequestOf(request, `${prefix}${params.name}`);
     const isHead = request.method === 'HEAD'; // Whether there would be lines any peer knows.
     if (!isHead && controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
     await controlPlane.readBarrier();

@@ -2,14 +2,17 @@
 
 import type { FastifyInstance } from 'fastify';
 import type { ApiContext } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
 import { queryOf } from '../request.ts';
+import { healthSpec } from '../spec/cluster.ts';
 
-export function metricRoutes(app: FastifyInstance, { metrics }: ApiContext): void {
-  app.get('/metrics', async (request, reply) => {
+export const metricRoutes: readonly Handler[] = [
+  handle(healthSpec.metrics, async ({ context, request, reply }) => {
+    const { metrics } = context;
     queryOf(request, []);
     return reply.header('content-type', metrics.contentType).send(await metrics.text());
-  });
-}
+  }),
+];
 
 /** Has every request counted once it has ended; those that match no route under one name. */
 export function countRequests(app: FastifyInstance, { metrics }: ApiContext): void {

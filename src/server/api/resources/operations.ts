@@ -1,23 +1,23 @@
 // Outcomes of users' writes: one write, as after a 504 (`GET /api/operations/:id`), or all, newest first (`GET
 // /api/audit`).
 
-import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { OperationRow } from '../../../model/records.ts';
 import type { AuditResponse, OperationView } from '../../../protocol/api/operations.ts';
 import type { View } from '../../state/view.ts';
-import { type ApiContext, sendJson } from '../context.ts';
+import { sendJson } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
 import { apiLimits } from '../limits.ts';
 import { count, queryOf } from '../request.ts';
+import { operationSpec } from '../spec/objects.ts';
 import { sendItems } from './list-text.ts';
 import { viewAs, viewFor } from './reading.ts';
 
-export function operationRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { turns } = context;
-  app.get<{ Params: { id: string } }>('/api/operations/:id', async (request, reply) => {
+export const operationRoutes: readonly Handler[] = [
+  handle(operationSpec.get, async ({ context, request, reply, params }) => {
     const view = await viewFor(request, reply, context);
-    const row = view.operation(request.params.id);
+    const row = view.operation(params.id);
     if (row === undefined) {
       const known = `the last ${limits.operationsMax} writes are remembered`;
       throw new OrionError(
@@ -26,9 +26,9 @@ export function operationRoutes(app: FastifyInstance, context: ApiContext): void
       );
     }
     return sendJson(reply, 200, operationView(view, row));
-  });
+  }),
 
-  app.get('/api/audit', async (request, reply) => {
+  handle(operationSpec.audit, async ({ context, request, reply }) => {
     const query = queryOf(request, ['consistency', 'limit', 'continue']);
     const limit = count(query, 'limit', apiLimits.auditPageMax, apiLimits.auditPage, 1);
     const below = query.continue === undefined ? Number.POSITIVE_INFINITY : indexOf(query.continue);
@@ -40,9 +40,9 @@ export function operationRoutes(app: FastifyInstance, context: ApiContext): void
       resourceVersion: String(view.appliedIndex),
       ...(last !== undefined && remaining > 0 && { continue: String(last.index), remaining }),
     };
-    return sendItems(reply, items, { rest: page, turns });
-  });
-}
+    return sendItems(reply, items, { rest: page, turns: context.turns });
+  }),
+];
 
 function operationView(view: View, row: OperationRow): OperationView {
   const { kind: _kind, ...fields } = row;

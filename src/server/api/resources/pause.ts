@@ -2,44 +2,53 @@
 // It blocks its own thread with a time-out, so the pause ends without a further request, signal or supervisor, and nothing is stored.
 // Only the leader pauses, because only the leader knows whether all other voters are present.
 
-import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { PauseResponse } from '../../../protocol/api/api.ts';
 import { requireSpareVoter } from '../../../protocol/api/rehearsal.ts';
-import { type ApiContext, sendJson } from '../context.ts';
+import { sendJson } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
 import { invalid, optionalBodyOf, queryOf } from '../request.ts';
+import { memberSpec } from '../spec/cluster.ts';
 import { keylessOrigin } from '../submit.ts';
 
-export function pauseRoutes(app: FastifyInstance, { controlPlane, bodies, log }: ApiContext): void {
+export function pauseRoutes(): readonly Handler[] {
   let isPausing = false;
-
-  app.post('/api/cluster/pause', async (request, reply) => {
-    const { actor, from } = keylessOrigin(request);
-    queryOf(request, []);
-    const { seconds } = await bodies.fields(optionalBodyOf(request), { required: ['seconds'], optional: [] });
-    if (
-      typeof seconds !== 'number' ||
-      !Number.isInteger(seconds) ||
-      seconds < 1 ||
-      seconds > limits.pauseSecondsMax
-    ) {
-      throw invalid([
-        { path: 'seconds', message: `must be a whole number from 1 to ${limits.pauseSecondsMax}` },
-      ]);
-    }
-    const view = controlPlane.cluster();
-    if (isPausing || controlPlane.controlTerm() === undefined) {
-      throw new OrionError('NO_LEADER', `Only the leader can be paused, and ${view.self} is not the leader.`);
-    }
-    requireSpareVoter(view);
-    log({ seconds, actor, from }, 'pausing for a rehearsal');
-    isPausing = true;
-    // Send the response first.
-    setImmediate(() => {
-      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1_000);
-      isPausing = false;
-    });
-    return sendJson(reply, 202, { peer: view.self, seconds } satisfies PauseResponse);
-  });
+  return [
+    handle(memberSpec.pause, async ({ context, request, reply }) => {
+      const { controlPlane, bodies, log } = context;
+      const { actor, from } = keylessOrigin(request);
+      queryOf(request, []);
+      const { seconds } = await bodies.fields(optionalBodyOf(request), {
+        required: ['seconds'],
+        optional: [],
+      });
+      if (
+        typeof seconds !== 'number' ||
+        !Number.isInteger(seconds) ||
+        seconds < 1 ||
+        seconds > limits.pauseSecondsMax
+      ) {
+        throw invalid([
+          { path: 'seconds', message: `must be a whole number from 1 to ${limits.pauseSecondsMax}` },
+        ]);
+      }
+      const view = controlPlane.cluster();
+      if (isPausing || controlPlane.controlTerm() === undefined) {
+        throw new OrionError(
+          'NO_LEADER',
+          `Only the leader can be paused, and ${view.self} is not the leader.`,
+        );
+      }
+      requireSpareVoter(view);
+      log({ seconds, actor, from }, 'pausing for a rehearsal');
+      isPausing = true;
+      // Send the response first.
+      setImmediate(() => {
+        Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1_000);
+        isPausing = false;
+      });
+      return sendJson(reply, 202, { peer: view.self, seconds } satisfies PauseResponse);
+    }),
+  ];
 }

@@ -1,57 +1,51 @@
 // Reads are linearizable unless the client asks for a stale one. Response headers always report their freshness.
 
-import type { FastifyInstance, FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
-import { type Collection, kinds, type TableName } from '../../../model/kinds.ts';
+import { type Collection, kinds } from '../../../model/kinds.ts';
 import type { View } from '../../state/view.ts';
 import { type ApiContext, etagOf, sendObject } from '../context.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
+import { handle, type Handler } from '../handle.ts';
 import { passOn } from '../pass-on.ts';
 import { queryOf } from '../request.ts';
+import { readSpecs } from '../spec/objects.ts';
 import { assertKnown, listKeys, listRequestOf, versionOf } from './list-request.ts';
 import { sendList } from './list-text.ts';
 import { needsLeader, withLive } from './live-status.ts';
 
-/** `GET /api/COLLECTION` and `GET /api/COLLECTION/:name`, for every kind. */
-export function readRoutes(app: FastifyInstance, context: ApiContext): void {
-  for (const { plural, table } of Object.values(kinds)) readRoutesOf(app, context, plural, table);
-}
-
-function readRoutesOf(
-  app: FastifyInstance,
-  context: ApiContext,
-  collection: Collection,
-  table: TableName,
-): void {
-  const { turns } = context;
+/** Every kind has `GET /api/COLLECTION` and `GET /api/COLLECTION/{name}`. */
+export const readRoutes: readonly Handler[] = readSpecs.flatMap(({ kind, list: listRoute, one }) => {
+  const { plural: collection, table } = kinds[kind];
   const isLive = table === 'volume' || table === 'repository';
-  app.get(`/api/${collection}`, async (request, reply) => {
-    const query = queryOf(request, listKeys);
-    const list = listRequestOf(collection, query);
-    await viewAs(query.consistency, reply, context);
-    const view = context.unredactedView; // `sendList` redacts in steps: a long list would block the peer.
-    if (isLive && needsLeader(context, request, table)) return passOn(context, request, reply);
-    const index = list.at ?? view.appliedIndex;
-    assertKnown(view, index, query.consistency !== undefined);
-    const rows = index === view.appliedIndex ? view.table(table).values() : view.valuesAt(table, index);
-    const shown = isLive ? [...rows].map((row) => withLive(context, request, row)) : [...rows];
-    return sendList(reply, list, { rows: shown, index, turns });
-  });
+  return [
+    handle(listRoute, async ({ context, request, reply }) => {
+      const query = queryOf(request, listKeys);
+      const list = listRequestOf(collection, query);
+      await viewAs(query.consistency, reply, context);
+      const view = context.unredactedView; // `sendList` redacts in steps: a long list would block the peer.
+      if (isLive && needsLeader(context, request, table)) return passOn(context, request, reply);
+      const index = list.at ?? view.appliedIndex;
+      assertKnown(view, index, query.consistency !== undefined);
+      const rows = index === view.appliedIndex ? view.table(table).values() : view.valuesAt(table, index);
+      const shown = isLive ? [...rows].map((row) => withLive(context, request, row)) : [...rows];
+      return sendList(reply, list, { rows: shown, index, turns: context.turns });
+    }),
 
-  app.get<{ Params: { name: string } }>(`/api/${collection}/:name`, async (request, reply) => {
-    const query = queryOf(request, ['consistency', 'at']);
-    const at = versionOf(query.at);
-    const view = await viewAs(query.consistency, reply, context);
-    if (isLive && needsLeader(context, request, table)) return passOn(context, request, reply);
-    if (at !== undefined) assertKnown(view, at, query.consistency !== undefined);
-    const { name } = request.params;
-    const object = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
-    if (object === undefined) throw absent(collection, request.params.name);
-    const shown = withLive(context, request, object);
-    if (isKnown(reply, etagOf(object.metadata.resourceVersion))) return sendNotModified(reply);
-    return sendObject(reply, 200, shown);
-  });
-}
+    handle(one, async ({ context, request, reply, params: { name } }) => {
+      const query = queryOf(request, ['consistency', 'at']);
+      const at = versionOf(query.at);
+      const view = await viewAs(query.consistency, reply, context);
+      if (isLive && needsLeader(context, request, table)) return passOn(context, request, reply);
+      if (at !== undefined) assertKnown(view, at, query.consistency !== undefined);
+      const object = at === undefined ? view.table(table).get(name) : view.objectAt(table, name, at);
+      if (object === undefined) throw absent(collection, name);
+      const shown = withLive(context, request, object);
+      if (isKnown(reply, etagOf(object.metadata.resourceVersion))) return sendNotModified(reply);
+      return sendObject(reply, 200, shown);
+    }),
+  ];
+});
 
 export function absent(collection: Collection, name: string): OrionError {
   return new OrionError('NOT_FOUND', `There is no "${name}" among the ${collection}.`);

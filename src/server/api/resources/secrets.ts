@@ -1,6 +1,5 @@
 // Routes for secrets. Their values are not part of their objects, so no response contains them.
 
-import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { randomSecret } from '../../../lib/random-secret.ts';
@@ -10,19 +9,16 @@ import { namePattern, nameRule } from '../../../model/names.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
 import { type SecretBody, secretBodySchema, secretBytesOf } from '../../../protocol/api/secrets.ts';
 import type { View } from '../../state/view.ts';
-import { type ApiContext, sendWritten } from '../context.ts';
-import { bodyTextOf, invalid, preconditionsOf, queryOf } from '../request.ts';
+import { type Registrar, sendWritten } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
+import { invalid, preconditionsOf, queryOf } from '../request.ts';
+import { secretSpec } from '../spec/secrets.ts';
 import { submit } from '../submit.ts';
-import type { Registrar } from './security.ts';
 
-export function secretRoutes(app: FastifyInstance, context: ApiContext): void {
-  app.put<{ Params: { name: string } }>('/api/secrets/:name', async (request, reply) => {
+export const secretRoutes: readonly Handler[] = [
+  handle(secretSpec.put, async ({ context, request, reply, params: { name }, readFields }) => {
     queryOf(request, []);
-    const { name } = request.params;
-    const fields = await context.bodies.fields(bodyTextOf(request), {
-      required: [],
-      optional: ['data', 'sealed'],
-    });
+    const fields = await readFields();
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     const body = parseFields(secretBodySchema, fields);
     const preconditions = preconditionsOf(request, { match: true, create: true });
@@ -32,8 +28,8 @@ export function secretRoutes(app: FastifyInstance, context: ApiContext): void {
       reply,
       await submit(context, request, { kind: 'secret.put', sealed, bytes, ...preconditions }),
     );
-  });
-}
+  }),
+];
 
 /**
  * A sealed random value for each secret in `spec.secrets`, also for those that exist: only apply can decide that. Throws CONFLICT in

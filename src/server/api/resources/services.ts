@@ -1,104 +1,69 @@
-// Services: read, scaled, undone, restarted, stopped, started and deleted here; written by `POST /api/apply`.
+// Services: read, scaled, undone, restarted, stopped, started, moved and unbound here; written by `POST /api/apply`.
 
-import type { FastifyInstance } from 'fastify';
 import { limits } from '../../../lib/limits.ts';
 import { type RolloutAction, rolloutActions } from '../../../model/command.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { RevisionView } from '../../../protocol/api/api.ts';
-import { type ApiContext, sendWritten } from '../context.ts';
-import { bodyTextOf, invalid, optionalBodyOf, preconditionsOf, queryOf } from '../request.ts';
-import { submit } from '../submit.ts';
+import { handle, type Handler } from '../handle.ts';
+import { invalid } from '../request.ts';
+import { serviceSpec } from '../spec/objects.ts';
 import { sendItems } from './list-text.ts';
 import { absent, viewFor } from './reading.ts';
+import { handleUpdate } from './writing.ts';
 
-export function serviceRoutes(app: FastifyInstance, context: ApiContext): void {
-  revisionRoutes(app, context);
-  rolloutRoute(app, context);
-
-  app.post<{ Params: { name: string } }>('/api/services/:name/scale', async (request, reply) => {
-    queryOf(request, []);
-    const { name } = request.params;
-    const replicas = replicasOf(await context.bodies.field(bodyTextOf(request), 'replicas'));
-    const preconditions = preconditionsOf(request, { match: true, create: false });
-    return sendWritten(
-      reply,
-      await submit(context, request, { kind: 'service.scale', name, replicas, ...preconditions }),
-    );
-  });
-}
-
-function revisionRoutes(app: FastifyInstance, context: ApiContext): void {
-  const { bodies, turns } = context;
-
-  app.get<{ Params: { name: string } }>('/api/services/:name/revisions', async (request, reply) => {
+export const serviceRoutes: readonly Handler[] = [
+  handle(serviceSpec.revisions, async ({ context, request, reply, params: { name } }) => {
     const view = await viewFor(request, reply, context);
-    const { name } = request.params;
     if (view.services.get(name) === undefined) throw absent('services', name);
     const items = view.revisionsOf(name).map(revisionView).toReversed();
-    return sendItems(reply, items, { rest: { resourceVersion: String(view.appliedIndex) }, turns });
-  });
-
-  app.post<{ Params: { name: string } }>('/api/services/:name/undo', async (request, reply) => {
-    queryOf(request, []);
-    const { name } = request.params;
-    const fields = await bodies.fields(optionalBodyOf(request), { required: [], optional: ['revision'] });
-    const revision = revisionOf(fields['revision']);
-    const preconditions = preconditionsOf(request, { match: true, create: false });
-    return sendWritten(
-      reply,
-      await submit(context, request, { kind: 'service.undo', name, ...revision, ...preconditions }),
-    );
-  });
-
-  app.post<{ Params: { name: string } }>('/api/services/:name/restart', async (request, reply) => {
-    queryOf(request, []);
-    const { name } = request.params;
-    const { pull = false } = await bodies.fields(optionalBodyOf(request), {
-      required: [],
-      optional: ['pull'],
+    return sendItems(reply, items, {
+      rest: { resourceVersion: String(view.appliedIndex) },
+      turns: context.turns,
     });
+  }),
+
+  handleUpdate(serviceSpec.undo, async ({ params: { name }, readFields }) => {
+    const { revision } = await readFields();
+    return { kind: 'service.undo', name, ...parseRevision(revision) };
+  }),
+
+  handleUpdate(serviceSpec.restart, async ({ params: { name }, readFields }) => {
+    const { pull = false } = await readFields();
     if (typeof pull !== 'boolean') throw invalid([{ path: 'pull', message: 'must be true or false' }]);
-    const preconditions = preconditionsOf(request, { match: true, create: false });
-    return sendWritten(
-      reply,
-      await submit(context, request, {
-        kind: 'service.restart',
-        name,
-        ...(pull && { pull }),
-        ...preconditions,
-      }),
-    );
-  });
+    return { kind: 'service.restart', name, ...(pull && { pull }) };
+  }),
 
-  for (const action of ['stop', 'start'] as const) {
-    app.post<{ Params: { name: string } }>(`/api/services/:name/${action}`, async (request, reply) => {
-      queryOf(request, []);
-      const { name } = request.params;
-      await bodies.fields(optionalBodyOf(request), { required: [], optional: [] });
-      const preconditions = preconditionsOf(request, { match: true, create: false });
-      return sendWritten(
-        reply,
-        await submit(context, request, { kind: `service.${action}`, name, ...preconditions }),
-      );
-    });
-  }
-}
+  ...(['stop', 'start'] as const).map((action) =>
+    handleUpdate(serviceSpec[action], async ({ params: { name }, readFields }) => {
+      await readFields();
+      return { kind: `service.${action}`, name };
+    }),
+  ),
 
-/** What a user wants of the rollout under way. */
-function rolloutRoute(app: FastifyInstance, context: ApiContext): void {
-  app.post<{ Params: { name: string } }>('/api/services/:name/rollout', async (request, reply) => {
-    queryOf(request, []);
-    const { name } = request.params;
-    const action = actionOf(await context.bodies.field(bodyTextOf(request), 'action'));
-    const preconditions = preconditionsOf(request, { match: true, create: false });
-    return sendWritten(
-      reply,
-      await submit(context, request, { kind: 'service.rollout', name, action, ...preconditions }),
-    );
-  });
-}
+  handleUpdate(serviceSpec.rollout, async ({ params: { name }, readFields }) => {
+    const { action } = await readFields();
+    return { kind: 'service.rollout', name, action: parseAction(action) };
+  }),
 
-function actionOf(value: unknown): RolloutAction {
+  handleUpdate(serviceSpec.scale, async ({ params: { name }, readFields }) => {
+    const { replicas } = await readFields();
+    return { kind: 'service.scale', name, replicas: parseReplicas(replicas) };
+  }),
+
+  handleUpdate(serviceSpec.unbind, async ({ params, readBody }) => ({
+    kind: 'service.unbind',
+    name: params.name,
+    ...(await readBody()),
+  })),
+
+  handleUpdate(serviceSpec.move, async ({ params, readBody }) => ({
+    kind: 'service.move',
+    name: params.name,
+    ...(await readBody()),
+  })),
+];
+
+function parseAction(value: unknown): RolloutAction {
   const action = rolloutActions.find((one) => one === value);
   if (action !== undefined) return action;
   throw invalid([{ path: 'action', message: `one of ${rolloutActions.join(', ')}` }]);
@@ -121,13 +86,13 @@ function revisionView(row: RevisionRow): RevisionView {
   return image === undefined ? view : { ...view, image: { id: image.id, digests: image.digests } };
 }
 
-function revisionOf(value: unknown): { readonly revision?: number } {
+function parseRevision(value: unknown): { readonly revision?: number } {
   if (value === undefined) return {};
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 1) return { revision: value };
   throw invalid([{ path: 'revision', message: 'must be a whole number from 1' }]);
 }
 
-function replicasOf(value: unknown): number {
+function parseReplicas(value: unknown): number {
   if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= limits.replicasMax) {
     return value;
   }

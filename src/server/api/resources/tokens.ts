@@ -1,6 +1,5 @@
 // Routes for access tokens. The token itself is returned once, and never stored.
 
-import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { parseFields } from '../../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
@@ -8,27 +7,25 @@ import type { Token } from '../../../model/objects.ts';
 import { type KeyLimits, keyLimitsSchema } from '../../../model/security/key-limits.ts';
 import { type TokenRole, tokenRoles } from '../../../model/security/roles.ts';
 import { callerOf } from '../callers.ts';
-import { type ApiContext, accepted, sendJson } from '../context.ts';
-import { bodyTextOf, invalid, queryOf } from '../request.ts';
+import { accepted, sendJson } from '../context.ts';
+import { handle, type Handler } from '../handle.ts';
+import { invalid, queryOf } from '../request.ts';
+import { tokenSpec } from '../spec/tokens.ts';
 import { submit } from '../submit.ts';
 
 /** 100 years. */
 const ttlSecondsMax = 3_153_600_000;
 
-export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
-  app.get('/api/whoami', async (request, reply) => {
+export const tokenRoutes: readonly Handler[] = [
+  handle(tokenSpec.whoami, async ({ request, reply }) => {
     queryOf(request, []);
     const { name, role } = callerOf(request.raw);
     return sendJson(reply, 200, { name, role });
-  });
+  }),
 
-  app.post('/api/tokens', async (request, reply) => {
+  handle(tokenSpec.create, async ({ context, request, reply, readFields }) => {
     queryOf(request, []);
-    const fields = {
-      required: ['name', 'role'],
-      optional: ['ttlSeconds', ...Object.keys(keyLimitsSchema.shape)],
-    };
-    const asked = askedToken(await context.bodies.fields(bodyTextOf(request), fields));
+    const asked = parseToken(await readFields());
     // A peer that has just restarted may not have applied the locking of its cluster yet.
     if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
     const sign = context.access.tokenSigner();
@@ -50,8 +47,8 @@ export function tokenRoutes(app: FastifyInstance, context: ApiContext): void {
     if (applied.kind !== 'object') throw new Error(`a token was made, and the answer is ${applied.kind}`);
     const object = applied.object as Token;
     return sendJson(reply, 201, { token: await sign(object), object });
-  });
-}
+  }),
+];
 
 interface AskedToken {
   readonly name: string;
@@ -61,7 +58,7 @@ interface AskedToken {
 }
 
 /** Throws INVALID. */
-function askedToken({ name, role, ttlSeconds, ...limits }: Readonly<Record<string, unknown>>): AskedToken {
+function parseToken({ name, role, ttlSeconds, ...limits }: Readonly<Record<string, unknown>>): AskedToken {
   const known = tokenRoles.find((one) => one === role);
   if (typeof name !== 'string' || !namePattern.test(name))
     throw invalid([{ path: 'name', message: nameRule }]);

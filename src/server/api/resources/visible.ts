@@ -23,6 +23,8 @@ export function viewerOf(request: IncomingMessage): Viewer {
 }
 
 type Visibility<T> = {
+  /** A hub may list and get this kind through its link (spec/route.ts). */
+  readonly linked?: true;
   /** Hides single objects from a viewer who may read their kind. */
   readonly isHidden?: (object: T, viewer: Viewer) => boolean;
 } & (
@@ -37,35 +39,45 @@ const open = { role: 'readonly', readonlySees: 'all' } as const;
 
 /** V2. `role` is the lowest that reads the kind. */
 const visibilities: { readonly [Kind in ObjectKind]: Visibility<ObjectOf[Kind]> } = {
-  Service: open,
-  Node: open,
-  Assignment: { role: 'readonly', readonlySees: withoutSettings },
-  Setting: { role: 'readonly', readonlySees: (setting) => ({ ...setting, spec: { data: hiddenText } }) },
-  Event: { ...open, isHidden: isAboutHidden },
+  Service: { ...open, linked: true },
+  Node: { ...open, linked: true },
+  Assignment: { role: 'readonly', linked: true, readonlySees: withoutSettings },
+  Setting: {
+    role: 'readonly',
+    linked: true,
+    readonlySees: (setting) => ({ ...setting, spec: { data: hiddenText } }),
+  },
+  Event: { ...open, linked: true, isHidden: isAboutHidden },
   Token: { role: 'admin' },
-  Secret: { role: 'developer' },
-  Route: open,
-  Certificate: open,
-  Job: open,
-  Run: { role: 'readonly', readonlySees: withoutData },
-  Plugin: open,
-  Volume: open,
-  BackupTarget: open,
-  Address: open,
-  Channel: open,
-  Image: open,
-  Release: open,
-  Upgrade: open,
-  Backup: open,
-  Alert: { ...open, isHidden: ({ metadata }, { isHub }) => isHub && metadata.name === 'cluster-away' },
-  Silence: open,
-  Repository: open,
-  ModelUsage: open,
-  Cluster: { ...open, isHidden: (_cluster, { isHub }) => isHub },
-  Hub: open,
+  Secret: { role: 'developer', linked: true },
+  Route: { ...open, linked: true },
+  Certificate: { ...open, linked: true },
+  Job: { ...open, linked: true },
+  Run: { role: 'readonly', linked: true, readonlySees: withoutData },
+  Plugin: { ...open, linked: true },
+  Volume: { ...open, linked: true },
+  BackupTarget: { ...open, linked: true },
+  Address: { ...open, linked: true },
+  Channel: { ...open, linked: true },
+  Image: { ...open, linked: true },
+  Release: { ...open, linked: true },
+  Upgrade: { ...open, linked: true },
+  Backup: { ...open, linked: true },
+  Alert: {
+    ...open,
+    linked: true,
+    isHidden: ({ metadata }, { isHub }) => isHub && metadata.name === 'cluster-away',
+  },
+  Silence: { ...open, linked: true },
+  Repository: { ...open, linked: true },
+  ModelUsage: { ...open, linked: true },
+  Cluster: { ...open, linked: true, isHidden: (_cluster, { isHub }) => isHub },
+  Hub: { ...open, linked: true },
 };
 
 export const readerOf = (kind: ObjectKind): Role => visibilities[kind].role;
+
+export const isLinkedKind = (kind: ObjectKind): boolean => visibilities[kind].linked === true;
 
 /** Whether `viewer` sees each object of `kind` as it is. */
 export function seesAll(viewer: Viewer, kind: ObjectKind): boolean {

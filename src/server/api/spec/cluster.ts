@@ -1,29 +1,31 @@
 // The routes of the cluster itself: members, health, metrics, backups, and the API reference.
 
-import { consistency, fresh, jsonResponse, type Route, unavailable, writing } from './route.ts';
+import { consistency, fresh, jsonResponse, type Route, type Spec, unavailable, writing } from './route.ts';
 
-const members: readonly Route[] = [
-  {
+export const memberSpec = {
+  view: {
     method: 'get',
     path: '/api/cluster',
     access: 'readonly',
+    linked: true,
     tag: 'cluster',
     summary: "Get this peer's view of the cluster",
     description: 'Served from local state, even without a leader.',
     responses: { 200: jsonResponse('ClusterView', 'as this peer sees it') },
     errors: [],
   },
-  {
+  stats: {
     method: 'get',
     path: '/api/cluster/stats',
     access: 'readonly',
+    linked: true,
     tag: 'cluster',
     summary: "Get the leader's statistics on peers and nodes",
     description: 'Disks, lag, load and builds: the data that a watch with stats=true sends every second.',
     responses: { 200: jsonResponse('LeaderStats', 'as the leader sees it') },
     errors: unavailable,
   },
-  {
+  add: {
     method: 'post',
     path: '/api/cluster/peers',
     access: 'admin',
@@ -35,7 +37,7 @@ const members: readonly Route[] = [
     responses: { 202: jsonResponse('MembersAnswer', 'the peer joined as a learner') },
     errors: ['INVALID', 'ALREADY_MEMBER', 'REMOVED', 'CHANGE_IN_PROGRESS', 'CONFLICT', ...writing],
   },
-  {
+  remove: {
     method: 'delete',
     path: '/api/cluster/peers/{id}',
     access: 'admin',
@@ -45,7 +47,7 @@ const members: readonly Route[] = [
     responses: { 200: jsonResponse('MembersAnswer', 'the peer was removed') },
     errors: ['NOT_FOUND', 'CONFLICT', 'LAST_VOTER', 'QUORUM_AT_RISK', 'CHANGE_IN_PROGRESS', ...writing],
   },
-  {
+  promote: {
     method: 'post',
     path: '/api/cluster/peers/{id}/promote',
     access: 'admin',
@@ -55,7 +57,7 @@ const members: readonly Route[] = [
     responses: { 200: jsonResponse('MembersAnswer', 'it votes') },
     errors: ['NOT_FOUND', 'INVALID', 'ALREADY_MEMBER', 'LAGGING', 'CHANGE_IN_PROGRESS', ...writing],
   },
-  {
+  transfer: {
     method: 'post',
     path: '/api/cluster/transfer',
     access: 'admin',
@@ -65,7 +67,7 @@ const members: readonly Route[] = [
     responses: { 200: jsonResponse('TransferAnswer', 'another peer leads') },
     errors: ['NOT_FOUND', 'INVALID', 'CONFLICT', 'LAGGING', 'CHANGE_IN_PROGRESS', ...writing],
   },
-  {
+  pause: {
     method: 'post',
     path: '/api/cluster/pause',
     access: 'admin',
@@ -75,7 +77,7 @@ const members: readonly Route[] = [
     responses: { 202: jsonResponse('PauseAnswer', 'the leader pauses, and resumes automatically') },
     errors: ['INVALID', 'QUORUM_AT_RISK', 'NO_LEADER'],
   },
-];
+} as const satisfies Spec;
 
 const live = (path: string): Route => ({
   method: 'get',
@@ -102,12 +104,12 @@ const ready = (path: string): Route => ({
   anyQuery: true,
 });
 
-const health: readonly Route[] = [
-  live('/health'),
-  live('/livez'),
-  ready('/ready'),
-  ready('/readyz'),
-  {
+export const healthSpec = {
+  health: live('/health'),
+  livez: live('/livez'),
+  ready: ready('/ready'),
+  readyz: ready('/readyz'),
+  metrics: {
     method: 'get',
     path: '/metrics',
     access: 'readonly',
@@ -121,9 +123,9 @@ const health: readonly Route[] = [
     },
     errors: [],
   },
-];
+} as const satisfies Spec;
 
-const backup: Route = {
+export const backupRoute = {
   method: 'get',
   path: '/api/backup',
   access: 'admin',
@@ -139,13 +141,14 @@ const backup: Route = {
     }),
   },
   errors: unavailable,
-};
+} as const satisfies Route;
 
-const described: readonly Route[] = [
-  {
+export const documentSpec = {
+  openApi: {
     method: 'get',
     path: '/api/openapi.json',
     access: 'readonly',
+    linked: true,
     tag: 'documents',
     summary: 'This document',
     responses: {
@@ -153,7 +156,7 @@ const described: readonly Route[] = [
     },
     errors: [],
   },
-  {
+  page: {
     method: 'get',
     path: '/api/docs',
     access: 'readonly',
@@ -162,6 +165,4 @@ const described: readonly Route[] = [
     responses: { 200: { description: 'HTML', content: { type: 'text/html', schema: { type: 'string' } } } },
     errors: [],
   },
-];
-
-export const routesOfCluster: readonly Route[] = [...members, backup, ...health, ...described];
+} as const satisfies Spec;

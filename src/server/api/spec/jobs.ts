@@ -8,16 +8,18 @@ import {
   flagParameter,
   idempotencyKey,
   ifMatch,
+  type NamedRoute,
   objectResponse,
-  type Route,
+  type Spec,
   submitting,
   unavailable,
 } from './route.ts';
 
-const logs = (collection: 'jobs' | 'runs', summary: string, follow: string): Route => ({
+const logs = (collection: 'jobs' | 'runs', summary: string, follow: string): NamedRoute => ({
   method: 'get',
   path: `/api/${collection}/{name}/logs`,
   access: 'readonly',
+  linked: true,
   tag: collection,
   summary,
   description: 'Same format as service logs; INDEX is the task index.',
@@ -35,15 +37,17 @@ const logs = (collection: 'jobs' | 'runs', summary: string, follow: string): Rou
   errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
 });
 
-export const routesOfJobs: readonly Route[] = [
-  deletion('Job', {
+export const jobSpec = {
+  delete: deletion('Job', {
+    linked: true,
     summary: 'Delete a job',
     description: 'Its runs are stopped, and deleted with their logs.',
   }),
-  {
+  run: {
     method: 'post',
     path: '/api/jobs/{name}/run',
     access: 'developer',
+    linked: true,
     tag: 'jobs',
     summary: 'Start a run of a job',
     description: "The run is pending until a node has capacity, and the job's overlap permits it.",
@@ -52,10 +56,11 @@ export const routesOfJobs: readonly Route[] = [
     responses: { 201: objectResponse('Run', 'the new run') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  unbind: {
     method: 'post',
     path: '/api/jobs/{name}/unbind',
     access: 'developer',
+    linked: true,
     tag: 'jobs',
     summary: 'Unbind a job from the node that has its data',
     description: 'No data is copied or deleted.',
@@ -64,11 +69,12 @@ export const routesOfJobs: readonly Route[] = [
     responses: { 200: objectResponse('Job', 'the job, with its bindings') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  logs('jobs', 'Read the output of the retained runs of a job', 'stream new lines and new runs'),
-  {
+  logs: logs('jobs', 'Read the output of the retained runs of a job', 'stream new lines and new runs'),
+  cancelRun: {
     method: 'delete',
     path: '/api/runs/{name}',
     access: 'developer',
+    linked: true,
     tag: 'runs',
     summary: 'Cancel a run',
     description:
@@ -77,5 +83,5 @@ export const routesOfJobs: readonly Route[] = [
     responses: { 200: objectResponse('Run', 'the run') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
   },
-  logs('runs', 'Read the output of a run', 'stream new lines until the run ends'),
-];
+  runLogs: logs('runs', 'Read the output of a run', 'stream new lines until the run ends'),
+} as const satisfies Spec;

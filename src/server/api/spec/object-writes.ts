@@ -2,20 +2,19 @@
 
 import { collectionOf, type ObjectKind } from '../../../model/kinds.ts';
 import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
+import type { BodyName } from '../../../protocol/api/request-bodies.ts';
 import {
   idempotencyKey,
   ifMatch,
   ifNoneMatch,
+  type NamedRoute,
   nothing,
   objectResponse,
   type Route,
   submitting,
 } from './route.ts';
 
-interface Words {
-  readonly summary: string;
-  readonly description?: string;
-}
+type Words = Pick<Route, 'summary' | 'description' | 'linked'>;
 
 /** `outcome`: the description of the 204 response. */
 export function deletion(
@@ -25,7 +24,7 @@ export function deletion(
     access = 'developer',
     outcome = 'the object was deleted',
   }: { readonly access?: Route['access']; outcome?: string } = {},
-): Route {
+): NamedRoute {
   return {
     method: 'delete',
     path: `/api/${collectionOf(kind)}/{name}`,
@@ -38,8 +37,12 @@ export function deletion(
   };
 }
 
-/** Of an object whose content cannot be read back. */
-export const sealedWrite = (kind: ObjectKind & SchemaName, body: SchemaName, words: Words): Route => ({
+/** Describes the PUT of an object whose content cannot be read back. */
+export const sealedWrite = <Body extends BodyName>(
+  kind: ObjectKind & SchemaName,
+  body: Body,
+  words: Words,
+): NamedRoute<Body> => ({
   method: 'put',
   path: `/api/${collectionOf(kind)}/{name}`,
   access: 'developer',

@@ -3,9 +3,9 @@
 import { limits } from '../../../lib/limits.ts';
 import { collectionOf, objectKinds, type ObjectKind } from '../../../model/kinds.ts';
 import { logLevels } from '../../../protocol/agent/log-level.ts';
-import type { SchemaName } from '../../../protocol/api/json-schemas.ts';
+import type { BodyName } from '../../../protocol/api/request-bodies.ts';
 import { apiLimits } from '../limits.ts';
-import { readerOf } from '../resources/visible.ts';
+import { isLinkedKind, readerOf } from '../resources/visible.ts';
 import { deletion } from './object-writes.ts';
 import {
   at,
@@ -21,10 +21,12 @@ import {
   knownTag,
   labelSelector,
   listResponse,
+  type NamedRoute,
   objectResponse,
   paging,
   type Parameter,
   type Route,
+  type Spec,
   submitting,
   unavailable,
   unchangedResponse,
@@ -57,31 +59,40 @@ export const selectingLines: readonly Parameter[] = [
   },
 ];
 
-/** A list of them, and one of them. */
-function reads(kind: ObjectKind): readonly Route[] {
+interface Reads {
+  readonly kind: ObjectKind;
+  readonly list: Route;
+  readonly one: NamedRoute;
+}
+
+export const readSpecs: readonly Reads[] = objectKinds.map(describeReads);
+
+function describeReads(kind: ObjectKind): Reads {
   const collection = collectionOf(kind);
   const path = `/api/${collection}`;
-  const list: SchemaName = `${kind}List`;
-  return [
-    {
-      method: 'get',
+  const common = {
+    method: 'get',
+    access: readerOf(kind),
+    ...(isLinkedKind(kind) && { linked: true as const }),
+    tag: collection,
+  } as const;
+  return {
+    kind,
+    list: {
+      ...common,
       path,
-      access: readerOf(kind),
-      tag: collection,
       summary: `List ${collection}`,
       query: [consistency, at, labelSelector, fieldSelector, ...paging],
       headers: [knownTag],
       responses: {
-        200: fresh(listResponse(list, `${collection} sorted by name, at one log index`)),
+        200: fresh(listResponse(`${kind}List`, `${collection} sorted by name, at one log index`)),
         304: fresh(unchangedResponse),
       },
       errors: ['EXPIRED', ...unavailable],
     },
-    {
-      method: 'get',
+    one: {
+      ...common,
       path: `${path}/{name}`,
-      access: readerOf(kind),
-      tag: collection,
       summary: `Read one of the ${collection}`,
       query: [consistency, at],
       headers: [knownTag],
@@ -91,18 +102,20 @@ function reads(kind: ObjectKind): readonly Route[] {
       },
       errors: ['NOT_FOUND', 'EXPIRED', ...unavailable],
     },
-  ];
+  };
 }
 
-const services: readonly Route[] = [
-  deletion('Service', {
+export const serviceSpec = {
+  delete: deletion('Service', {
+    linked: true,
     summary: 'Delete a service',
     description: 'Its replicas are asked to stop in the same step.',
   }),
-  {
+  scale: {
     method: 'post',
     path: '/api/services/{name}/scale',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Set the number of replicas',
     headers: [ifMatch, idempotencyKey],
@@ -110,10 +123,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  move: {
     method: 'post',
     path: '/api/services/{name}/move',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Move a replica to another node',
     description: 'Its replacement starts first. The replica stops once that is healthy.',
@@ -122,10 +136,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  unbind: {
     method: 'post',
     path: '/api/services/{name}/unbind',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Unbind a service from the node that has its data',
     description: 'No data is copied or deleted.',
@@ -134,10 +149,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the service, with its bindings') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  revisions: {
     method: 'get',
     path: '/api/services/{name}/revisions',
     access: 'readonly',
+    linked: true,
     tag: 'services',
     summary: 'List the revisions of a service',
     description: `The last ${limits.revisionsMax}, newest first.`,
@@ -145,10 +161,11 @@ const services: readonly Route[] = [
     responses: { 200: fresh(jsonResponse('RevisionList', 'the spec and the outcome of each revision')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
-  {
+  undo: {
     method: 'post',
     path: '/api/services/{name}/undo',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Roll back to an earlier revision',
     description: 'Its spec is rolled out as a new revision. The replica count is unchanged.',
@@ -157,10 +174,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  restart: {
     method: 'post',
     path: '/api/services/{name}/restart',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Restart every replica',
     description: 'Rolls out the same spec as a new revision.',
@@ -169,10 +187,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  stop: {
     method: 'post',
     path: '/api/services/{name}/stop',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Stop every replica',
     description:
@@ -182,10 +201,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  start: {
     method: 'post',
     path: '/api/services/{name}/start',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Start a stopped service',
     headers: [ifMatch, idempotencyKey],
@@ -193,10 +213,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  rollout: {
     method: 'post',
     path: '/api/services/{name}/rollout',
     access: 'developer',
+    linked: true,
     tag: 'services',
     summary: 'Promote, abort, pause or resume a rollout',
     description: 'Fails with CONFLICT if no rollout is in progress.',
@@ -205,10 +226,11 @@ const services: readonly Route[] = [
     responses: { 200: objectResponse('Service', 'the updated service') },
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  {
+  logs: {
     method: 'get',
     path: '/api/services/{name}/logs',
     access: 'readonly',
+    linked: true,
     tag: 'services',
     summary: 'Read the logs of a service',
     description:
@@ -232,10 +254,14 @@ const services: readonly Route[] = [
     responses: logResponses,
     errors: ['NOT_FOUND', 'LEVEL_TOO_LOW', ...unavailable],
   },
-  {
+} as const satisfies Spec;
+
+export const tunnelSpec = {
+  upload: {
     method: 'get',
     path: '/api/files/{name}/upload',
     access: 'developer',
+    linked: true,
     tag: 'tunnels',
     summary: 'Upload a named file to a node',
     description:
@@ -249,10 +275,11 @@ const services: readonly Route[] = [
     },
     errors: ['LEVEL_TOO_LOW', ...unavailable],
   },
-  {
+  replica: {
     method: 'get',
     path: '/api/services/{name}/tunnel',
     access: 'developer',
+    linked: true,
     tag: 'tunnels',
     summary: 'Run a program in a replica, copy its files, or connect to its ports',
     description: [
@@ -272,13 +299,14 @@ const services: readonly Route[] = [
     },
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
-];
+} as const satisfies Spec;
 
-const settings: readonly Route[] = [
-  {
+export const settingSpec = {
+  put: {
     method: 'put',
     path: '/api/settings/{name}',
     access: 'developer',
+    linked: true,
     tag: 'settings',
     summary: 'Write a setting',
     headers: [ifMatch, ifNoneMatch, idempotencyKey],
@@ -290,11 +318,11 @@ const settings: readonly Route[] = [
     // NOT_FOUND: a repeat of a request whose setting is gone since.
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
   },
-  deletion('Setting', { summary: 'Delete a setting' }),
-];
+  delete: deletion('Setting', { linked: true, summary: 'Delete a setting' }),
+} as const satisfies Spec;
 
-const nodes: readonly Route[] = [
-  {
+export const nodeSpec = {
+  delete: {
     ...deletion(
       'Node',
       { summary: 'Delete a node, and revoke the credentials of its agent' },
@@ -307,10 +335,11 @@ const nodes: readonly Route[] = [
       ),
     ],
   },
-  {
+  loss: {
     method: 'get',
     path: '/api/nodes/{name}/loss',
     access: 'readonly',
+    linked: true,
     tag: 'nodes',
     summary: 'Plan the loss of a node',
     description: 'Where its replicas would be placed without it. Nothing is changed.',
@@ -320,10 +349,11 @@ const nodes: readonly Route[] = [
     },
     errors: ['NOT_FOUND', ...unavailable],
   },
-  {
+  rebalance: {
     method: 'get',
     path: '/api/rebalance',
     access: 'readonly',
+    linked: true,
     tag: 'nodes',
     summary: 'Plan moves of replicas that balance the nodes',
     description: 'Nothing is changed. Make the first move, wait for it to finish, and plan again.',
@@ -331,42 +361,45 @@ const nodes: readonly Route[] = [
     responses: { 200: fresh(jsonResponse('RebalanceAnswer', 'the moves, in order')) },
     errors: unavailable,
   },
-  maintaining('cordon', {
+  cordon: maintaining('cordon', {
     summary: 'Cordon a node',
     description: 'No new replicas are placed on it. Its current replicas stay.',
     body: { schema: 'CordonBody', required: false },
   }),
-  maintaining('uncordon', {
+  uncordon: maintaining('uncordon', {
     summary: 'Uncordon a node',
     description: 'It accepts new replicas again, and any drain stops.',
     body: { schema: 'CordonBody', required: false },
   }),
-  maintaining('drain', {
+  drain: maintaining('drain', {
     summary: 'Move the replicas of a node to other nodes',
     description:
       'It accepts no new replicas until it is uncordoned. Its Drained condition shows the progress.',
     body: { schema: 'DrainBody', required: false },
   }),
-  maintaining('trust', {
+  trust: maintaining('trust', {
     summary: 'Trust a node',
     description:
       'It may then fetch and plan followed repositories that have credentials or the role admin, and build images of privileged services.',
     body: { schema: 'CordonBody', required: false },
   }),
-  maintaining('untrust', {
+  untrust: maintaining('untrust', {
     summary: 'Stop trusting a node',
     description: 'This also overrides the default for a voter.',
     body: { schema: 'CordonBody', required: false },
   }),
-  maintaining('labels', {
+  labels: maintaining('labels', {
     summary: 'Set and remove labels of a node',
     description:
       'They stay when its agent registers again, and take precedence over the labels of the agent.',
     body: { schema: 'LabelsBody', required: true },
   }),
-];
+} as const satisfies Spec;
 
-function maintaining(verb: string, about: Pick<Route, 'summary' | 'description' | 'body'>): Route {
+function maintaining<Body extends BodyName>(
+  verb: string,
+  about: Pick<NamedRoute<Body>, 'summary' | 'description' | 'body'>,
+): NamedRoute<Body> {
   return {
     method: 'post',
     path: `/api/nodes/{name}/${verb}`,
@@ -379,10 +412,11 @@ function maintaining(verb: string, about: Pick<Route, 'summary' | 'description' 
   };
 }
 
-const apply: Route = {
+const apply = {
   method: 'post',
   path: '/api/apply',
   access: 'developer',
+  linked: true,
   tag: 'manifests',
   summary: 'Apply manifests',
   description:
@@ -398,24 +432,25 @@ const apply: Route = {
     202: jsonResponse('ApplyAnswer', 'committed; replicas are updated asynchronously'),
   },
   errors: ['INVALID', 'PRECONDITION_FAILED', 'MISSING_ARCHIVE', ...submitting],
-};
+} as const satisfies Route;
 
-const manifests: readonly Route[] = [
+export const manifestSpec = {
   apply,
-  {
+  deploy: {
     ...apply,
     path: '/api/deploy',
     summary: 'Apply manifests together with their secrets and settings',
     description: 'As /api/apply. A dry run or a refusal stores no value.',
     body: { schema: 'DeployBody', required: true },
   },
-];
+} as const satisfies Spec;
 
-const operations: readonly Route[] = [
-  {
+export const operationSpec = {
+  get: {
     method: 'get',
     path: '/api/operations/{id}',
     access: 'readonly',
+    linked: true,
     tag: 'operations',
     summary: 'Get the outcome of a write',
     description: 'Use it after a 504. The outcomes of the last 100,000 writes are remembered.',
@@ -423,10 +458,11 @@ const operations: readonly Route[] = [
     responses: { 200: fresh(jsonResponse('Operation', 'the write was applied or rejected')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
-  {
+  audit: {
     method: 'get',
     path: '/api/audit',
     access: 'developer',
+    linked: true,
     tag: 'operations',
     summary: 'List recent writes by users',
     description: 'Applied and refused, newest first.',
@@ -442,20 +478,22 @@ const operations: readonly Route[] = [
     responses: { 200: fresh(jsonResponse('AuditAnswer', 'one page of operations')) },
     errors: unavailable,
   },
-];
+} as const satisfies Spec;
 
-const routes: readonly Route[] = [deletion('Route', { summary: 'Delete a route' })];
+export const routeSpec = {
+  delete: deletion('Route', { linked: true, summary: 'Delete a route' }),
+} as const satisfies Spec;
 
-/** Beside the reads, which every kind has. */
-const others: Partial<Readonly<Record<ObjectKind, readonly Route[]>>> = {
-  Service: services,
-  Node: nodes,
-  Setting: settings,
-  Route: routes,
+/** The OpenAPI document lists these after the reads of their kind. */
+const specsByKind: Partial<Readonly<Record<ObjectKind, Spec>>> = {
+  Service: { ...serviceSpec, ...tunnelSpec },
+  Node: nodeSpec,
+  Setting: settingSpec,
+  Route: routeSpec,
 };
 
-export const routesOfObjects: readonly Route[] = [
-  ...objectKinds.flatMap((kind) => reads(kind).concat(others[kind] ?? [])),
-  ...manifests,
-  ...operations,
+export const objectSpecs: readonly Spec[] = [
+  ...readSpecs.flatMap(({ kind, list, one }) => [{ list, one }, specsByKind[kind] ?? {}]),
+  manifestSpec,
+  operationSpec,
 ];

@@ -6,7 +6,6 @@ import { version } from '../../../model/version.ts';
 import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import { type JsonSchema, jsonSchemas, schemaPath } from '../../../protocol/api/json-schemas.ts';
 import { type ResponseSpec, errorsOf, type Parameter, type Route } from './route.ts';
-import { routes } from './table.ts';
 
 /** As much of the form of OpenAPI as this document uses. */
 export interface OpenApiDocument {
@@ -53,7 +52,7 @@ const description = [
   'Every GET route also accepts HEAD. Responses of this version have exactly the fields shown; later versions may add some.',
 ].join(' ');
 
-export function openApiDocument(): OpenApiDocument {
+export function openApiDocument(routes: readonly Route[]): OpenApiDocument {
   const paths: Record<string, Record<string, Operation>> = {};
   for (const route of routes)
     paths[route.path] = { ...paths[route.path], [route.method]: operationOf(route) };
@@ -63,7 +62,7 @@ export function openApiDocument(): OpenApiDocument {
     info: { title: 'orion', version, description },
     paths,
     components: {
-      schemas: { ...schemas, Problem: withCodes(schemas.Problem) },
+      schemas: { ...schemas, Problem: withCodes(schemas.Problem, routes) },
       securitySchemes: { token: { type: 'http', scheme: 'bearer', bearerFormat: 'JWT' } },
     },
   };
@@ -173,7 +172,7 @@ function operationIdOf({ method, path }: Route): string {
 const codesElsewhere: readonly ErrorCode[] = ['METHOD_NOT_ALLOWED', 'SLOW_WATCHER', 'INTERNAL'];
 
 /** The codes of a response are listed in the tables, not in a schema. */
-function withCodes(problem: JsonSchema): JsonSchema {
+function withCodes(problem: JsonSchema, routes: readonly Route[]): JsonSchema {
   const { code, ...properties } = problem['properties'] as Readonly<Record<string, object>>;
   const codes = new Set([...routes.flatMap(errorsOf), ...codesElsewhere]);
   return { ...problem, properties: { ...properties, code: { ...code, enum: [...codes].toSorted() } } };

@@ -1,32 +1,33 @@
-// The specification of a route, as data. The OpenAPI document, its page and the contract tests are derived from it.
+// The specification of a route, as data. Its registration, its guards, the OpenAPI document and the contract tests are derived from it.
 //
-// T1. A route that is served has an entry, and an entry is served (test/api/openapi.test.ts).
+// T1. A route that is served has an entry, and an entry is served: otherwise the peer does not start (router.ts).
 // T2. A route sends only the responses that its entry lists (test/contract validates every response against it).
 
 import type { ErrorCode } from '../../../lib/errors.ts';
 import type { Access } from '../../../model/security/roles.ts';
 import type { JsonSchema, SchemaName } from '../../../protocol/api/json-schemas.ts';
+import type { BodyName } from '../../../protocol/api/request-bodies.ts';
 import { servingLimits } from '../limits.ts';
 
-export interface Route {
+export interface Route<Path extends string = string, Body extends BodyName = BodyName> {
   readonly method: 'get' | 'put' | 'post' | 'delete';
-  /** As OpenAPI writes it: `{name}` is a parameter. */
-  readonly path: string;
+  /** The path as OpenAPI writes it: `{name}` is a parameter, and a final `{path}` may contain slashes. */
+  readonly path: Path;
   readonly tag: string;
   /** The access that it requires in a secure cluster. */
   readonly access: Access;
-  /** What it does, in a few words. */
+  /** A hub may call it on a member through their link, with a role that `access` permits. All other routes are refused there. */
+  readonly linked?: true;
   readonly summary: string;
-  /** More of it, in sentences. */
   readonly description?: string;
   readonly query?: readonly Parameter[];
   readonly headers?: readonly Parameter[];
-  readonly body?: { readonly schema: SchemaName; readonly required: boolean };
-  /** Type of a body that is no text. */
+  readonly body?: { readonly schema: Body; readonly required: boolean };
+  /** The media type of a body that is not JSON or YAML. */
   readonly binaryBody?: string;
-  /** By status. */
+  /** The keys are statuses. */
   readonly responses: Readonly<Record<number, ResponseSpec>>;
-  /** Beside those that every route has: see {@link errorsOf}. */
+  /** These add to the codes that every route has: see {@link errorsOf}. */
   readonly errors: readonly ErrorCode[];
   /** The query is not looked at, so that whatever probes send is taken. */
   readonly anyQuery?: true;
@@ -35,6 +36,15 @@ export interface Route {
   /** The body may have `Content-Encoding: gzip`. */
   readonly acceptsGzip?: true;
 }
+
+/** The part of an entry that decides who may call it. */
+export type Guard = Pick<Route, 'access' | 'linked'>;
+
+/** Entries by the names under which their handlers refer to them, in the order of the OpenAPI document. Write it `as const`. */
+export type Spec = Readonly<Record<string, Route>>;
+
+/** An entry whose path has the parameter `name`. */
+export type NamedRoute<Body extends BodyName = never> = Route<`${string}/{name}${string}`, Body>;
 
 export interface Parameter {
   readonly name: string;
@@ -55,7 +65,7 @@ export function errorsOf(route: Route): readonly ErrorCode[] {
     ...(['FORBIDDEN', 'LOCKED'] as const),
     ...(route.access === 'public' ? [] : (['UNAUTHENTICATED'] as const)),
     ...(['TIMEOUT', 'HEADERS_TOO_LARGE', 'RATE_LIMITED'] as const),
-    // Of a peer that is full of connections, or stops.
+    // A peer sends these when it has too many connections, or stops.
     ...(['BUSY', 'NO_LEADER'] as const),
     ...(route.anyQuery === true ? [] : (['MALFORMED'] as const)),
     ...(route.method === 'get' ? [] : (['TOO_LARGE', 'UNSUPPORTED_MEDIA_TYPE'] as const)),
@@ -83,7 +93,7 @@ export const listResponse = (schema: SchemaName, description: string): ResponseS
   ],
 });
 
-/** To a read whose If-None-Match names what there is. */
+/** The response to a read whose If-None-Match names the current version. */
 export const unchangedResponse: ResponseSpec = {
   description: 'not modified: the ETag in If-None-Match still matches',
   headers: [{ name: 'ETag', description: 'the same', schema: { type: 'string' } }],
@@ -179,7 +189,6 @@ export const ifNoneMatch: Parameter = {
   schema: { type: 'string', enum: ['*'] },
 };
 
-/** Of reads. */
 export const knownTag: Parameter = {
   name: 'If-None-Match',
   description: 'comma-separated ETags of earlier responses, or *; 304 if one still matches',
@@ -195,17 +204,17 @@ export const idempotencyKey: Parameter = {
 
 // ── Errors ───────────────────────────────────────────────────────────────────────────────────────────────
 
-/** Of what asks the cluster: certainly nothing was applied. */
+/** A request that needs the leader may fail with these. Nothing was applied. */
 export const unavailable = ['NO_LEADER', 'NO_QUORUM', 'BUSY'] as const satisfies readonly ErrorCode[];
 
-/** Of what is written. */
+/** A write may fail with these. */
 export const writing = [
   ...unavailable,
   'OUTCOME_UNKNOWN',
   'LEVEL_TOO_LOW',
 ] as const satisfies readonly ErrorCode[];
 
-/** Of what a command writes. CONFLICT also where a leader of an older version does not know it. */
+/** A submitted command may fail with these; with CONFLICT also if a leader of an older version does not know it. */
 export const submitting = [
   ...writing,
   'CONFLICT',

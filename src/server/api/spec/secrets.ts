@@ -1,12 +1,13 @@
 // The routes that write secrets.
 
 import { deletion, sealedWrite } from './object-writes.ts';
-import type { Route } from './route.ts';
+import type { Spec } from './route.ts';
 
-export const routesOfSecrets: readonly Route[] = [
-  sealedWrite('Secret', 'SecretBody', {
+export const secretSpec = {
+  put: sealedWrite('Secret', 'SecretBody', {
+    linked: true,
     summary: 'Set a secret',
     description: 'The value cannot be read back. The replicas of services that use it are replaced.',
   }),
-  deletion('Secret', { summary: 'Delete a secret that no service uses' }),
-];
+  delete: deletion('Secret', { linked: true, summary: 'Delete a secret that no service uses' }),
+} as const satisfies Spec;

@@ -1,19 +1,20 @@
 // The routes of a cluster's security.
 
-import { jsonResponse, type Route, writing } from './route.ts';
+import { jsonResponse, type Spec, writing } from './route.ts';
 
-export const routesOfSecurity: readonly Route[] = [
-  {
+export const securitySpec = {
+  status: {
     method: 'get',
     path: '/api/security',
     access: 'readonly',
+    linked: true,
     tag: 'security',
     summary: 'Get the security mode and the certificates of the cluster',
     description: 'Served from the local state of this peer.',
     responses: { 200: jsonResponse('SecurityAnswer', 'the CAs, and the certificate of each machine') },
     errors: [],
   },
-  {
+  invite: {
     method: 'post',
     path: '/api/invites',
     access: 'admin',
@@ -23,7 +24,7 @@ export const routesOfSecurity: readonly Route[] = [
     responses: { 201: jsonResponse('InviteAnswer', 'a token, valid once') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
-  {
+  join: {
     method: 'post',
     path: '/api/join',
     access: 'public',
@@ -33,7 +34,7 @@ export const routesOfSecurity: readonly Route[] = [
     responses: { 200: jsonResponse('JoinAnswer', 'their certificates, and what they need to start') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
-  {
+  renew: {
     method: 'post',
     path: '/api/certificates/renew',
     access: 'public',
@@ -45,7 +46,7 @@ export const routesOfSecurity: readonly Route[] = [
     responses: { 200: jsonResponse('RenewAnswer', 'the certificate, if it needed renewal') },
     errors: ['INVALID', 'CONFLICT', 'REMOVED', ...writing],
   },
-  {
+  lock: {
     method: 'post',
     path: '/api/security/lock',
     access: 'admin',
@@ -57,7 +58,7 @@ export const routesOfSecurity: readonly Route[] = [
     responses: { 200: jsonResponse('SecurityAnswer', 'the progress') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
-  {
+  offer: {
     method: 'post',
     path: '/api/security/offer',
     access: 'public',
@@ -68,7 +69,7 @@ export const routesOfSecurity: readonly Route[] = [
     responses: { 200: jsonResponse('NewMachine', 'its keys, and the proof that it has them') },
     errors: ['INVALID', 'CONFLICT'],
   },
-  {
+  rotate: {
     method: 'post',
     path: '/api/security/rotate',
     access: 'admin',
@@ -79,4 +80,4 @@ export const routesOfSecurity: readonly Route[] = [
     responses: { 200: jsonResponse('SecurityAnswer', 'the CAs, the new one last') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
-];
+} as const satisfies Spec;

@@ -1,11 +1,11 @@
 // The routes of dashboard sessions.
 
-import { jsonResponse, nothing, type Route, writing } from './route.ts';
+import { jsonResponse, nothing, type Spec, writing } from './route.ts';
 
 const common = { access: 'readonly', tag: 'tokens' } as const;
 
-export const routesOfSessions: readonly Route[] = [
-  {
+export const sessionSpec = {
+  start: {
     ...common,
     method: 'post',
     path: '/api/session',
@@ -16,7 +16,7 @@ export const routesOfSessions: readonly Route[] = [
     responses: { 200: jsonResponse('SessionAnswer', 'the session') },
     errors: writing,
   },
-  {
+  end: {
     ...common,
     method: 'delete',
     path: '/api/session',
@@ -24,7 +24,7 @@ export const routesOfSessions: readonly Route[] = [
     responses: { 204: nothing('no connected peer accepts the session any more') },
     errors: writing,
   },
-  {
+  createLink: {
     ...common,
     method: 'post',
     path: '/api/session/links',
@@ -32,4 +32,4 @@ export const routesOfSessions: readonly Route[] = [
     responses: { 200: jsonResponse('LoginLink', 'the link') },
     errors: [],
   },
-];
+} as const satisfies Spec;

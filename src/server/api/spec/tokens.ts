@@ -1,10 +1,10 @@
 // The routes of access tokens.
 
 import { deletion } from './object-writes.ts';
-import { idempotencyKey, jsonResponse, type Route, submitting } from './route.ts';
+import { idempotencyKey, jsonResponse, type Spec, submitting } from './route.ts';
 
-export const routesOfTokens: readonly Route[] = [
-  {
+export const tokenSpec = {
+  create: {
     method: 'post',
     path: '/api/tokens',
     access: 'admin',
@@ -16,18 +16,19 @@ export const routesOfTokens: readonly Route[] = [
     responses: { 201: jsonResponse('NewToken', 'the token') },
     errors: ['INVALID', ...submitting],
   },
-  deletion(
+  delete: deletion(
     'Token',
     { summary: 'Revoke an access token' },
     { access: 'admin', outcome: 'no connected peer accepts it any more' },
   ),
-  {
+  whoami: {
     method: 'get',
     path: '/api/whoami',
     access: 'readonly',
+    linked: true,
     tag: 'tokens',
     summary: 'Get the name and role of the caller',
     responses: { 200: jsonResponse('WhoAmI', 'the caller; `anonymous` in an insecure cluster') },
     errors: [],
   },
-];
+} as const satisfies Spec;

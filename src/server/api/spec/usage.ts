@@ -1,7 +1,7 @@
 // The routes of what replicas and nodes use.
 
 import { usageRangeSchema } from '../../../protocol/agent/usage.ts';
-import { jsonResponse, type Parameter, type Route, unavailable } from './route.ts';
+import { jsonResponse, type Parameter, type Spec, unavailable } from './route.ts';
 
 /** NOT_FOUND also where the leader is of an earlier version. */
 const errors = ['NOT_FOUND', ...unavailable] as const;
@@ -12,35 +12,38 @@ const range: Parameter = {
   schema: { type: 'string', enum: usageRangeSchema.options },
 };
 
-export const routesOfUsage: readonly Route[] = [
-  {
+export const usageSpec = {
+  now: {
     method: 'get',
     path: '/api/usage',
     access: 'readonly',
+    linked: true,
     tag: 'usage',
     summary: 'Get the current resource usage of replicas and nodes',
     description: 'Agents report it every 5 seconds.',
     responses: { 200: jsonResponse('Usage', 'the latest reports that the leader has received') },
     errors,
   },
-  {
+  ofService: {
     method: 'get',
     path: '/api/services/{name}/usage',
     access: 'readonly',
+    linked: true,
     tag: 'usage',
     summary: 'Get the resource usage of a service over time',
     query: [range],
     responses: { 200: jsonResponse('ServiceUsage', 'the history that the agents keep') },
     errors,
   },
-  {
+  ofNode: {
     method: 'get',
     path: '/api/nodes/{name}/usage',
     access: 'readonly',
+    linked: true,
     tag: 'usage',
     summary: 'Get the resource usage of a node over time',
     query: [range],
     responses: { 200: jsonResponse('NodeHistory', 'the history that its agent keeps') },
     errors,
   },
-];
+} as const satisfies Spec;

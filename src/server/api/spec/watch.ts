@@ -1,8 +1,7 @@
 // The route of watches.
 
 import { firstKinds } from '../../../model/kinds.ts';
-import type { Parameter, Route } from './route.ts';
-import { fieldSelector, labelSelector, unavailable } from './route.ts';
+import { type Parameter, type Route, fieldSelector, labelSelector, unavailable } from './route.ts';
 
 const text = (name: string, description: string): Parameter => ({
   name,
@@ -10,48 +9,47 @@ const text = (name: string, description: string): Parameter => ({
   schema: { type: 'string' },
 });
 
-export const routesOfWatches: readonly Route[] = [
-  {
-    method: 'get',
-    path: '/api/watch',
-    access: 'readonly',
-    tag: 'watch',
-    summary: 'Watch for changes',
-    description: [
-      'Server-sent events, or a WebSocket on the same route, each message a JSON text {event, id?, data}.',
-      'change: {resourceVersion, changes: [{type: ADDED|MODIFIED|DELETED, object}]}, all changes of one log index.',
-      'bookmark, first and then every 15 s: {resourceVersion}, up to which all changes have been sent.',
-      "stats, each second: the leader's view of the cluster, disks and nodes. error, the last message: a problem document.",
-    ].join(' '),
-    query: [
-      text('kind', `comma-separated kinds; *: all; default: ${firstKinds.join(', ')}`),
-      {
-        name: 'from',
-        description: 'send changes after this resourceVersion; default: changes from now on',
-        schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
-      },
-      text('cluster', 'id of the cluster that "from" refers to; any other cluster returns 410'),
-      labelSelector,
-      fieldSelector,
-      {
-        name: 'stats',
-        description: "whether to send the leader's statistics, too; default: true",
-        schema: { type: 'boolean' },
-      },
-    ],
-    headers: [
-      {
-        name: 'Last-Event-ID',
-        description: 'the id of the last message received; overrides "from"',
-        schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
-      },
-    ],
-    responses: {
-      200: {
-        description: 'a stream of messages',
-        content: { type: 'text/event-stream', schema: { type: 'string' } },
-      },
+export const watchRoute = {
+  method: 'get',
+  path: '/api/watch',
+  access: 'readonly',
+  linked: true,
+  tag: 'watch',
+  summary: 'Watch for changes',
+  description: [
+    'Server-sent events, or a WebSocket on the same route, each message a JSON text {event, id?, data}.',
+    'change: {resourceVersion, changes: [{type: ADDED|MODIFIED|DELETED, object}]}, all changes of one log index.',
+    'bookmark, first and then every 15 s: {resourceVersion}, up to which all changes have been sent.',
+    "stats, each second: the leader's view of the cluster, disks and nodes. error, the last message: a problem document.",
+  ].join(' '),
+  query: [
+    text('kind', `comma-separated kinds; *: all; default: ${firstKinds.join(', ')}`),
+    {
+      name: 'from',
+      description: 'send changes after this resourceVersion; default: changes from now on',
+      schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
     },
-    errors: ['EXPIRED', ...unavailable],
+    text('cluster', 'id of the cluster that "from" refers to; any other cluster returns 410'),
+    labelSelector,
+    fieldSelector,
+    {
+      name: 'stats',
+      description: "whether to send the leader's statistics, too; default: true",
+      schema: { type: 'boolean' },
+    },
+  ],
+  headers: [
+    {
+      name: 'Last-Event-ID',
+      description: 'the id of the last message received; overrides "from"',
+      schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
+    },
+  ],
+  responses: {
+    200: {
+      description: 'a stream of messages',
+      content: { type: 'text/event-stream', schema: { type: 'string' } },
+    },
   },
-];
+  errors: ['EXPIRED', ...unavailable],
+} as const satisfies Route;

@@ -3,49 +3,17 @@
 // Why not in a worker thread: cloning an object for it takes the main thread longer than serialising the object.
 
 import type { OrionObject } from '../../../model/objects.ts';
-import type { WatchChange, WatchMessage } from '../../../protocol/api/watch.ts';
+import type { WatchChange } from '../../../protocol/api/watch.ts';
 import type { Change } from '../../state/view.ts';
 import type { Selector } from '../resources/selectors.ts';
 import { redact, type Viewer } from '../resources/visible.ts';
-import type { Selection } from './request.ts';
-import type { TextsOfFeed, WatchTexts } from './texts.ts';
+import { type TextsOfFeed, WatchText, type WatchTexts } from './texts.ts';
 
-/** How a watcher is spoken to. */
-export type WatchForm = 'sse' | 'webSocket';
-
-/** One message, as bytes in each form. */
-export class WatchText {
-  readonly #event: WatchMessage['event'];
-  readonly #id: string | undefined;
-  readonly #data: string;
-  readonly #bytes: Partial<Record<WatchForm, Buffer>> = {};
-
-  constructor(message: WatchMessage) {
-    this.#event = message.event;
-    this.#id = 'id' in message ? message.id : undefined;
-    this.#data = JSON.stringify(message.data);
-  }
-
-  /** Its approximate size in memory, once serialised in both forms. */
-  get size(): number {
-    return this.#data.length * 3;
-  }
-
-  bytes(form: WatchForm): Buffer {
-    this.#bytes[form] ??= Buffer.from(form === 'sse' ? this.#asServerSentEvent() : this.#asJson());
-    return this.#bytes[form];
-  }
-
-  /** JSON has no line feed, so that all of it is one line of data. */
-  #asServerSentEvent(): string {
-    const id = this.#id === undefined ? '' : `id: ${this.#id}\n`;
-    return `event: ${this.#event}\n${id}data: ${this.#data}\n\n`;
-  }
-
-  #asJson(): string {
-    const id = this.#id === undefined ? '' : `"id":"${this.#id}",`;
-    return `{${id}"event":"${this.#event}","data":${this.#data}}`;
-  }
+export interface Selection {
+  /** The same text selects and shows the same. */
+  readonly key: string;
+  readonly selects: Selector;
+  readonly viewer: Viewer;
 }
 
 export class WatchFeed {

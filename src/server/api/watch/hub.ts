@@ -14,9 +14,9 @@ import { isOrionError } from '../../../lib/errors.ts';
 import type { Log } from '../../../lib/log.ts';
 import type { ControlPlane, LeaderStats } from '../../peer/control-plane.ts';
 import type { ServingLimits } from '../limits.ts';
-import { WatchFeed, WatchText } from './feed.ts';
+import { WatchFeed } from './feed.ts';
 import type { WatchRequest } from './request.ts';
-import { WatchTexts } from './texts.ts';
+import { WatchText, WatchTexts } from './texts.ts';
 import { Watcher, type WatchSink } from './watcher.ts';
 
 export class WatchHub {

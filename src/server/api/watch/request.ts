@@ -6,16 +6,10 @@ import type { View } from '../../state/view.ts';
 import { flag, type Query } from '../request.ts';
 import { fieldSelector, labelSelector, type Selector } from '../resources/selectors.ts';
 import type { Viewer } from '../resources/visible.ts';
+import type { Selection } from './feed.ts';
 import { fellBehind } from './watcher.ts';
 
 export const watchKeys = ['kind', 'from', 'cluster', 'labelSelector', 'fieldSelector', 'stats'] as const;
-
-export interface Selection {
-  /** The same text selects and shows the same. */
-  readonly key: string;
-  readonly selects: Selector;
-  readonly viewer: Viewer;
-}
 
 export interface WatchRequest {
   readonly selection: Selection;

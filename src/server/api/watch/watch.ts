@@ -1,22 +1,23 @@
 // `GET /api/watch`: streams changes as server-sent events, or over a WebSocket on the same route.
 // Owns: admission of watchers. Does not own: the events (hub.ts), the connections (sinks.ts).
 
-import type { FastifyInstance, FastifyRequest } from 'fastify';
-import { WebSocketServer } from 'ws';
+import type { FastifyRequest } from 'fastify';
+import type { WebSocketServer } from 'ws';
 import type { ApiContext } from '../context.ts';
+import { handle, type Handler, handleUpgrade } from '../handle.ts';
 import { queryOf } from '../request.ts';
 import { viewerOf } from '../resources/visible.ts';
-import type { Upgrade } from '../upgrades.ts';
+import { watchRoute } from '../spec/watch.ts';
 import type { WatchHub } from './hub.ts';
 import { watchKeys, type WatchRequest, watchRequestOf } from './request.ts';
 import { EventSink, eventStream, SocketSink } from './sinks.ts';
 import type { Watcher } from './watcher.ts';
 
 /** Limit on a message from a watcher, which is not expected to send any. */
-const messageBytesMax = 1_024;
+export const watchMessageBytesMax = 1_024;
 
 /** Throws MALFORMED, EXPIRED or NO_LEADER. */
-function asked(request: FastifyRequest['raw'], { controlPlane, viewOf }: ApiContext): WatchRequest {
+function parseWatch(request: FastifyRequest['raw'], { controlPlane, viewOf }: ApiContext): WatchRequest {
   const query = queryOf(request, watchKeys);
   controlPlane.assertReadable();
   return watchRequestOf(
@@ -27,9 +28,9 @@ function asked(request: FastifyRequest['raw'], { controlPlane, viewOf }: ApiCont
   );
 }
 
-export function watchRoutes(app: FastifyInstance, context: ApiContext, hub: WatchHub): void {
-  app.get('/api/watch', async (request, reply) => {
-    const watch = asked(request.raw, context);
+export const watchRoutes = (hub: WatchHub, server: WebSocketServer): readonly Handler[] => [
+  handle(watchRoute, async ({ context, request, reply }) => {
+    const watch = parseWatch(request.raw, context);
     if (request.method === 'HEAD') return reply.header('content-type', eventStream).send();
     const { raw: response } = reply;
     const { socket } = request.raw;
@@ -42,22 +43,10 @@ export function watchRoutes(app: FastifyInstance, context: ApiContext, hub: Watc
     if (response.destroyed) hub.close(watcher);
     else sink.start();
     return reply;
-  });
-}
+  }),
 
-/** The same over WebSockets. */
-export function watchUpgrade(app: FastifyInstance, context: ApiContext, hub: WatchHub): Upgrade {
-  const server = new WebSocketServer({
-    noServer: true,
-    maxPayload: messageBytesMax,
-    perMessageDeflate: false,
-  });
-  app.addHook('preClose', async () => {
-    for (const webSocket of server.clients) webSocket.terminate();
-    server.close();
-  });
-  return (request, socket, head) => {
-    const watch = asked(request, context);
+  handleUpgrade(watchRoute, (request, socket, head, context) => {
+    const watch = parseWatch(request, context);
     let watcher: Watcher | undefined;
     context.clients.openStream({
       socket: request.socket,
@@ -71,5 +60,5 @@ export function watchUpgrade(app: FastifyInstance, context: ApiContext, hub: Wat
       webSocket.on('error', () => webSocket.terminate());
       webSocket.on('close', () => hub.close(opened));
     });
-  };
-}
+  }),
+];

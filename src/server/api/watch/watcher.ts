@@ -11,7 +11,8 @@ import type { Log } from '../../../lib/log.ts';
 import type { View } from '../../state/view.ts';
 import { problemOf } from '../errors.ts';
 import type { ServingLimits } from '../limits.ts';
-import { type WatchFeed, type WatchForm, WatchText } from './feed.ts';
+import type { WatchFeed } from './feed.ts';
+import { type WatchForm, WatchText } from './texts.ts';
 
 /** The connection of a watcher. */
 export interface WatchSink {

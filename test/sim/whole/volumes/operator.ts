@@ -105,7 +105,7 @@ export class Operator {
   }
 
   #restore(volume: Volume, facts: VolumeFacts): CommandBody | undefined {
-    const entry = this.#pick(entriesOnNodes({ volumes: facts.states }, volume));
+    const entry = this.#pick(entriesOnNodes(facts.states, volume));
     if (entry === undefined || entry.kind === 'backup') return undefined;
     const { name } = volume.metadata;
     return this.#chosen({

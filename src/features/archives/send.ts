@@ -2,17 +2,18 @@
 
 import type { FastifyReply } from 'fastify';
 import { Readable } from 'node:stream';
-import type { ApiContext } from './context.ts';
+import type { Archives } from '../../protocol/api/archives.ts';
+import type { Call } from '../../server/api/handle.ts';
 
 /** Throws NOT_FOUND or BUSY. */
 export async function sendArchive(
-  { archives, clients }: Pick<ApiContext, 'archives' | 'clients'>,
-  reply: FastifyReply,
+  { context: { clients }, request, reply }: Call,
+  archives: Archives,
   digest: string,
   offset: number,
 ): Promise<FastifyReply> {
-  if (reply.request.method === 'HEAD') return reply.send();
-  const { socket } = reply.request.raw;
+  if (request.method === 'HEAD') return reply.send();
+  const { socket } = request.raw;
   const content = Readable.from(await archives.read(digest, offset), { objectMode: false });
   try {
     clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });

@@ -1,11 +1,11 @@
 // Finds the volume that a request names, and guards its data like the files of its services.
 
-import { OrionError } from '../../../lib/errors.ts';
-import type { Volume } from '../../../model/objects.ts';
-import { Privileges } from '../../state/privileged.ts';
-import type { View } from '../../state/view.ts';
-import { restrictedRoleOf } from '../callers.ts';
-import { absent } from './reading.ts';
+import { OrionError } from '../../lib/errors.ts';
+import type { Volume } from '../../model/objects.ts';
+import { restrictedRoleOf } from '../../server/api/callers.ts';
+import { absent } from '../../server/api/resources/reading.ts';
+import { Privileges } from '../../server/state/privileged.ts';
+import type { View } from '../../server/state/view.ts';
 
 /** Throws NOT_FOUND. */
 export function volumeNamed(view: View, name: string): Volume {

@@ -1,0 +1,84 @@
+// The request bodies of the HTTP API, by their names in its OpenAPI document. The entry of a route names one, and its handler gets it parsed.
+// The responses are in json-schemas.ts, which a peer loads only for that document.
+
+import { z } from 'zod';
+import { limits } from '../../lib/limits.ts';
+import { mergeParts } from '../../lib/merge-parts.ts';
+import { rolloutActions } from '../../model/command.ts';
+import * as features from '../../model/features.ts';
+import { manifestSchema } from '../../model/manifest/schema.ts';
+import { unbindBodySchema } from '../../model/services/data-schema.ts';
+import { deployBodySchema } from './deploy.ts';
+import {
+  inviteBodySchema,
+  joinBodySchema,
+  lockBodySchema,
+  newMachineSchema,
+  offerBodySchema,
+  renewBodySchema,
+  rotateBodySchema,
+} from './machines.ts';
+import { drainBodySchema, labelsBodySchema } from './maintenance.ts';
+import { addSchema } from './members.ts';
+import { moveBodySchema } from './rebalance.ts';
+import { runBodySchema } from './run-body.ts';
+import { secretBodySchema } from './secrets.ts';
+import { tokenBodySchema } from './tokens.ts';
+
+export const bodySchemas = {
+  Manifest: manifestSchema,
+  Manifests: z
+    .union([manifestSchema, z.array(manifestSchema).min(1)])
+    .describe('one manifest, or several; in YAML also as several documents'),
+  SettingBody: z.strictObject({
+    data: z.string().describe(`the text; at most ${limits.settingBytesMax} bytes of UTF-8`),
+  }),
+  ScaleBody: z.strictObject({ replicas: z.int().min(0).max(limits.replicasMax) }),
+  UndoBody: z.strictObject({
+    revision: z
+      .int()
+      .min(1)
+      .optional()
+      .describe('a retained revision; absent: the one before the running revision'),
+  }),
+  RestartBody: z.strictObject({
+    pull: z
+      .boolean()
+      .optional()
+      .describe('Pull the tag of its image again, instead of running the pinned image.'),
+  }),
+  StopBody: z.strictObject({}),
+  StartBody: z.strictObject({}),
+  CordonBody: z.strictObject({}),
+  DrainBody: drainBodySchema,
+  RunBody: runBodySchema,
+  MoveBody: moveBodySchema,
+  UnbindBody: unbindBodySchema,
+  LabelsBody: labelsBodySchema,
+  RolloutBody: z.strictObject({
+    action: z
+      .enum(rolloutActions)
+      .describe(
+        'promote: continue without waiting for the canary; abort: roll back to the last complete revision; pause: stop replacing replicas; resume: continue',
+      ),
+  }),
+  PromoteBody: z.strictObject({}),
+  ...mergeParts(features, 'bodies'),
+  DeployBody: deployBodySchema,
+  SecretBody: secretBodySchema,
+  TokenBody: tokenBodySchema,
+  InviteBody: inviteBodySchema,
+  JoinBody: joinBodySchema,
+  RenewBody: renewBodySchema,
+  RotateBody: rotateBodySchema,
+  LockBody: lockBodySchema,
+  OfferBody: offerBodySchema,
+  NewMachine: newMachineSchema,
+  AddPeerBody: addSchema,
+  PauseBody: z.strictObject({ seconds: z.int().min(1).max(limits.pauseSecondsMax) }),
+  TransferBody: z.strictObject({
+    to: z.string().min(1).optional().describe('id of a voter; absent: the voter with the longest log'),
+  }),
+};
+
+export type BodyName = keyof typeof bodySchemas;

@@ -1,0 +1,102 @@
+// Builds the whole API over stubs, with the routes of every feature. A test passes the parts that it uses.
+
+import { addressRoutes } from '../../src/features/address/routes.ts';
+import { alertRoutes } from '../../src/features/alerts/routes.ts';
+import { archiveRoutes } from '../../src/features/archives/routes.ts';
+import { assistantRoutes } from '../../src/features/assistant/routes.ts';
+import { certificateRoutes } from '../../src/features/certificates/routes.ts';
+import { channelRoutes } from '../../src/features/channels/routes.ts';
+import { type FederationParts, federationRoutes } from '../../src/features/federation/routes.ts';
+import { gitRoutes } from '../../src/features/git/routes.ts';
+import { imageRoutes } from '../../src/features/images/routes.ts';
+import { metricsRoutes } from '../../src/features/metrics/routes.ts';
+import { placeRoutes } from '../../src/features/places/routes.ts';
+import { pluginRoutes } from '../../src/features/plugins/routes.ts';
+import { queueRoutes } from '../../src/features/queues/routes.ts';
+import { installRoutes } from '../../src/features/releases/install-routes.ts';
+import { releaseRoutes } from '../../src/features/releases/routes.ts';
+import { stateBackupRoutes } from '../../src/features/state-backups/routes.ts';
+import { upgradeRoutes } from '../../src/features/upgrades/routes.ts';
+import { backupRoutes } from '../../src/features/volume-backups/routes.ts';
+import { volumePorts } from '../../src/features/volumes/feature.ts';
+import type { HistoryParts } from '../../src/features/volumes/history-routes.ts';
+import { volumeRoutes } from '../../src/features/volumes/routes.ts';
+import { webhookRoutes } from '../../src/features/webhooks/routes.ts';
+import { systemClock } from '../../src/lib/clock.ts';
+import type { Archives } from '../../src/protocol/api/archives.ts';
+import { type Api, type ApiOptions, buildApi } from '../../src/server/api/api.ts';
+import { createBodies } from '../../src/server/api/bodies.ts';
+import { VolumeStates } from '../../src/server/control/volumes/states.ts';
+import { routeTable } from '../../src/server/route-table.ts';
+import { noArchives } from './no-archives.ts';
+import { noPlan } from './no-plan.ts';
+import { noUsage } from './no-usage.ts';
+import { noLocking, openRegistrar } from './open-registrar.ts';
+
+export interface TestApiOptions extends Partial<ApiOptions>, Partial<Omit<HistoryParts, 'clock'>> {
+  readonly controlPlane: ApiOptions['controlPlane'];
+  readonly archives?: Archives;
+  readonly federation?: Omit<FederationParts, 'clock'>;
+}
+
+const unused = (): never => {
+  throw new Error('this test has no such part');
+};
+
+export function buildTestApi(options: TestApiOptions): Api {
+  const {
+    controlPlane,
+    clock = systemClock,
+    archives = noArchives,
+    states = new VolumeStates(clock),
+  } = options;
+  const { backups = { list: async () => [] }, sendToAgent = () => false } = options;
+  const { federation = { memberLinks: unused, secret: () => undefined } } = options;
+  const ports = { archives, lastPoll: () => undefined, ...volumePorts({ view: controlPlane.view, states }) };
+  const tunnels = {
+    find: unused,
+    open: unused,
+    admitUpload: unused,
+    assertReachable: unused,
+    openExport: unused,
+  };
+  return buildApi({
+    routeTable,
+    ports,
+    tunnels,
+    bodies: createBodies(),
+    metrics: { contentType: 'text/plain', text: async () => '', onRequest: () => {} },
+    logs: { open: () => () => {} },
+    planner: noPlan,
+    usage: noUsage,
+    registrar: openRegistrar,
+    locking: noLocking,
+    securityToPeers: () => undefined,
+    allowedHosts: [],
+    log: () => {},
+    ...options,
+    handlers: [
+      ...addressRoutes({ probe: unused }),
+      ...alertRoutes,
+      ...archiveRoutes(archives),
+      ...assistantRoutes(unused, clock),
+      ...backupRoutes({ replacementOf: unused }),
+      ...certificateRoutes(clock),
+      ...channelRoutes(unused),
+      ...federationRoutes({ ...federation, clock }),
+      ...gitRoutes({ polls: { wake: unused, sync: unused }, planner: { plan: unused } }),
+      ...imageRoutes(() => ports),
+      ...metricsRoutes({ clusterMetrics: () => '', openPort: unused }, clock),
+      ...placeRoutes(states),
+      ...pluginRoutes,
+      ...queueRoutes(controlPlane, clock),
+      ...releaseRoutes(() => ports),
+      ...installRoutes(() => ports),
+      ...stateBackupRoutes,
+      ...upgradeRoutes({ ask: async () => undefined }),
+      ...volumeRoutes({ states, backups, sendToAgent, tunnels, clock }),
+      ...webhookRoutes({ openSecret: () => undefined, clock }),
+      ...(options.handlers ?? []),
+    ],
+  });
+}
