@@ -29,6 +29,7 @@ import type {
   ServiceSpec,
 } from './objects.ts';
 import type { Fenced, Preconditions } from './preconditions.ts';
+import type { Reason } from './refusals/reason.ts';
 import type { MachineFacts } from './scheduling/machine-facts.ts';
 import type { KeyLimits } from './security/key-limits.ts';
 import type { TokenRole } from './security/roles.ts';
@@ -570,8 +571,8 @@ export interface ObjectChange {
   readonly action: 'created' | 'updated' | 'deleted' | 'unchanged';
 }
 
-/** The result of a command; the same on every peer. */
-export type CommandResult =
+/** The result of a command that was not refused. */
+type Success =
   | { readonly kind: 'applied'; readonly changes: readonly ObjectChange[] }
   /** The object as it is after the command. */
   | {
@@ -583,13 +584,20 @@ export type CommandResult =
     }
   | { readonly kind: 'deleted' }
   /** `outcomes`: one for each step of a `queue.batch`. */
-  | { readonly kind: 'done'; readonly outcomes?: readonly StepOutcome[] }
-  | {
-      readonly kind: 'refused';
-      readonly code: ErrorCode;
-      readonly message: string;
-      readonly issues: readonly Issue[];
-    };
+  | { readonly kind: 'done'; readonly outcomes?: readonly StepOutcome[] };
+
+export interface Refusal {
+  readonly kind: 'refused';
+  readonly code: ErrorCode;
+  readonly reason: Reason;
+  readonly issues: readonly Issue[];
+}
+
+/** What an apply function returns; the same on every peer. A refusal has no text yet, so apply cannot copy one into a row. */
+export type ApplyResult = Success | Refusal;
+
+/** The result of a command, as callers and other peers receive it. */
+export type CommandResult = Success | (Omit<Refusal, 'reason'> & { readonly message: string });
 
 /** The result of an entry. A known operation is not run again. */
 export type EntryResult =

@@ -1,6 +1,7 @@
 // What a feature declares in its schema.ts. features.ts lists the declarations.
 
 import type { z } from 'zod';
+import type { Template } from './refusals/template.ts';
 
 type Schemas = Readonly<Record<string, z.ZodType>>;
 
@@ -14,6 +15,8 @@ export interface FeatureModel {
   readonly responses?: Schemas;
   /** By their keys in `spec` of a manifest. */
   readonly sections?: Readonly<Record<string, ManifestSection>>;
+  /** The wording of the reasons for which its apply.ts refuses commands, by their names. */
+  readonly refusals?: Readonly<Record<string, Template>>;
 }
 
 export interface ManifestSection {

@@ -6,6 +6,7 @@ import type { ObjectChange } from './command.ts';
 import type { Commit } from './commit.ts';
 import type { Metadata } from './metadata.ts';
 import type { OrionObject, ServiceSpec } from './objects.ts';
+import type { StoredReason } from './refusals/reason.ts';
 import type { RevisionPin } from './services/image-pin.ts';
 import type { ImageVariant } from './services/stored-image.ts';
 
@@ -33,8 +34,10 @@ export interface OperationRow {
   readonly code: 'OK' | ErrorCode;
   /** HTTP status. */
   readonly status: number;
-  /** Describes the change if no other field does. Below level 4, a refusal has its reason here. */
+  /** Describes the change if no other field does. Below level 4, a refusal has its text here. */
   readonly message?: string;
+  /** Why it was refused. From level 4 on. */
+  readonly reason?: StoredReason;
   readonly object?: Pick<Metadata, 'name' | 'uid' | 'resourceVersion'> & {
     readonly kind: OrionObject['kind'];
   };

@@ -4,7 +4,6 @@ import { type RowOf, type TableName, tableNames } from '../../src/model/kinds.ts
 import type { Assignment, OrionObject } from '../../src/model/objects.ts';
 import type { OperationRow, RevisionRow } from '../../src/model/records.ts';
 import { Queues } from '../../src/server/state/queues.ts';
-import { RefusalMessages } from '../../src/server/state/refusal-messages.ts';
 import type { ObjectRow } from '../../src/server/state/row.ts';
 import { SecurityRecords } from '../../src/server/state/security-records.ts';
 import type { Change, TableView, View } from '../../src/server/state/view.ts';
@@ -87,9 +86,6 @@ export class FakeView implements View {
   }
   operationCountBefore(index: number): number {
     return this.operationsBefore(index, Number.POSITIVE_INFINITY).length;
-  }
-  operationMessage(row: OperationRow): string | undefined {
-    return new RefusalMessages().messageOf(row);
   }
   revisionsOf(service: string): readonly RevisionRow[] {
     return this.revisionRows.filter((row) => row.service === service);

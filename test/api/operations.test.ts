@@ -1,12 +1,15 @@
 // What goes along with a user's write, and what can be asked of it afterwards.
 
 import { expect, test } from 'vitest';
-import { present } from '../../src/lib/assert.ts';
+import { assert, present } from '../../src/lib/assert.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Origin } from '../../src/model/command.ts';
 import type { OperationRow } from '../../src/model/records.ts';
-import type { AuditResponse } from '../../src/protocol/api/operations.ts';
+import { type AuditResponse, auditResponseSchema } from '../../src/protocol/api/operations.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
+import { State } from '../../src/server/state/state.ts';
+import { applying, rowsOf } from '../state/lab.ts';
+import { secure } from '../state/roles.ts';
 import { serviceRow, settingRow } from './fake-rows.ts';
 import { app, json, peer, problemIn, put, useApi } from './harness.ts';
 
@@ -186,14 +189,30 @@ test('an operation can be asked for: applied, refused, or unknown so far', async
   expect(problemIn(await ask('id-1'))).toEqual([503, 'NO_LEADER']);
 });
 
-test('a refusal has its stored message, or one that is rendered from its code and request', async () => {
+test('a refusal has its stored message, or a generic one if its reason is unknown', async () => {
   peer.view.operationRows.set('id-1', row(1, { code: 'CONFLICT', status: 409, message: 'stored' }));
-  peer.view.operationRows.set('id-2', row(2, { code: 'CONFLICT', status: 409 }));
-  const rendered = expect.stringContaining('Conflict: PUT /api/settings/motd was refused at version 2.');
+  peer.view.operationRows.set('id-2', row(2, { code: 'CONFLICT', status: 409, reason: ['from-the-future'] }));
   const { items } = (await app.inject({ url: '/api/audit' })).json<AuditResponse>();
-  expect(items.map(({ message }) => message)).toEqual([rendered, 'stored']);
-  expect((await app.inject({ url: '/api/operations/id-2' })).json()).toMatchObject({ message: rendered });
+  expect(items.map(({ message }) => message)).toEqual([expect.stringContaining('does not know'), 'stored']);
 });
+
+test.each([3, 4])(
+  'at level %i, the audit has the full message of a refusal after a restart',
+  async (level) => {
+    const lab = secure(level);
+    lab.run(applying('ops', { web: { runtime: 'container', mounts: [{ source: '/etc', target: '/etc' }] } }));
+    const origin = { actor: 'dev', agent: '', from: '', method: 'DELETE', path: '/', operation: 'id-1' };
+    const { result } = lab.entry({ kind: 'service.delete', name: 'web' }, { ...origin, role: 'developer' });
+    assert(result?.kind === 'refused', 'the service is privileged');
+    expect(result.message).toContain('The service "web" mounts /etc, which can lead to root');
+    const { appliedIndex: applied, clusterId } = lab.state;
+    const restarted = new State({ applied, clusterId, rows: rowsOf(lab.state), hash: lab.state.hash() });
+    peer.view.operationRows.set('id-1', present(restarted.operation('id-1'), 'the refusal is recorded'));
+    const { items } = auditResponseSchema.parse((await app.inject({ url: '/api/audit' })).json());
+    expect(items).toMatchObject([{ state: 'refused', code: 'FORBIDDEN', message: result.message }]);
+    expect((await app.inject({ url: '/api/operations/id-1' })).json()).toEqual(items[0]);
+  },
+);
 
 test('a page of large operations is written in pieces', async () => {
   const changes = Array.from({ length: 500 }, (_, i) => ({

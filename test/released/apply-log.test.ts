@@ -5,7 +5,6 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { expect, test, vi } from 'vitest';
-import type { CommandResult } from '../../src/model/command.ts';
 import type { Applicable } from '../../src/server/state/state.ts';
 import { newState } from '../state/lab.ts';
 
@@ -18,17 +17,9 @@ interface RecordedLog {
 /** Lets a test give every refusal another message. */
 const wording = vi.hoisted(() => ({ suffix: '' }));
 
-vi.mock(import('../../src/server/state/apply/validate.ts'), async (importOriginal) => {
+vi.mock(import('../../src/model/refusals/reason.ts'), async (importOriginal) => {
   const original = await importOriginal();
-  const reword = <Result extends CommandResult | undefined>(result: Result): Result =>
-    result?.kind === 'refused' ? { ...result, message: result.message + wording.suffix } : result;
-  return {
-    ...original,
-    refused: (...given) => reword(original.refused(...given)),
-    stale: (...given) => reword(original.stale(...given)),
-    notFound: (...given) => reword(original.notFound(...given)),
-    unmetPrecondition: (...given) => reword(original.unmetPrecondition(...given)),
-  };
+  return { ...original, renderReason: (...given) => original.renderReason(...given) + wording.suffix };
 });
 
 function readLogs(level: number): readonly RecordedLog[] {

@@ -4,6 +4,7 @@ import { expect, test } from 'vitest';
 import { otelOptionsOf } from '../../src/features/otel/schema.ts';
 import type { CommandBody } from '../../src/model/command.ts';
 import type { JobSpec, ServiceSpec } from '../../src/model/objects.ts';
+import { renderReason } from '../../src/model/refusals/reason.ts';
 import {
   checkMountsSetting,
   openToDevelopers,
@@ -217,7 +218,7 @@ test('a developer cannot direct the OpenTelemetry export, not even with a settin
   lab.run({ kind: 'setting.delete', name: 'orion-otel' });
   expect(asDeveloper(lab, put)).toBe('FORBIDDEN');
   lab.run(put);
-  expect(Privileges.in(lab.state).protectionOfSecret('token')).toContain('orion-otel');
+  expect(renderReason(Privileges.in(lab.state).protectionOfSecret('token'))).toContain('orion-otel');
 });
 
 test('a service from before the upgrade stays open, with the mounts that it had and no more', () => {

@@ -1,4 +1,4 @@
-// A feature that is only added to the registry's lists gets its commands, its manifest section and its authorization.
+// A feature that is only added to the registry's lists gets its commands, its manifest section, its refusals and its authorization.
 
 import { expect, test, vi } from 'vitest';
 import { parseManifests } from '../../src/model/manifest/manifest.ts';
@@ -11,6 +11,7 @@ vi.mock('../../src/model/features.ts', async (original) => {
   const bannerModel = {
     commands: { 'banner.put': 3 },
     sections: { banners: { kind: 'Setting', level: 3, schema } },
+    refusals: { 'banner-global': (name: string) => `The banner ${name} is global.` },
   };
   return { ...(await original<object>()), bannerModel };
 });
@@ -30,7 +31,7 @@ vi.mock('../../src/server/state/features.ts', async (original) => {
     sections: { banners },
     roles: {
       'banner.put': {
-        name: ({ name }: { name: string }) => (name === 'motd' ? 'it is global' : undefined),
+        name: ({ name }: { name: string }) => (name === 'motd' ? ['banner-global', name] : undefined),
         text: 'developer',
       },
     },
@@ -67,7 +68,11 @@ test('its commands are applied, and it can reserve some for admins', () => {
   const origin = { actor: 'dev', agent: '', from: '', method: 'PUT', path: '/', role: 'developer' } as const;
   const put = (name: string) =>
     lab.entry({ kind: 'banner.put', name, text: 'hello' } as never, { ...origin, operation: name }).result;
-  expect(put('motd')).toMatchObject({ kind: 'refused', code: 'FORBIDDEN' });
+  expect(put('motd')).toMatchObject({
+    kind: 'refused',
+    code: 'FORBIDDEN',
+    message: 'The banner motd is global.',
+  });
   expect(put('shop')).toMatchObject({ kind: 'object' });
   expect([...lab.state.settings.values()].map(({ metadata }) => metadata.name)).toEqual(['shop']);
 });

@@ -15,8 +15,6 @@ import { type BundleRow, keyOf, type Row, type RowKey } from '../../src/server/s
 import { addDigests, hashOf } from '../../src/server/state/state-hash.ts';
 import { hashOfRows } from './lab.ts';
 
-const noDetails = { find: () => undefined, messageOf: () => undefined };
-
 function row(index: number, more: Partial<OperationRow> = {}): OperationRow {
   const told = { time: '', actor: '', method: 'PUT', path: '/', from: '', agent: '', status: 200 } as const;
   return { kind: 'Operation', id: `id-${index}`, index, code: 'OK', ...told, ...more };
@@ -131,14 +129,14 @@ test('operations are the same rows on a peer that loaded them on the way, in the
 test('operations refuse a key that may have been used before them, and no other', () => {
   const operations = operationsOf([row(5), row(7), row(9)]);
   const responseTo = (since: number | undefined): EntryResult | undefined =>
-    replyWithoutRun(operations, { ...origin, since }, noDetails);
+    replyWithoutRun(operations, { ...origin, since }, () => undefined);
   expect(responseTo(3)).toMatchObject({ kind: 'refused', code: 'IDEMPOTENCY_EXPIRED' });
   expect([responseTo(4), responseTo(1_000), responseTo(undefined)]).toEqual([
     undefined,
     undefined,
     undefined,
   ]);
-  const known = replyWithoutRun(operations, { ...origin, operation: 'id-5', since: 3 }, noDetails);
+  const known = replyWithoutRun(operations, { ...origin, operation: 'id-5', since: 3 }, () => undefined);
   expect(known).toMatchObject({ kind: 'repeated', index: 5 });
 });
 

@@ -1,12 +1,9 @@
 // What is remembered of users' writes, and what one hears that comes again.
 
 import { describe, expect, test } from 'vitest';
-import { present } from '../../src/lib/assert.ts';
 import type { CommandBody, EntryResult, Origin } from '../../src/model/command.ts';
-import { stateLimits } from '../../src/server/state/limits.ts';
-import { RefusalMessages } from '../../src/server/state/refusal-messages.ts';
+import { decodeRow, encodeRow } from '../../src/server/state/row-codec.ts';
 import { State } from '../../src/server/state/state.ts';
-import { like } from '../wording.ts';
 import { applying, contentOf, hashOfRows, Lab, rowsOf } from './lab.ts';
 
 function originOf(operation: string, more: Partial<Origin> = {}): Origin {
@@ -145,39 +142,27 @@ describe('the message of a refusal', () => {
 
   function restart({ state }: Lab): Lab {
     const { appliedIndex: applied, clusterId } = state;
-    return new Lab(new State({ applied, clusterId, rows: rowsOf(state), hash: state.hash() }));
+    const rows = new Map([...rowsOf(state)].map(([key, row]) => [key, decodeRow(encodeRow(row))]));
+    return new Lab(new State({ applied, clusterId, rows, hash: state.hash() }));
   }
 
-  test('is not stored at level 4, and a retry gets it from the memory of the peer', () => {
+  test('is not stored at level 4, and a retry gets it from the stored reason, also after a restart', () => {
     const lab = labAt(4);
     const first = write(lab, absent, originOf('a'));
+    const again = { kind: 'repeated', index: lab.state.appliedIndex, result: first };
+    const message = 'There is no Service "absent".';
+    expect(first).toEqual({ kind: 'refused', code: 'NOT_FOUND', message, issues: [] });
     expect(lab.state.operation('a')).not.toHaveProperty('message');
+    expect(restart(lab).state.operation('a')?.reason).toEqual(['not-found', 'Service', 'absent']);
     lab.run(applying('shop', { absent: {} }));
-    expect(write(lab, absent, originOf('a'))).toMatchObject({ kind: 'repeated', result: first });
-  });
-
-  test('is rendered from the row by a peer that has restarted', () => {
-    const lab = labAt(4);
-    write(lab, absent, originOf('a'));
-    const message = like(`Not found: PUT /p was refused at version ${lab.state.appliedIndex} …`);
-    const result = { kind: 'refused', code: 'NOT_FOUND', message };
-    expect(write(restart(lab), absent, originOf('a'))).toMatchObject({ kind: 'repeated', result });
-  });
-
-  test('stays in memory for a limited number of refusals', () => {
-    const lab = labAt(4);
-    write(lab, absent, originOf('a'));
-    const row = present(lab.state.operation('a'), 'the refusal is recorded');
-    const messages = new RefusalMessages();
-    for (let later = 0; later <= stateLimits.refusalMessagesMax; later += 1)
-      messages.add(row.index + later, 'known');
-    expect(messages.messageOf(row)).toContain('was refused');
-    expect(messages.messageOf({ ...row, index: row.index + 1 })).toBe('known');
+    expect(write(lab, absent, originOf('a'))).toEqual(again);
+    expect(write(restart(lab), absent, originOf('a'))).toEqual(again);
   });
 
   test('that was stored below level 4 is still served', () => {
     const lab = labAt(3);
     const first = write(lab, absent, originOf('a'));
+    expect(lab.state.operation('a')).not.toHaveProperty('reason');
     lab.raiseLevel(4);
     expect(write(restart(lab), absent, originOf('a'))).toMatchObject({ kind: 'repeated', result: first });
   });

@@ -1,6 +1,6 @@
 // Sets and deletes the shared address, and records the leader's choice of its holder.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { addressName } from '../../model/network/shared-address.ts';
 import type { SharedAddress } from '../../model/objects.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -15,7 +15,7 @@ export const addressState = {
   roles: { 'address.put': 'admin', 'address.delete': 'admin' },
 } satisfies FeatureState<AddressCommand>;
 
-function putAddress(overlay: Overlay, command: CommandOf<'address.put'>): CommandResult {
+function putAddress(overlay: Overlay, command: CommandOf<'address.put'>): ApplyResult {
   const existing = overlay.get('address', addressName);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
@@ -31,7 +31,7 @@ function putAddress(overlay: Overlay, command: CommandOf<'address.put'>): Comman
   return { kind: 'object', created: existing === undefined, object: address };
 }
 
-function deleteAddress(overlay: Overlay, command: CommandOf<'address.delete'>): CommandResult {
+function deleteAddress(overlay: Overlay, command: CommandOf<'address.delete'>): ApplyResult {
   const existing = overlay.get('address', command.name);
   if (existing === undefined) return notFound('Address', command.name);
   const unmet = unmetPrecondition(command, existing);
@@ -40,7 +40,7 @@ function deleteAddress(overlay: Overlay, command: CommandOf<'address.delete'>): 
   return { kind: 'deleted' };
 }
 
-function reportAddress(overlay: Overlay, command: CommandOf<'address.report'>): CommandResult {
+function reportAddress(overlay: Overlay, command: CommandOf<'address.report'>): ApplyResult {
   const { resourceVersion, status, cause } = command;
   const existing = overlay.get('address', addressName);
   if (existing?.metadata.resourceVersion !== resourceVersion) return stale('the shared address has changed');

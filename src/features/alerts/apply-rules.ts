@@ -5,7 +5,7 @@ import { limits } from '../../lib/limits.ts';
 import { hasRule, notEvaluated } from '../../model/alerts/incident.ts';
 import { isReserved } from '../../model/alerts/names.ts';
 import type { Rule } from '../../model/alerts/rule-schema.ts';
-import type { CommandResult, ObjectChange } from '../../model/command.ts';
+import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { SectionApplier } from '../../server/state/feature.ts';
@@ -31,12 +31,7 @@ export const applyRules: SectionApplier = (overlay, { manifests, prune }) => {
       else changes.set(name, { kind: 'Alert', name, action: putRule(overlay, { name, owner }, rule) });
     }
   }
-  if (issues.length > 0)
-    return refused(
-      'CONFLICT',
-      'The name of an alert is taken: rename it.',
-      issues.slice(0, limits.issuesMax),
-    );
+  if (issues.length > 0) return refused('CONFLICT', ['alert-name-taken'], issues.slice(0, limits.issuesMax));
   for (const alert of prune ? overlay.all('alert').filter(hasRule) : []) {
     const { name, owner } = alert.metadata;
     if (changes.has(name) || !manifests.some((one) => one.owner === owner)) continue;
@@ -45,7 +40,7 @@ export const applyRules: SectionApplier = (overlay, { manifests, prune }) => {
   }
   // Deleted rules count until their resolutions are delivered.
   if (overlay.all('alert').filter(({ metadata }) => !isReserved(metadata.name)).length > alertLimits.rulesMax)
-    return refused('CONFLICT', `A cluster has at most ${alertLimits.rulesMax} alert rules.`);
+    return refused('CONFLICT', ['limit-reached', 'AlertRule', alertLimits.rulesMax]);
   return { kind: 'applied', changes: [...changes.values()] };
 };
 
@@ -72,13 +67,9 @@ function removeRule(overlay: Overlay, { metadata, status }: Alert): void {
   storeAlert(overlay, { metadata, spec: {} }, { incidents });
 }
 
-export function deleteRule(overlay: Overlay, command: CommandOf<'alert.delete'>): CommandResult {
+export function deleteRule(overlay: Overlay, command: CommandOf<'alert.delete'>): ApplyResult {
   const { name } = command;
-  if (isReserved(name))
-    return refused(
-      'CONFLICT',
-      `The alert "${name}" is built in: silence it with \`orion silence ${name} --for 2h\`.`,
-    );
+  if (isReserved(name)) return refused('CONFLICT', ['alert-built-in', name]);
   const alert = overlay.get('alert', name);
   if (alert === undefined) return notFound('Alert', name);
   const unmet = unmetPrecondition(command, alert);

@@ -1,7 +1,7 @@
 // Records incidents and their delivery, and sets and deletes silences.
 
 import { isExpired, isOpen, silenceName } from '../../model/alerts/incident.ts';
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { uidOf } from '../../model/uid.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
@@ -43,7 +43,7 @@ function refreshAlerts(overlay: Overlay): void {
   for (const alert of overlay.all('alert')) storeAlert(overlay, alert, alert.status);
 }
 
-function updateAlerts(overlay: Overlay, { updates }: CommandOf<'alert.update'>): CommandResult {
+function updateAlerts(overlay: Overlay, { updates }: CommandOf<'alert.update'>): ApplyResult {
   let created = 0;
   for (const { name, spec, open, noData } of updates) {
     const alert = overlay.get('alert', name);
@@ -64,7 +64,7 @@ function updateAlerts(overlay: Overlay, { updates }: CommandOf<'alert.update'>):
   return { kind: 'done' };
 }
 
-function recordSent(overlay: Overlay, { channel, messages }: CommandOf<'alert.sent'>): CommandResult {
+function recordSent(overlay: Overlay, { channel, messages }: CommandOf<'alert.sent'>): ApplyResult {
   for (const { alert: name, id, state } of messages) {
     const alert = overlay.get('alert', name);
     if (alert === undefined) continue;
@@ -79,7 +79,7 @@ function recordSent(overlay: Overlay, { channel, messages }: CommandOf<'alert.se
 function recordExplanation(
   overlay: Overlay,
   { alert: name, id, explanation }: CommandOf<'alert.explain'>,
-): CommandResult {
+): ApplyResult {
   const alert = overlay.get('alert', name);
   if (alert === undefined) return { kind: 'done' };
   const incidents = alert.status.incidents.map((one) => (one.id === id ? { ...one, explanation } : one));
@@ -87,24 +87,21 @@ function recordExplanation(
   return { kind: 'done' };
 }
 
-function expire(overlay: Overlay): CommandResult {
+function expire(overlay: Overlay): ApplyResult {
   for (const silence of overlay.all('silence'))
     if (isExpired(silence, overlay.timeMs)) overlay.delete(silence);
   refreshAlerts(overlay);
   return { kind: 'done' };
 }
 
-function putSilence(overlay: Overlay, command: CommandOf<'silence.put'>): CommandResult {
+function putSilence(overlay: Overlay, command: CommandOf<'silence.put'>): ApplyResult {
   const { forSeconds, ...fields } = command.silence;
   const name = silenceName(fields.alert, fields.subject);
   const existing = overlay.get('silence', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
   if (existing === undefined && overlay.sizeBefore('silence') >= alertLimits.silencesMax)
-    return refused(
-      'CONFLICT',
-      `A cluster has at most ${alertLimits.silencesMax} silences: delete one first.`,
-    );
+    return refused('CONFLICT', ['too-many-silences', alertLimits.silencesMax]);
   const silence: Silence = {
     kind: 'Silence',
     metadata: existing?.metadata ?? overlay.metadata({ name, labels: {} }),
@@ -115,7 +112,7 @@ function putSilence(overlay: Overlay, command: CommandOf<'silence.put'>): Comman
   return { kind: 'object', created: existing === undefined, object: silence };
 }
 
-function deleteSilence(overlay: Overlay, command: CommandOf<'silence.delete'>): CommandResult {
+function deleteSilence(overlay: Overlay, command: CommandOf<'silence.delete'>): ApplyResult {
   const silence = overlay.get('silence', command.name);
   if (silence === undefined) return notFound('Silence', command.name);
   const unmet = unmetPrecondition(command, silence);

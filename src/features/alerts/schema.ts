@@ -135,4 +135,10 @@ export const alertModel = {
   objects: { Alert: alertSchema, Silence: silenceSchema },
   bodies: { SilenceBody: silenceBodySchema },
   sections: { alerts: { kind: 'Alert' as const, level: 3, schema: rulesSchema } },
+  refusals: {
+    'alert-name-taken': () => 'The name of an alert is taken: rename it.',
+    'alert-built-in': (name: string) =>
+      `The alert "${name}" is built in: silence it with \`orion silence ${name} --for 2h\`.`,
+    'too-many-silences': (max: number) => `A cluster has at most ${max} silences: delete one first.`,
+  },
 } satisfies FeatureModel;

@@ -1,6 +1,6 @@
 // Hands the result of a build to the replicas that wait for it. A failure is recorded only in those, so a new replica tries again.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { jobNameOf } from '../../model/jobs/jobs.ts';
 import type { Assignment } from '../../model/objects.ts';
 import { unusedBuilds } from '../../server/state/apply/built-images.ts';
@@ -16,13 +16,13 @@ export const buildState = {
   appliers: { 'build.assign': assign, 'build.complete': complete, 'build.fail': fail, 'build.prune': prune },
 } satisfies FeatureState<BuildCommand>;
 
-function assign(overlay: Overlay, command: CommandOf<'build.assign'>): CommandResult {
+function assign(overlay: Overlay, command: CommandOf<'build.assign'>): ApplyResult {
   for (const replica of waiting(overlay, command))
     overlay.put('assignment', { ...replica, spec: { ...replica.spec, builder: command.node } });
   return { kind: 'done' };
 }
 
-function complete(overlay: Overlay, command: CommandOf<'build.complete'>): CommandResult {
+function complete(overlay: Overlay, command: CommandOf<'build.complete'>): ApplyResult {
   const { image, node, arch, stored, byDeveloper } = command;
   const privileges = new Privileges(overlay);
   // A privileged replica that began to wait during the build gets another one.
@@ -48,7 +48,7 @@ function complete(overlay: Overlay, command: CommandOf<'build.complete'>): Comma
   return { kind: 'done' };
 }
 
-function fail(overlay: Overlay, command: CommandOf<'build.fail'>): CommandResult {
+function fail(overlay: Overlay, command: CommandOf<'build.fail'>): ApplyResult {
   for (const replica of waiting(overlay, command)) {
     const { builder: _builder, ...spec } = replica.spec;
     overlay.put('assignment', { ...replica, spec: { ...spec, buildFailure: command.message } });
@@ -56,7 +56,7 @@ function fail(overlay: Overlay, command: CommandOf<'build.fail'>): CommandResult
   return { kind: 'done' };
 }
 
-function prune(overlay: Overlay): CommandResult {
+function prune(overlay: Overlay): ApplyResult {
   const services = overlay.services();
   const revisions = services.flatMap(({ metadata }) => overlay.revisionsOf(metadata.name));
   for (const image of unusedBuilds(overlay.images(), [...services, ...revisions, ...overlay.jobs()]))

@@ -3,17 +3,17 @@
 // F1. Chain and private key change in one entry.
 // F2. A certificate that a route names cannot be deleted. The controller recreates managed ones.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Condition } from '../../model/metadata.ts';
 import type { Certificate } from '../../model/objects.ts';
 import { certificateSecret, localCasSecret } from '../../model/security/own-secrets.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
-import { routesNeeding } from '../../server/state/apply/route.ts';
 import { unopenable } from '../../server/state/apply/secret.ts';
 import {
   type CommandOf,
   notFound,
   refused,
+  refusedInUse,
   stale,
   unmetPrecondition,
 } from '../../server/state/apply/validate.ts';
@@ -45,18 +45,16 @@ export const certificateState = {
   },
 } satisfies FeatureState<CertificateCommand>;
 
-function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>): CommandResult {
+function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>): ApplyResult {
   const { name, sealed, hosts, chain, notBefore, notAfter } = command;
   const unopened = unopenable(overlay, sealed);
   if (unopened !== undefined) return unopened;
   const existing = overlay.get('certificate', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
-  if (existing !== undefined && existing.spec.issuer !== 'file') {
-    const message = `The cluster renews the certificate "${name}" itself: choose another name, and write that name into \`tls\` of the route.`;
-    return refused('CONFLICT', message);
-  }
-  if (existing === undefined && isFull(overlay)) return refused('CONFLICT', tooMany);
+  if (existing !== undefined && existing.spec.issuer !== 'file')
+    return refused('CONFLICT', ['certificate-managed', name]);
+  if (existing === undefined && isFull(overlay)) return tooMany;
   const condition = { type: 'Ready', status: 'True', reason: 'Set', message: 'it came from files' } as const;
   const certificate: Certificate = {
     kind: 'Certificate',
@@ -74,23 +72,21 @@ function putCertificate(overlay: Overlay, command: CommandOf<'certificate.put'>)
   return { kind: 'object', created: existing === undefined, object: certificate };
 }
 
-function deleteCertificate(overlay: Overlay, command: CommandOf<'certificate.delete'>): CommandResult {
+function deleteCertificate(overlay: Overlay, command: CommandOf<'certificate.delete'>): ApplyResult {
   const { name } = command;
   const existing = overlay.get('certificate', name);
   if (existing === undefined) return notFound('Certificate', name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
-  const users = routesNeeding(overlay, ({ tls }) => tls === name);
-  if (users !== undefined) {
-    const message = `The certificate "${name}" is used by ${users}: remove it there first.`;
-    return refused('CONFLICT', message); // F2
-  }
+  const routes = overlay.routes().filter(({ spec }) => spec.tls === name);
+  const inUse = refusedInUse(existing, routes); // F2
+  if (inUse !== undefined) return inUse;
   drop(overlay, existing);
   return { kind: 'deleted' };
 }
 
 /** An order that an old CA is signing meanwhile has lost its certificate, so its report is refused. */
-function dropLocalCas(overlay: Overlay): CommandResult {
+function dropLocalCas(overlay: Overlay): ApplyResult {
   const keys = overlay.security.secret(localCasSecret);
   if (keys !== undefined) overlay.security.delete(keys);
   for (const certificate of overlay.all('certificate'))
@@ -98,10 +94,10 @@ function dropLocalCas(overlay: Overlay): CommandResult {
   return { kind: 'done' };
 }
 
-function wantCertificate(overlay: Overlay, command: CommandOf<'certificate.want'>): CommandResult {
+function wantCertificate(overlay: Overlay, command: CommandOf<'certificate.want'>): ApplyResult {
   const { name, host, issuer } = command;
   if (overlay.get('certificate', name) !== undefined) return stale(`there is a certificate "${name}"`);
-  if (isFull(overlay)) return refused('CONFLICT', tooMany);
+  if (isFull(overlay)) return tooMany;
   const message = 'it was not asked for yet';
   const condition = { type: 'Ready', status: 'False', reason: 'Pending', message } as const;
   const certificate: Certificate = {
@@ -114,7 +110,7 @@ function wantCertificate(overlay: Overlay, command: CommandOf<'certificate.want'
   return { kind: 'object', created: true, object: certificate };
 }
 
-function reportCertificate(overlay: Overlay, command: CommandOf<'certificate.report'>): CommandResult {
+function reportCertificate(overlay: Overlay, command: CommandOf<'certificate.report'>): ApplyResult {
   const { name, uid, status, conditions, sealed } = command;
   const existing = overlay.get('certificate', name);
   if (existing?.metadata.uid !== uid) return stale(`the certificate "${name}" is another one`);
@@ -131,7 +127,7 @@ function reportCertificate(overlay: Overlay, command: CommandOf<'certificate.rep
   return { kind: 'object', created: false, object: certificate };
 }
 
-function forgetCertificate(overlay: Overlay, command: CommandOf<'certificate.forget'>): CommandResult {
+function forgetCertificate(overlay: Overlay, command: CommandOf<'certificate.forget'>): ApplyResult {
   const existing = overlay.get('certificate', command.name);
   if (existing?.metadata.uid !== command.uid)
     return stale(`the certificate "${command.name}" is another one`);
@@ -139,7 +135,7 @@ function forgetCertificate(overlay: Overlay, command: CommandOf<'certificate.for
   return { kind: 'deleted' };
 }
 
-const tooMany = `There are ${certificateLimits.certificatesMax} certificates: delete those that no route uses.`;
+const tooMany = refused('CONFLICT', ['too-many-certificates', certificateLimits.certificatesMax]);
 
 const isFull = (overlay: Overlay): boolean =>
   overlay.sizeBefore('certificate') >= certificateLimits.certificatesMax;

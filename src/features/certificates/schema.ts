@@ -118,4 +118,10 @@ export const certificateModel = {
   }),
   objects: { Certificate: certificateSchema },
   bodies: { CertificateBody: certificateBodySchema },
+  refusals: {
+    'certificate-managed': (name: string) =>
+      `The cluster renews the certificate "${name}" itself: choose another name, and write that name into \`tls\` of the route.`,
+    'too-many-certificates': (max: number) =>
+      `There are ${max} certificates: delete those that no route uses.`,
+  },
 } satisfies FeatureModel;

@@ -2,7 +2,7 @@
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { CommandResult, Manifest, ObjectChange } from '../../model/command.ts';
+import type { ApplyResult, Manifest, ObjectChange } from '../../model/command.ts';
 import { channelUses } from '../../model/security/secret-uses.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import {
@@ -40,12 +40,7 @@ const applyChannels: SectionApplier = (overlay, { manifests, prune }) => {
       overlay.put('channel', { kind: 'Channel', metadata, spec, status: {} });
     }
   }
-  if (issues.length > 0)
-    return refused(
-      'INVALID',
-      'A channel is not valid: fix the listed errors.',
-      issues.slice(0, limits.issuesMax),
-    );
+  if (issues.length > 0) return refused('INVALID', ['channel-invalid'], issues.slice(0, limits.issuesMax));
   for (const channel of prune ? overlay.all('channel') : []) {
     const { name, owner } = channel.metadata;
     if (changes.has(name) || !manifests.some((one) => one.owner === owner)) continue;
@@ -53,7 +48,7 @@ const applyChannels: SectionApplier = (overlay, { manifests, prune }) => {
     changes.set(name, { kind: 'Channel', name, action: 'deleted' });
   }
   if (overlay.all('channel').length > channelLimits.channelsMax)
-    return refused('CONFLICT', `A cluster has at most ${channelLimits.channelsMax} channels.`);
+    return refused('CONFLICT', ['limit-reached', 'Channel', channelLimits.channelsMax]);
   return { kind: 'applied', changes: [...changes.values()] };
 };
 
@@ -67,7 +62,7 @@ function secretProblem(overlay: Overlay, manifests: readonly Manifest[], name: s
     : `there is no secret "${name}": set it first, with \`orion secret set ${name}\``;
 }
 
-function deleteChannel(overlay: Overlay, command: CommandOf<'channel.delete'>): CommandResult {
+function deleteChannel(overlay: Overlay, command: CommandOf<'channel.delete'>): ApplyResult {
   const channel = overlay.get('channel', command.name);
   if (channel === undefined) return notFound('Channel', command.name);
   const unmet = unmetPrecondition(command, channel);
@@ -76,7 +71,7 @@ function deleteChannel(overlay: Overlay, command: CommandOf<'channel.delete'>): 
   return { kind: 'deleted' };
 }
 
-function reportChannel(overlay: Overlay, command: CommandOf<'channel.report'>): CommandResult {
+function reportChannel(overlay: Overlay, command: CommandOf<'channel.report'>): ApplyResult {
   const { name, resourceVersion, error } = command;
   const channel = overlay.get('channel', name);
   if (channel?.metadata.resourceVersion !== resourceVersion) return stale('the channel has changed');

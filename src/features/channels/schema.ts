@@ -131,4 +131,7 @@ export const channelModel = {
   commands: commandSet<ChannelCommand>({ 'channel.delete': 3, 'channel.report': 3 }),
   objects: { Channel: channelSchema },
   sections: { channels: { kind: 'Channel' as const, level: 3, schema: channelsSchema } },
+  refusals: {
+    'channel-invalid': () => 'A channel is not valid: fix the listed errors.',
+  },
 } satisfies FeatureModel;

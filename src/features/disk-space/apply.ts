@@ -1,6 +1,6 @@
 // Sets and removes the condition of a node whose disk is full.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { diskSpaceType } from '../../model/scheduling/node.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
@@ -11,7 +11,7 @@ import type { DiskCommand } from './schema.ts';
 
 export const diskSpaceState = { appliers: { 'node.disk': recordDisk } } satisfies FeatureState<DiskCommand>;
 
-function recordDisk(overlay: Overlay, { node: name, problem }: CommandOf<'node.disk'>): CommandResult {
+function recordDisk(overlay: Overlay, { node: name, problem }: CommandOf<'node.disk'>): ApplyResult {
   const node = overlay.get('node', name);
   if (node === undefined) return stale(`node "${name}" is gone`);
   const event =

@@ -1,6 +1,6 @@
 // Records the members of a hub, and the hub of a member.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { linkKeySecret } from '../../model/security/own-secrets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { unopenable } from '../../server/state/apply/secret.ts';
@@ -14,7 +14,7 @@ import {
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { federationLimits } from './limits.ts';
-import { alreadyJoined, type FederationCommand, type Hub, invalidInvitation } from './schema.ts';
+import type { FederationCommand, Hub } from './schema.ts';
 
 export const federationState = {
   appliers: {
@@ -38,15 +38,12 @@ export const federationState = {
 function inviteCluster(
   overlay: Overlay,
   { name, spec, invitation }: CommandOf<'cluster.invite'>,
-): CommandResult {
+): ApplyResult {
   const existing = overlay.get('cluster', name);
   if (existing !== undefined && existing.status.state !== 'invited')
-    return refused(
-      'CONFLICT',
-      `The cluster "${name}" is already a member. Choose another name, or run \`orion federation remove ${name}\` first.`,
-    );
+    return refused('CONFLICT', ['member-exists', name]);
   if (existing === undefined && overlay.sizeBefore('cluster') >= federationLimits.membersMax)
-    return refused('CONFLICT', `A hub has at most ${federationLimits.membersMax} members. Remove one first.`);
+    return refused('CONFLICT', ['too-many-members', federationLimits.membersMax]);
   overlay.put('cluster', {
     kind: 'Cluster',
     metadata: existing?.metadata ?? overlay.metadata({ name, labels: {} }),
@@ -57,15 +54,16 @@ function inviteCluster(
 }
 
 /** The first key consumes the invitation. Its owner may retry, because the response may have been lost. */
-function enrolCluster(overlay: Overlay, command: CommandOf<'cluster.enrol'>): CommandResult {
+function enrolCluster(overlay: Overlay, command: CommandOf<'cluster.enrol'>): ApplyResult {
   const { name, invitationId, keyHash, allow } = command;
   const cluster = overlay.get('cluster', name);
-  if (cluster?.status.invitation?.id !== invitationId) return refused('FORBIDDEN', invalidInvitation);
+  if (cluster?.status.invitation?.id !== invitationId)
+    return refused('FORBIDDEN', ['hub-invitation-invalid']);
   const { expires, generation } = cluster.status.invitation;
   const isRevoked = overlay.security.cluster?.secrets.some((one) => one.generation === generation) !== true;
   const isUsed = (cluster.status.keyHash ?? keyHash) !== keyHash;
   if (isRevoked || isUsed || Date.parse(expires) <= overlay.timeMs)
-    return refused('FORBIDDEN', invalidInvitation);
+    return refused('FORBIDDEN', ['hub-invitation-invalid']);
   overlay.put('cluster', { ...cluster, status: { ...cluster.status, keyHash, allow } });
   return { kind: 'done' };
 }
@@ -76,7 +74,7 @@ const events = {
   left: { type: 'Normal', reason: 'ClusterLeft', message: 'the member left this hub' },
 } as const;
 
-function reportCluster(overlay: Overlay, { name, uid, state }: CommandOf<'cluster.report'>): CommandResult {
+function reportCluster(overlay: Overlay, { name, uid, state }: CommandOf<'cluster.report'>): ApplyResult {
   const cluster = overlay.get('cluster', name);
   if (cluster?.metadata.uid !== uid) return stale('the member was removed');
   const { invitation: _used, ...status } = cluster.status;
@@ -86,7 +84,7 @@ function reportCluster(overlay: Overlay, { name, uid, state }: CommandOf<'cluste
   return { kind: 'done' };
 }
 
-function deleteCluster(overlay: Overlay, command: CommandOf<'cluster.delete'>): CommandResult {
+function deleteCluster(overlay: Overlay, command: CommandOf<'cluster.delete'>): ApplyResult {
   const cluster = overlay.get('cluster', command.name);
   if (cluster === undefined) return notFound('Cluster', command.name);
   const unmet = unmetPrecondition(command, cluster);
@@ -95,9 +93,9 @@ function deleteCluster(overlay: Overlay, command: CommandOf<'cluster.delete'>): 
   return { kind: 'deleted' };
 }
 
-function joinHub(overlay: Overlay, { name, spec, contact, key }: CommandOf<'hub.join'>): CommandResult {
+function joinHub(overlay: Overlay, { name, spec, contact, key }: CommandOf<'hub.join'>): ApplyResult {
   const [existing] = overlay.all('hub');
-  if (existing !== undefined) return refused('CONFLICT', alreadyJoined(existing));
+  if (existing !== undefined) return refused('CONFLICT', ['hub-joined', existing.metadata.name]);
   const unopened = unopenable(overlay, key);
   if (unopened !== undefined) return unopened;
   const hub: Hub = {
@@ -111,7 +109,7 @@ function joinHub(overlay: Overlay, { name, spec, contact, key }: CommandOf<'hub.
   return { kind: 'object', created: true, object: hub };
 }
 
-function reportHub(overlay: Overlay, { name, uid, status }: CommandOf<'hub.report'>): CommandResult {
+function reportHub(overlay: Overlay, { name, uid, status }: CommandOf<'hub.report'>): ApplyResult {
   const hub = overlay.get('hub', name);
   if (hub?.metadata.uid !== uid) return stale('this cluster has left the hub');
   const since = status.state === hub.status.state ? hub.status.since : overlay.time;
@@ -119,7 +117,7 @@ function reportHub(overlay: Overlay, { name, uid, status }: CommandOf<'hub.repor
   return { kind: 'done' };
 }
 
-function deleteHub(overlay: Overlay, command: CommandOf<'hub.delete'>): CommandResult {
+function deleteHub(overlay: Overlay, command: CommandOf<'hub.delete'>): ApplyResult {
   const hub = overlay.get('hub', command.name);
   if (hub === undefined) return notFound('Hub', command.name);
   const unmet = unmetPrecondition(command, hub);

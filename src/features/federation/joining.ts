@@ -3,6 +3,7 @@
 import { randomBytes } from 'node:crypto';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { nameFrom } from '../../model/names.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { linkKeySecret } from '../../model/security/own-secrets.ts';
 import { nodeHttp } from '../../platform/net/node-http.ts';
 import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
@@ -17,13 +18,7 @@ import { contactFor, receivedContactSchema } from './contact.ts';
 import { encodeInvitation, hashOf, type Invitation, parseInvitation } from './invitation.ts';
 import { federationLimits } from './limits.ts';
 import { dialFailureOf, readMessage, readReason } from './messages.ts';
-import {
-  alreadyJoined,
-  type ClusterInvitation,
-  type Contact,
-  federationModel,
-  invalidInvitation,
-} from './schema.ts';
+import { type ClusterInvitation, type Contact, federationModel } from './schema.ts';
 
 /** Returns the current cluster secret, if this peer has it. */
 export type GetSecret = () => OpenSecret | undefined;
@@ -70,7 +65,7 @@ export async function join(call: Call<string, 'HubJoinBody'>, getSecret: GetSecr
       'This cluster issued the invitation. Run the command on the other cluster.',
     );
   const [hub] = context.viewOf(request.raw).table('hub').values();
-  if (hub !== undefined) throw new OrionError('CONFLICT', alreadyJoined(hub));
+  if (hub !== undefined) throw new OrionError('CONFLICT', renderReason(['hub-joined', hub.metadata.name]));
   // Derived rather than random, so that a retry on any peer enrols the same key.
   const key = derivedKey(keys.sealing, `link ${hashOf(`${invitation.ca} ${secret}`)}`).toString('base64url');
   allowResponse(request, (addresses.length + 1) * federationLimits.dialMs);
@@ -93,7 +88,8 @@ export async function enrol(call: Call<string, 'ClusterEnrolBody'>, name: string
   await controlPlane.readBarrier();
   const cluster = context.viewOf(request.raw).table('cluster').get(name);
   // A wrong secret must not cost a log entry.
-  if (cluster?.status.invitation?.id !== invitationId) throw new OrionError('FORBIDDEN', invalidInvitation);
+  if (cluster?.status.invitation?.id !== invitationId)
+    throw new OrionError('FORBIDDEN', renderReason(['hub-invitation-invalid']));
   const command = { kind: 'cluster.enrol', name, invitationId, keyHash, allow } as const;
   accepted((await controlPlane.propose(command, origin)).result);
   return contactFor(controlPlane, context.viewOf(request.raw), cluster.spec);

@@ -101,12 +101,6 @@ export type Hub = z.infer<typeof hubSchema>;
 export type Contact = z.infer<typeof contactSchema>;
 export type ClusterInvitation = z.infer<typeof clusterInvitationSchema>;
 
-export const invalidInvitation =
-  'The invitation was used, replaced or has expired. Run `orion federation invite` on the hub again.';
-
-export const alreadyJoined = ({ metadata }: Hub): string =>
-  `This cluster is already a member of the hub "${metadata.name}". Run \`orion federation leave\` first.`;
-
 type Report = Fenced & { readonly name: string; readonly uid: string };
 
 export type FederationCommand =
@@ -152,4 +146,13 @@ export const federationModel = {
     HubJoinBody: hubJoinSchema,
   },
   responses: { ClusterInvitation: clusterInvitationSchema, HubContact: contactSchema },
+  refusals: {
+    'member-exists': (name: string) =>
+      `The cluster "${name}" is already a member. Choose another name, or run \`orion federation remove ${name}\` first.`,
+    'too-many-members': (max: number) => `A hub has at most ${max} members. Remove one first.`,
+    'hub-invitation-invalid': () =>
+      'The invitation was used, replaced or has expired. Run `orion federation invite` on the hub again.',
+    'hub-joined': (hub: string) =>
+      `This cluster is already a member of the hub "${hub}". Run \`orion federation leave\` first.`,
+  },
 } satisfies FeatureModel;

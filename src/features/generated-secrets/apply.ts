@@ -27,12 +27,8 @@ const generateSecrets: SectionApplier = (overlay, { manifests, candidates = [] }
       const unopened = unopenable(overlay, sealed);
       if (unopened !== undefined) return unopened;
       count += 1;
-      if (count > stateLimits.secretsMax) {
-        return refused(
-          'CONFLICT',
-          `There are ${stateLimits.secretsMax} secrets: delete those that no service uses.`,
-        );
-      }
+      if (count > stateLimits.secretsMax)
+        return refused('CONFLICT', ['too-many-secrets', stateLimits.secretsMax]);
       overlay.put('secret', {
         kind: 'Secret',
         metadata: overlay.metadata({ name, labels: {}, owner }),

@@ -1,7 +1,7 @@
 // Applies a commit, and records how its deployment ends (G1, G5 of schema.ts).
 
 import { present } from '../../lib/assert.ts';
-import type { CommandResult, CommitContent, ObjectChange } from '../../model/command.ts';
+import type { ApplyResult, CommitContent, ObjectChange } from '../../model/command.ts';
 import { ownedManifest } from '../../model/manifest/owned.ts';
 import { secretBytesOf } from '../../protocol/api/secrets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -28,9 +28,9 @@ export function startDeployment(
   repository: Repository,
   { target, content }: CommandOf<'deployment.start'>,
   sections: readonly SectionApplier[],
-): CommandResult {
+): ApplyResult {
   const { owner, commit, preview = false } = target;
-  if (wasTried(repository, owner, commit.id)) return stale('the commit was tried before');
+  if (wasTried(repository, owner, commit.id)) return stale(['commit-tried']);
   const manifests = content.manifests.map((manifest) => ownedManifest(manifest, owner, commit)); // G3
   const refusal =
     refusedOwnership(overlay, repository, target, content) ??
@@ -58,7 +58,7 @@ function putValues(
   overlay: Overlay,
   owner: string,
   { secrets, settings }: CommitContent,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   return [
     ...secrets.map((sealed) =>
       putSecret(overlay, { kind: 'secret.put', sealed, bytes: secretBytesOf(sealed.data) }, owner),
@@ -91,12 +91,12 @@ export function rejectCommit(
   overlay: Overlay,
   repository: Repository,
   { target, message }: CommandOf<'deployment.reject'>,
-): CommandResult {
-  if (wasTried(repository, target.owner, target.commit.id)) return stale('the commit was tried before');
+): ApplyResult {
+  if (wasTried(repository, target.owner, target.commit.id)) return stale(['commit-tried']);
   return record(overlay, repository, { ...target, state: 'failed', startedAt: overlay.time, message });
 }
 
-export function finishDeployments(overlay: Overlay, { metadata, status }: Repository): CommandResult {
+export function finishDeployments(overlay: Overlay, { metadata, status }: Repository): ApplyResult {
   for (const { rollouts, ...deployment } of status.deployments) {
     const result = rollouts && resultOf(rollouts, overlay, (name) => overlay.get('service', name));
     const repository = present(overlay.get('repository', metadata.name), 'a result deletes no repository');
@@ -109,9 +109,9 @@ export function removePreview(
   overlay: Overlay,
   repository: Repository,
   { owner, expired }: CommandOf<'preview.remove'>,
-): CommandResult {
+): ApplyResult {
   const last = deploymentOf(repository, owner);
-  if (last?.preview !== true) return stale('the preview is gone');
+  if (last?.preview !== true) return stale(['preview-gone']);
   const { branch, commit, startedAt } = last;
   deletePreviewWorkloads(overlay, repository, branch);
   deletePreviewData(overlay, repository, branch);
@@ -125,7 +125,7 @@ function record(
   overlay: Overlay,
   repository: Repository,
   deployment: Deployment & { readonly state: keyof typeof eventReasons },
-): CommandResult {
+): ApplyResult {
   const { name, uid } = repository.metadata;
   const { owner, branch, commit, state } = deployment;
   recordEvent(overlay, {
@@ -144,7 +144,7 @@ function replace(
   repository: Repository,
   owner: string,
   next: Deployment | undefined,
-): CommandResult {
+): ApplyResult {
   const { deployments, unreported } = repository.status;
   const last = deploymentOf(repository, owner);
   const reports = new Map(unreported.map((one) => [`${one.owner} ${one.commit}`, one]));
@@ -166,7 +166,7 @@ export function putStatus(
   overlay: Overlay,
   repository: Repository,
   status: Partial<Repository['status']>,
-): CommandResult {
+): ApplyResult {
   overlay.put('repository', { ...repository, status: { ...repository.status, ...status } });
   return { kind: 'done' };
 }

@@ -3,11 +3,12 @@
 // The owner of a preview derives from a branch name, so it may be that of an unrelated app. An annotation therefore marks the objects
 // of a preview, and no others are changed or deleted for it.
 
-import type { CommandResult, CommitContent } from '../../model/command.ts';
+import type { ApplyResult, CommitContent } from '../../model/command.ts';
 import { programsIn } from '../../model/jobs/jobs.ts';
 import { tableOf } from '../../model/kinds.ts';
 import type { Job, Route, Secret, Service, Setting, Volume } from '../../model/objects.ts';
 import { markOf, previewAnnotation } from '../../model/preview-mark.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import { mountsVolume, volumeNamesOf } from '../../model/services/volumes.ts';
 import { removeJob } from '../../server/state/apply/job.ts';
 import { deleteSecret } from '../../server/state/apply/secret.ts';
@@ -49,7 +50,7 @@ export function refusedOwnership(
   repository: Repository,
   target: Target,
   content: CommitContent,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   const problem =
     previewProblem(overlay, repository, target) ??
     volumeProblem(overlay, target, content) ??
@@ -61,19 +62,19 @@ function previewProblem(
   overlay: Overlay,
   repository: Repository,
   { owner, branch, preview }: Target,
-): string | undefined {
+): Reason | undefined {
   if (preview !== true) return undefined;
   const isTaken =
     overlay.get('repository', owner) !== undefined ||
     ownedBy(overlay, owner).some((one) => markOf(one) !== markFor(repository, branch));
-  return isTaken ? `Another app has the name "${owner}": rename the branch.` : undefined;
+  return isTaken ? ['preview-name-taken', owner] : undefined;
 }
 
 function volumeProblem(
   overlay: Overlay,
   { owner }: Target,
   { manifests }: CommitContent,
-): string | undefined {
+): Reason | undefined {
   const listed = manifests.flatMap(({ sections }) => sections?.volumes ?? []).map(({ name }) => name);
   const mounted = manifests.flatMap(programsIn).flatMap(({ spec }) => volumeNamesOf(spec));
   const foreign = [...listed, ...mounted]
@@ -81,24 +82,22 @@ function volumeProblem(
     .find((volume) => volume.owner !== owner);
   if (foreign === undefined) return undefined;
   return foreign.owner === undefined
-    ? `The volume "${foreign.name}" has no owner: apply a manifest named "${owner}" that lists it, with \`orion apply\`.`
-    : `The volume "${foreign.name}" belongs to "${foreign.owner}", and a repository uses only its own volumes.`;
+    ? ['volume-without-owner', foreign.name, owner]
+    : ['volume-of-other-owner', foreign.name, foreign.owner];
 }
 
 function valueProblem(
   overlay: Overlay,
   { owner }: Target,
   { secrets, settings }: CommitContent,
-): string | undefined {
+): Reason | undefined {
   const reserved = settings.find(({ name }) => name.startsWith('orion-'));
-  if (reserved !== undefined) return `The setting "${reserved.name}" is reserved for the cluster.`;
+  if (reserved !== undefined) return ['setting-reserved', reserved.name];
   const foreign = [
     ...secrets.flatMap(({ name }) => overlay.get('secret', name) ?? []),
     ...settings.flatMap(({ name }) => overlay.get('setting', name) ?? []),
   ].find(({ metadata }) => metadata.owner !== owner);
-  return (
-    foreign && `The ${foreign.kind.toLowerCase()} "${foreign.metadata.name}" does not belong to "${owner}".`
-  );
+  return foreign && ['value-not-owned', foreign.kind, foreign.metadata.name, owner];
 }
 
 export function markPreview(overlay: Overlay, repository: Repository, { owner, branch }: Target): void {

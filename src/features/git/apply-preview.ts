@@ -1,7 +1,7 @@
 // Refuses a preview that would use the secret of another owner as a generated one, or take requests from its hosts.
 // apply-ownership.ts has the rules that apply to every deployment.
 
-import type { CommandResult, Manifest } from '../../model/command.ts';
+import type { ApplyResult, Manifest } from '../../model/command.ts';
 import { coversHost } from '../../model/network/route-names.ts';
 import { refused } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -10,7 +10,7 @@ export function refusedPreview(
   overlay: Overlay,
   owner: string,
   manifests: readonly Manifest[],
-): CommandResult | undefined {
+): ApplyResult | undefined {
   const serving = (host = '') =>
     overlay.routes().filter(({ spec }) => spec.host !== undefined && coversHost(spec.host, host));
   const foreign = manifests
@@ -21,8 +21,5 @@ export function refusedPreview(
     .find((one) => one !== undefined && one.metadata.owner !== owner);
   if (foreign === undefined) return undefined;
   const { kind, metadata } = foreign;
-  return refused(
-    'CONFLICT',
-    `The ${kind.toLowerCase()} "${metadata.name}" has a ${kind === 'Route' ? 'host' : 'name'} that the preview needs: rename the branch.`,
-  );
+  return refused('CONFLICT', ['preview-conflict', kind, metadata.name]);
 }

@@ -1,8 +1,8 @@
 // The commands of followed repositories (G1 to G5 of schema.ts).
 
-import type { CommandResult, DeploymentStart } from '../../model/command.ts';
+import type { ApplyResult, DeploymentStart } from '../../model/command.ts';
 import type { Preconditions } from '../../model/preconditions.ts';
-import { keepsNoSecrets } from '../../model/security/security.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import {
   type CommandOf,
   notFound,
@@ -30,7 +30,7 @@ type RepositoryApplier<Command> = (
   repository: Repository,
   command: Command,
   sections: readonly SectionApplier[],
-) => CommandResult;
+) => ApplyResult;
 type Spec = CommandOf<'repository.put'>['spec'];
 
 export const gitState = {
@@ -75,7 +75,7 @@ function byLeader<Command extends PlannedFor>(apply: RepositoryApplier<Command>)
   return (overlay, command, sections) => {
     const repository = overlay.get('repository', command.name);
     if (repository?.metadata.uid !== command.uid || repository.metadata.generation !== command.generation)
-      return stale(`the repository "${command.name}" has changed`);
+      return stale(['repository-changed', command.name]);
     return apply(overlay, repository, command, sections);
   };
 }
@@ -91,13 +91,13 @@ const grantFields = [...accessFields, 'branch', 'path', 'variables', 'prune'] as
 function reasonForSpec(
   { name, spec }: Pick<CommandOf<'repository.put'>, 'name' | 'spec'>,
   privileges: Privileges,
-): string | undefined {
-  if (spec.role === 'admin') return 'Only an admin can grant the role admin to a repository.';
+): Reason | undefined {
+  if (spec.role === 'admin') return ['admin-repository'];
   if (sameIn(accessFields, privileges.rows.get('repository', name)?.spec, spec)) return undefined;
-  return spec.credentials && privileges.protectionOfSecret(spec.credentials);
+  return spec.credentials === undefined ? undefined : privileges.protectionOfSecret(spec.credentials);
 }
 
-function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): CommandResult {
+function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): ApplyResult {
   const { name } = command;
   const existing = overlay.get('repository', name);
   const refusal =
@@ -121,23 +121,20 @@ function putRepository(overlay: Overlay, command: CommandOf<'repository.put'>): 
   });
 }
 
-function refusedCreation(overlay: Overlay, name: string): CommandResult | undefined {
+function refusedCreation(overlay: Overlay, name: string): ApplyResult | undefined {
   if (overlay.sizeBefore('repository') >= gitLimits.repositoriesMax)
-    return refused('CONFLICT', `A cluster follows at most ${gitLimits.repositoriesMax} repositories.`);
+    return refused('CONFLICT', ['too-many-repositories', gitLimits.repositoriesMax]);
   const preview = previewWithOwner(overlay, name);
   if (preview === undefined) return undefined;
-  return refused('CONFLICT', `"${name}" is the owner of the preview ${preview}: choose another name.`);
+  return refused('CONFLICT', ['owner-of-preview', name, preview]);
 }
 
-function refusedCredentials(overlay: Overlay, { credentials }: Spec): CommandResult | undefined {
+function refusedCredentials(overlay: Overlay, { credentials }: Spec): ApplyResult | undefined {
   if (credentials === undefined || overlay.get('secret', credentials) !== undefined) return undefined;
   const mode = overlay.security.cluster?.mode ?? 'open';
-  if (mode !== 'locked') return refused('CONFLICT', keepsNoSecrets(mode));
-  // The message omits the name, which may be a token given by mistake.
-  return refused(
-    'INVALID',
-    'The credentials name no secret: create one with `orion secret set NAME -f FILE`.',
-  );
+  if (mode !== 'locked') return refused('CONFLICT', ['secrets-need-lock', mode]);
+  // The reason omits the name, which may be a token given by mistake.
+  return refused('INVALID', ['credentials-missing']);
 }
 
 /** Another source is always deployed. A failed commit gets another try if `spec` may have fixed it. */
@@ -157,17 +154,17 @@ function pause(
   overlay: Overlay,
   repository: Repository,
   { paused }: CommandOf<'repository.pause'>,
-): CommandResult {
+): ApplyResult {
   return written(overlay, { ...repository, spec: { ...repository.spec, paused } });
 }
 
-function retry(overlay: Overlay, repository: Repository): CommandResult {
+function retry(overlay: Overlay, repository: Repository): ApplyResult {
   const deployments = withRetry(repository.status.deployments, ({ state }) => state === 'failed');
   return written(overlay, { ...repository, status: { ...repository.status, deployments } });
 }
 
 /** Previews stop, because nothing would expire them. All else stays, including their volumes. */
-function deleteRepository(overlay: Overlay, repository: Repository): CommandResult {
+function deleteRepository(overlay: Overlay, repository: Repository): ApplyResult {
   for (const { preview, branch } of repository.status.deployments)
     if (preview === true) deletePreviewWorkloads(overlay, repository, branch);
   overlay.delete(repository);
@@ -178,7 +175,7 @@ function trustHost(
   overlay: Overlay,
   repository: Repository,
   command: CommandOf<'repository.trust'>,
-): CommandResult {
+): ApplyResult {
   return putStatus(overlay, repository, { knownHosts: repository.status.knownHosts ?? command.knownHosts });
 }
 
@@ -186,13 +183,13 @@ function forgetReport(
   overlay: Overlay,
   repository: Repository,
   { report }: CommandOf<'repository.reported'>,
-): CommandResult {
+): ApplyResult {
   return putStatus(overlay, repository, {
     unreported: repository.status.unreported.filter((one) => !same(one, report)),
   });
 }
 
-function written(overlay: Overlay, repository: Repository): CommandResult {
+function written(overlay: Overlay, repository: Repository): ApplyResult {
   const created = overlay.get('repository', repository.metadata.name) === undefined;
   overlay.put('repository', repository);
   return { kind: 'object', created, object: repository };

@@ -4,6 +4,7 @@ import type { FastifyInstance } from 'fastify';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -62,7 +63,7 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
       restrictedRoleOf(request.raw) &&
       body.credentials &&
       Privileges.in(context.unredactedView).protectionOfSecret(body.credentials);
-    if (protection) throw new OrionError('FORBIDDEN', protection);
+    if (protection) throw new OrionError('FORBIDDEN', renderReason(protection));
     const responseMs = gitLimits.planMs + limits.requestMs;
     allowResponse(request, responseMs);
     if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply, responseMs);

@@ -14,6 +14,7 @@ import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { gitRemoteSchema } from '../../model/git-remote.ts';
 import { metadataSchema, timestampSchema } from '../../model/metadata.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
+import { toNoun } from '../../model/refusals/template.ts';
 import { gitLimits } from './limits.ts';
 
 const previewsSchema = z.strictObject({
@@ -198,4 +199,25 @@ export const gitModel = {
   }),
   objects: { Repository: repositorySchema },
   bodies: { RepositoryBody: repositoryBodySchema, RepositoryPlanBody: planBodySchema },
+  refusals: {
+    'too-many-repositories': (max: number) => `A cluster follows at most ${max} repositories.`,
+    'owner-of-preview': (name: string, preview: string) =>
+      `"${name}" is the owner of the preview ${preview}: choose another name.`,
+    'credentials-missing': () =>
+      'The credentials name no secret: create one with `orion secret set NAME -f FILE`.',
+    'admin-repository': () => 'Only an admin can grant the role admin to a repository.',
+    'preview-name-taken': (name: string) => `Another app has the name "${name}": rename the branch.`,
+    'preview-conflict': (kind: string, name: string) =>
+      `The ${toNoun(kind)} "${name}" has a ${kind === 'Route' ? 'host' : 'name'} that the preview needs: rename the branch.`,
+    'volume-without-owner': (name: string, owner: string) =>
+      `The volume "${name}" has no owner: apply a manifest named "${owner}" that lists it, with \`orion apply\`.`,
+    'volume-of-other-owner': (name: string, owner: string) =>
+      `The volume "${name}" belongs to "${owner}", and a repository uses only its own volumes.`,
+    'setting-reserved': (name: string) => `The setting "${name}" is reserved for the cluster.`,
+    'value-not-owned': (kind: string, name: string, owner: string) =>
+      `The ${toNoun(kind)} "${name}" does not belong to "${owner}".`,
+    'repository-changed': (name: string) => `the repository "${name}" has changed`,
+    'commit-tried': () => 'the commit was tried before',
+    'preview-gone': () => 'the preview is gone',
+  },
 } satisfies FeatureModel;

@@ -1,6 +1,6 @@
 // Pushes and deletes images. As with a registry, a push restarts nothing that runs; jobs use it from their next attempt.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Image, Service } from '../../model/objects.ts';
 import { namesPushed } from '../../model/services/image-name.ts';
 import { currentOf, repeatRevision } from '../../server/state/apply/revision.ts';
@@ -24,7 +24,7 @@ export const imageState = {
 function pushImage(
   overlay: Overlay,
   { reference, variant, ...preconditions }: CommandOf<'image.push'>,
-): CommandResult {
+): ApplyResult {
   const existing = findPushed(overlay, reference);
   const unmet = unmetPrecondition(preconditions, existing);
   if (unmet !== undefined) return unmet;
@@ -35,9 +35,9 @@ function pushImage(
   const image = putVariant(overlay, { name, reference }, variant);
   const { pushedMax, architecturesMax } = imageLimits;
   if (image.spec.variants.length > architecturesMax)
-    return refused('CONFLICT', `An image has at most ${architecturesMax} architectures: delete it first.`);
+    return refused('CONFLICT', ['too-many-architectures', architecturesMax]);
   if (overlay.images().filter(({ spec }) => spec.reference !== undefined).length > pushedMax)
-    return refused('CONFLICT', `A cluster stores at most ${pushedMax} pushed images: delete unused ones.`);
+    return refused('CONFLICT', ['too-many-images', pushedMax]);
   for (const service of overlay.services())
     if (namesPushed(service.spec, reference)) offer(overlay, service, image);
   return { kind: 'object', created: existing === undefined, object: image };
@@ -71,15 +71,12 @@ function offer(overlay: Overlay, service: Service, { spec: { variants } }: Image
   overlay.put('service', { ...service, status: withPushed(service.status, variants) });
 }
 
-function deleteImage(overlay: Overlay, command: CommandOf<'image.delete'>): CommandResult {
+function deleteImage(overlay: Overlay, command: CommandOf<'image.delete'>): ApplyResult {
   const existing = overlay.get('image', command.name);
   if (existing === undefined) return notFound('Image', command.name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
-  if (existing.spec.reference === undefined) {
-    const message = `The image "${command.name}" was built from a Dockerfile, and is deleted with the last revision or job that uses it.`;
-    return refused('CONFLICT', message);
-  }
+  if (existing.spec.reference === undefined) return refused('CONFLICT', ['image-built', command.name]);
   overlay.delete(existing);
   return { kind: 'deleted' };
 }

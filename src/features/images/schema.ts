@@ -53,4 +53,10 @@ export const imageModel = {
   commands: commandSet<ImageCommand>({ 'image.push': 3, 'image.delete': 3 }),
   objects: { Image: imageSchema },
   bodies: { ImagePush: imagePushSchema },
+  refusals: {
+    'too-many-architectures': (max: number) => `An image has at most ${max} architectures: delete it first.`,
+    'too-many-images': (max: number) => `A cluster stores at most ${max} pushed images: delete unused ones.`,
+    'image-built': (name: string) =>
+      `The image "${name}" was built from a Dockerfile, and is deleted with the last revision or job that uses it.`,
+  },
 } satisfies FeatureModel;

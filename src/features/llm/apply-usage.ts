@@ -1,14 +1,14 @@
 // Adds the report of a proxy to the usage. A proxy repeats a report until it sees it in the state, so repeats are ignored.
 
 import { hash128 } from '../../lib/hash.ts';
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { addUsage, noUsage, usageOn } from '../../model/services/usage-counts.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
 import { modelUsageLimits } from './limits.ts';
 import type { ModelUsage } from './schema.ts';
 
-export function recordUsage(overlay: Overlay, { report }: CommandOf<'model.usage'>): CommandResult {
+export function recordUsage(overlay: Overlay, { report }: CommandOf<'model.usage'>): ApplyResult {
   const { reporter, sequence, entries } = report;
   const today = overlay.time.slice(0, 10);
   for (const { day, counts, ...spec } of entries) {

@@ -1,6 +1,6 @@
 // Records the usage of models, and the named files of a node, which the scheduler and users read.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
@@ -11,7 +11,7 @@ export const llmState = {
   appliers: { 'model.usage': recordUsage, 'node.files': recordFiles },
 } satisfies FeatureState<LlmCommand>;
 
-function recordFiles(overlay: Overlay, { node: name, files }: CommandOf<'node.files'>): CommandResult {
+function recordFiles(overlay: Overlay, { node: name, files }: CommandOf<'node.files'>): ApplyResult {
   const node = overlay.get('node', name);
   if (node === undefined) return stale(`node "${name}" is gone`);
   const { files: _files, ...status } = node.status;

@@ -1,8 +1,9 @@
 // Records the places of nodes, and gives a missing one up.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Event, Node } from '../../model/objects.ts';
-import { placeHint, placeOf, recordsAfter } from '../../model/volumes/places.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
+import { placeOf, recordsAfter } from '../../model/volumes/places.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, refused, stale } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
@@ -15,7 +16,7 @@ export const placeState = {
   roles: { 'node.acceptDisk': 'admin' },
 } satisfies FeatureState<PlaceCommand>;
 
-function recordPlaces(overlay: Overlay, command: CommandOf<'node.places'>): CommandResult {
+function recordPlaces(overlay: Overlay, command: CommandOf<'node.places'>): ApplyResult {
   const node = overlay.get('node', command.node);
   if (node === undefined) return stale(`node "${command.node}" is gone`);
   const places = recordsAfter(node, command.places, overlay.clusterId);
@@ -36,11 +37,11 @@ function recordPlaces(overlay: Overlay, command: CommandOf<'node.places'>): Comm
   return { kind: 'done' };
 }
 
-function acceptDisk(overlay: Overlay, { name, disk }: CommandOf<'node.acceptDisk'>): CommandResult {
+function acceptDisk(overlay: Overlay, { name, disk }: CommandOf<'node.acceptDisk'>): ApplyResult {
   const node = overlay.get('node', name);
   if (node === undefined) return notFound('Node', name);
   const obstacle = obstacleToAccept(node, disk);
-  if (obstacle !== undefined) return refused('CONFLICT', `Nothing was accepted: ${obstacle}.`);
+  if (obstacle !== undefined) return refused('CONFLICT', ['disk-not-accepted', obstacle]);
   const places = (node.status.places ?? []).map((one) =>
     one.name === disk ? Object.assign({ isGivenUp: true } as const, one) : one,
   );
@@ -51,13 +52,13 @@ function acceptDisk(overlay: Overlay, { name, disk }: CommandOf<'node.acceptDisk
   return { kind: 'done' };
 }
 
-function obstacleToAccept(node: Node, disk: string): string | undefined {
+function obstacleToAccept(node: Node, disk: string): Reason | undefined {
   const { name } = node.metadata;
   const { id, problem } = placeOf(node, disk) ?? {};
-  if (node.status.state !== 'ready') return `${name} is ${node.status.state}: start its agent first`;
-  if (problem === undefined) return `${name} misses no disk`;
-  if (problem.kind === 'failing') return `the disk of ${name} is failing: ${placeHint(name, problem)}`;
-  return id === undefined ? `${problem.message}: mount its disk` : undefined;
+  if (node.status.state !== 'ready') return ['agent-not-ready', name, node.status.state];
+  if (problem === undefined) return ['no-disk-missing', name];
+  if (problem.kind === 'failing') return ['disk-failing', name];
+  return id === undefined ? ['disk-not-mounted', problem.message] : undefined;
 }
 
 function report(

@@ -1,6 +1,6 @@
 // Plugins: the leader records the state of each one, and how far it has received events.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Plugin } from '../../model/objects.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, notFound, stale, unmetPrecondition } from '../../server/state/apply/validate.ts';
@@ -16,7 +16,7 @@ export const pluginState = {
   roles: { 'plugin.delete': 'admin' },
 } satisfies FeatureState<PluginCommand>;
 
-function reportPlugin(overlay: Overlay, command: CommandOf<'plugin.report'>): CommandResult {
+function reportPlugin(overlay: Overlay, command: CommandOf<'plugin.report'>): ApplyResult {
   const { name, uid, spec, status } = command;
   const existing = overlay.get('plugin', name);
   if (existing?.metadata.uid !== uid) return stale(`plugin ${name} was created or deleted meanwhile`);
@@ -39,7 +39,7 @@ function recordState(overlay: Overlay, { kind, metadata: { name, uid }, status }
   });
 }
 
-function deletePlugin(overlay: Overlay, command: CommandOf<'plugin.delete'>): CommandResult {
+function deletePlugin(overlay: Overlay, command: CommandOf<'plugin.delete'>): ApplyResult {
   const existing = overlay.get('plugin', command.name);
   if (existing === undefined) return notFound('Plugin', command.name);
   const unmet = unmetPrecondition(command, existing);

@@ -6,7 +6,7 @@
 // M4. A repeated push adds nothing, even if a consumer has deleted its message meanwhile: the message leaves a tombstone.
 
 import { present, unreachable } from '../../lib/assert.ts';
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import {
   dataText,
   type MessageRow,
@@ -38,7 +38,7 @@ export const queueState = {
   roles: { 'queue.batch': { steps: 'developer' } },
 } satisfies FeatureState<QueueCommand>;
 
-function applyQueueBatch(overlay: Overlay, { steps }: CommandOf<'queue.batch'>): CommandResult {
+function applyQueueBatch(overlay: Overlay, { steps }: CommandOf<'queue.batch'>): ApplyResult {
   return { kind: 'done', outcomes: steps.map((step) => applyStep(overlay, step)) };
 }
 
@@ -115,7 +115,7 @@ function hidden({ index }: Overlay, { receipt, hideSeconds }: StepOf<'take' | 'e
 }
 
 /** A message is hidden in the entry that creates its run, so no failure separates the two. */
-function consumeMessages(overlay: Overlay, { job }: CommandOf<'job.consume'>): CommandResult {
+function consumeMessages(overlay: Overlay, { job }: CommandOf<'job.consume'>): ApplyResult {
   if (overlay.get('job', job) === undefined) return stale(`job "${job}" is gone`);
   let runs = 0;
   while (runs < queueLimits.runsPerEntryMax && consumeOne(overlay, job)) runs += 1;

@@ -5,6 +5,7 @@ import { assert } from '../../lib/assert.ts';
 import { OrionError } from '../../lib/errors.ts';
 import type { MessageKey, MessageRow } from '../../model/jobs/queue-records.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
 import type { Call } from '../../server/api/handle.ts';
 import { invalid, preconditionsOf } from '../../server/api/request.ts';
@@ -21,7 +22,7 @@ export function guardQueue<Own extends QueueCall>(
     const { context, request, params } = call;
     const protection =
       restrictedRoleOf(request.raw) && Privileges.in(context.unredactedView).protectionOfQueue(params.name);
-    if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
+    if (protection !== undefined) throw new OrionError('FORBIDDEN', renderReason(protection));
     return serve(call);
   };
 }

@@ -1,6 +1,6 @@
 // Adds and deletes releases. A new one prunes those of old builds.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Release } from '../../model/objects.ts';
 import { type CommandOf, notFound, unmetPrecondition } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
@@ -22,7 +22,7 @@ const nameOf = ({ build, arch }: ReleaseSpec): string =>
     .slice(-63)
     .replace(/^-/, '');
 
-function putRelease(overlay: Overlay, { spec, running }: CommandOf<'release.put'>): CommandResult {
+function putRelease(overlay: Overlay, { spec, running }: CommandOf<'release.put'>): ApplyResult {
   const name = nameOf(spec);
   const existing = overlay.get('release', name);
   if (existing !== undefined && same(existing.spec, spec))
@@ -43,7 +43,7 @@ function prune(overlay: Overlay, newest: string, running: readonly string[]): vo
   for (const release of releases) if (!kept.has(release.spec.build)) overlay.delete(release);
 }
 
-function deleteRelease(overlay: Overlay, command: CommandOf<'release.delete'>): CommandResult {
+function deleteRelease(overlay: Overlay, command: CommandOf<'release.delete'>): ApplyResult {
   const existing = overlay.get('release', command.name);
   if (existing === undefined) return notFound('Release', command.name);
   const unmet = unmetPrecondition(command, existing);

@@ -1,6 +1,6 @@
 // Begins backups of the state, and records their copies.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Backup } from '../../model/objects.ts';
 import {
   type BackupCopy,
@@ -25,15 +25,12 @@ export const stateBackupState = {
 function begin(
   overlay: Overlay,
   { reason, fingerprint, voters }: CommandOf<'stateBackup.begin'>,
-): CommandResult {
+): ApplyResult {
   const [previous] = newestFirst(overlay.backups());
   if (reason === 'daily' && previous?.spec.fingerprint === fingerprint)
     return stale('this state has a backup');
   if (reason === 'manual' && isFull(overlay))
-    return refused(
-      'CONFLICT',
-      `The cluster has ${stateBackupLimits.youngMax} backups from the last 7 days: take fewer, or save one with \`orion backup FILE\`.`,
-    );
+    return refused('CONFLICT', ['too-many-backups', stateBackupLimits.youngMax]);
   if (previous !== undefined)
     overlay.put('backup', { ...previous, status: statusOf(previous.status.copies.map(superseded), false) });
   const { index, time } = overlay;
@@ -76,7 +73,7 @@ function prune(overlay: Overlay, reason: Backup['spec']['reason']): void {
     if (old !== usable && !young.has(old.metadata.name)) overlay.delete(old);
 }
 
-function report(overlay: Overlay, { name, copy }: CommandOf<'stateBackup.report'>): CommandResult {
+function report(overlay: Overlay, { name, copy }: CommandOf<'stateBackup.report'>): ApplyResult {
   const backup = overlay.get('backup', name);
   const before = backup?.status.copies.find((one) => placeOf(one) === placeOf(copy));
   if (backup === undefined || before === undefined) return stale(`the backup ${name} is gone`);

@@ -50,4 +50,8 @@ export type StateBackupCommand =
 export const stateBackupModel = {
   commands: commandSet<StateBackupCommand>({ 'stateBackup.begin': 3, 'stateBackup.report': 3 }),
   objects: { Backup: backupSchema },
+  refusals: {
+    'too-many-backups': (max: number) =>
+      `The cluster has ${max} backups from the last 7 days: take fewer, or save one with \`orion backup FILE\`.`,
+  },
 } satisfies FeatureModel;

@@ -1,6 +1,6 @@
 // Starts and cancels the upgrade of the cluster, and records its progress.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { upgradeName } from '../../model/level.ts';
 import {
   type CommandOf,
@@ -11,7 +11,7 @@ import {
 } from '../../server/state/apply/validate.ts';
 import type { FeatureState } from '../../server/state/feature.ts';
 import type { Overlay } from '../../server/state/overlay.ts';
-import { alreadyRunning, isRunning, type Upgrade, type UpgradeCommand } from './schema.ts';
+import { isRunning, type Upgrade, type UpgradeCommand } from './schema.ts';
 
 export const upgradeState = {
   appliers: {
@@ -22,16 +22,10 @@ export const upgradeState = {
   roles: { 'upgrade.start': 'admin', 'upgrade.delete': 'admin' },
 } satisfies FeatureState<UpgradeCommand>;
 
-function startUpgrade(overlay: Overlay, { spec }: CommandOf<'upgrade.start'>): CommandResult {
+function startUpgrade(overlay: Overlay, { spec }: CommandOf<'upgrade.start'>): ApplyResult {
   const last = overlay.get('upgrade', upgradeName);
-  if (isRunning(last)) return refused('CONFLICT', alreadyRunning);
-  if (overlay.level > spec.level) {
-    const hint = 'Only a backup from before the upgrade leads back.';
-    return refused(
-      'CONFLICT',
-      `Feature level ${overlay.level} is active, which earlier releases cannot open. ${hint}`,
-    );
-  }
+  if (isRunning(last)) return refused('CONFLICT', ['upgrade-running']);
+  if (overlay.level > spec.level) return refused('CONFLICT', ['level-too-high', overlay.level]);
   const metadata = last?.metadata ?? overlay.metadata({ name: upgradeName, labels: {} });
   const upgrade: Upgrade = {
     kind: 'Upgrade',
@@ -43,14 +37,14 @@ function startUpgrade(overlay: Overlay, { spec }: CommandOf<'upgrade.start'>): C
   return { kind: 'object', created: last === undefined, object: upgrade };
 }
 
-function deleteUpgrade(overlay: Overlay, command: CommandOf<'upgrade.delete'>): CommandResult {
+function deleteUpgrade(overlay: Overlay, command: CommandOf<'upgrade.delete'>): ApplyResult {
   const existing = overlay.get('upgrade', command.name);
   if (existing === undefined) return notFound('Upgrade', command.name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
   // Without a confirmation that machine returns to its previous release, so the level must not rise meanwhile.
   if (existing.status.current !== undefined)
-    return refused('CONFLICT', `${existing.status.current.name} is switching: retry when it has finished.`);
+    return refused('CONFLICT', ['machine-switching', existing.status.current.name]);
   overlay.delete(existing);
   return { kind: 'deleted' };
 }
@@ -58,7 +52,7 @@ function deleteUpgrade(overlay: Overlay, command: CommandOf<'upgrade.delete'>): 
 function reportUpgrade(
   overlay: Overlay,
   { resourceVersion, status }: CommandOf<'upgrade.report'>,
-): CommandResult {
+): ApplyResult {
   const existing = overlay.get('upgrade', upgradeName);
   if (existing?.metadata.resourceVersion !== resourceVersion) return stale('the upgrade has changed');
   overlay.put('upgrade', { ...existing, status });

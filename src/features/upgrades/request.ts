@@ -1,12 +1,12 @@
 // Turns a request into the spec of an upgrade, or refuses it before any machine is touched.
 
 import { OrionError } from '../../lib/errors.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import type { ReleaseInfo } from '../../model/release.ts';
 import type { ArchiveName } from '../../protocol/api/archives.ts';
 import { type Fleet, machineProblem, peerOf, quorumProblem } from './health.ts';
 import { upgradeLimits } from './limits.ts';
 import {
-  alreadyRunning,
   isRunning,
   type MachineUpgrade,
   type Upgrade,
@@ -25,7 +25,7 @@ const conflict = (message: string): OrionError => new OrionError('CONFLICT', mes
 /** Throws CONFLICT or QUORUM_AT_RISK. */
 export function specOf(body: UpgradeBody, facts: RequestFacts): UpgradeRequest {
   const { digests = [], skip = [], undo = false, force = false } = body;
-  if (isRunning(facts.last)) throw conflict(alreadyRunning);
+  if (isRunning(facts.last)) throw conflict(renderReason(['upgrade-running']));
   const names = [
     ...new Set([...facts.reports.keys(), ...facts.cluster.peers.map(({ id }) => id)]),
   ].toSorted();

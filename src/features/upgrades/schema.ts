@@ -82,9 +82,13 @@ export const upgradeModel = {
   commands: commandSet<UpgradeCommand>({ 'upgrade.start': 3, 'upgrade.delete': 3, 'upgrade.report': 3 }),
   objects: { Upgrade: upgradeSchema },
   bodies: { UpgradeBody: upgradeBodySchema },
+  refusals: {
+    'upgrade-running': () => 'An upgrade is running: `orion upgrade --cluster` without files follows it.',
+    'level-too-high': (level: number) =>
+      `Feature level ${level} is active, which earlier releases cannot open. Only a backup from before the upgrade leads back.`,
+    'machine-switching': (name: string) => `${name} is switching: retry when it has finished.`,
+  },
 } satisfies FeatureModel;
 
 export const isRunning = (upgrade: Upgrade | undefined): boolean =>
   upgrade?.status.state === 'preparing' || upgrade?.status.state === 'switching';
-
-export const alreadyRunning = 'An upgrade is running: `orion upgrade --cluster` without files follows it.';

@@ -1,6 +1,6 @@
 // Records the identity of a target, the nodes that miss it, and the checks of its repositories.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { BackupTarget } from '../../model/objects.ts';
 import { checkProblem, failedChecks, hasBackupAt, targetProblem } from '../../model/volumes/targets.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -11,9 +11,9 @@ import { withField } from '../../server/state/with-field.ts';
 export function reportTarget(
   overlay: Overlay,
   { name, repository, report }: CommandOf<'backupTarget.report'>,
-): CommandResult {
+): ApplyResult {
   const before = overlay.get('backupTarget', name);
-  if (before?.spec.repository !== repository) return stale(`the backup target ${name} has changed meanwhile`);
+  if (before?.spec.repository !== repository) return stale(['target-changed', name]);
   const { checkedUpTo, ...fields } = report;
   let status: BackupTarget['status'] = { ...before.status, ...fields };
   if (fields.identity !== undefined) status = withField(status, 'problem', undefined);
@@ -35,10 +35,10 @@ export function reportTarget(
 export function acceptTarget(
   overlay: Overlay,
   { name, repository, identity }: CommandOf<'backupTarget.accept'>,
-): CommandResult {
+): ApplyResult {
   const target = overlay.get('backupTarget', name);
   if (target === undefined) return notFound('BackupTarget', name);
-  if (target.spec.repository !== repository) return stale(`the backup target ${name} has changed meanwhile`);
+  if (target.spec.repository !== repository) return stale(['target-changed', name]);
   // The same repositories are still damaged.
   const checks = identity.id === target.status.identity?.id ? target.status.checks : undefined;
   overlay.put('backupTarget', { ...target, status: { identity, ...(checks && { checks }) } });
@@ -53,7 +53,7 @@ export function acceptTarget(
   return { kind: 'done' };
 }
 
-export function requestCheck(overlay: Overlay, { name }: CommandOf<'backupTarget.check'>): CommandResult {
+export function requestCheck(overlay: Overlay, { name }: CommandOf<'backupTarget.check'>): ApplyResult {
   const target = overlay.get('backupTarget', name);
   if (target === undefined) return notFound('BackupTarget', name);
   overlay.put('backupTarget', { ...target, status: { ...target.status, checkRequest: overlay.index } });

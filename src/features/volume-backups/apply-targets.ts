@@ -2,7 +2,7 @@
 
 import type { Issue } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import type { CommandResult, ObjectChange } from '../../model/command.ts';
+import type { ApplyResult, ObjectChange } from '../../model/command.ts';
 import { targetLevel } from '../../model/volumes/targets.ts';
 import { rootOf } from '../../server/state/apply/outcome.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from '../../server/state/apply/validate.ts';
@@ -61,14 +61,9 @@ export const applyTargets: SectionApplier = (overlay, { manifests }) => {
       issues.push({ path: `${rootOf(manifests, number)}spec.volumes[${at}].backup.to`, message });
     }
   }
-  if (issues.length > 0)
-    return refused(
-      'INVALID',
-      'Backups could not run: fix the listed errors.',
-      issues.slice(0, limits.issuesMax),
-    );
+  if (issues.length > 0) return refused('INVALID', ['backups-unusable'], issues.slice(0, limits.issuesMax));
   if (overlay.backupTargets().length > backupLimits.targetsMax)
-    return refused('CONFLICT', `A cluster has at most ${backupLimits.targetsMax} backup targets.`);
+    return refused('CONFLICT', ['limit-reached', 'BackupTarget', backupLimits.targetsMax]);
   return { kind: 'applied', changes: [...changes.values()] };
 };
 
@@ -83,17 +78,14 @@ function secretProblem(overlay: Overlay, name: string): string | undefined {
     : undefined;
 }
 
-export function deleteTarget(overlay: Overlay, command: CommandOf<'backupTarget.delete'>): CommandResult {
+export function deleteTarget(overlay: Overlay, command: CommandOf<'backupTarget.delete'>): ApplyResult {
   const { name } = command;
   const target = overlay.get('backupTarget', name);
   if (target === undefined) return notFound('BackupTarget', name);
   const unmet = unmetPrecondition(command, target);
   if (unmet !== undefined) return unmet;
   const users = usersOf(overlay, name);
-  if (users.length > 0) {
-    const message = `The backup target "${name}" is used by the volumes ${users.slice(0, 10).join(', ')}: first give them another target, or backup: off.`;
-    return refused('CONFLICT', message);
-  }
+  if (users.length > 0) return refused('CONFLICT', ['target-in-use', name, ...users.slice(0, 10)]);
   overlay.delete(target);
   return { kind: 'deleted' };
 }

@@ -1,6 +1,6 @@
 // The commands of backups.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import { type CommandOf, stale } from '../../server/state/apply/validate.ts';
@@ -30,7 +30,7 @@ export const backupState = {
 } satisfies FeatureState<BackupCommand>;
 
 /** A task is placed once, so that only one node ever gets its order. */
-function placeBackups(overlay: Overlay, { ids, node }: CommandOf<'backup.place'>): CommandResult {
+function placeBackups(overlay: Overlay, { ids, node }: CommandOf<'backup.place'>): ApplyResult {
   for (const volume of overlay.volumes()) {
     const { tasks = [] } = volume.status;
     const task = tasks.find(({ id, isPlaced }) => ids.includes(id) && isPlaced !== true);
@@ -44,7 +44,7 @@ function placeBackups(overlay: Overlay, { ids, node }: CommandOf<'backup.place'>
 function recordSchedules(
   overlay: Overlay,
   { name, uid, schedules }: CommandOf<'backup.schedule'>,
-): CommandResult {
+): ApplyResult {
   const volume = overlay.get('volume', name);
   if (volume?.metadata.uid !== uid) return stale(`the volume ${name} was deleted meanwhile`);
   const status = withField(

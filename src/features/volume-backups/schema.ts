@@ -142,4 +142,10 @@ export const backupModel = {
   bodies: { AcceptTargetBody: acceptTargetBodySchema },
   objects: { BackupTarget: targetSchema },
   sections: { backupTargets: { kind: 'BackupTarget' as const, level: 3, schema: targetsSchema } },
+  refusals: {
+    'backups-unusable': () => 'Backups could not run: fix the listed errors.',
+    'target-in-use': (name: string, ...volumes: string[]) =>
+      `The backup target "${name}" is used by the volumes ${volumes.join(', ')}: first give them another target, or backup: off.`,
+    'target-changed': (name: string) => `the backup target ${name} has changed meanwhile`,
+  },
 } satisfies FeatureModel;

@@ -2,6 +2,7 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import type { Volume } from '../../model/objects.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
 import { absent } from '../../server/api/resources/reading.ts';
 import { Privileges } from '../../server/state/privileged.ts';
@@ -21,5 +22,5 @@ export function assertUnprotected(
   { metadata }: Volume,
 ): void {
   const protection = restrictedRoleOf(request) && Privileges.in(view).protectionOfVolumes([metadata.name]);
-  if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
+  if (protection !== undefined) throw new OrionError('FORBIDDEN', renderReason(protection));
 }

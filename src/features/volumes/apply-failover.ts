@@ -1,9 +1,10 @@
 // Holders, failovers, and the recovery of volumes after a restore of the cluster (V3, V6 and V7 of schema.ts).
 
 import { present } from '../../lib/assert.ts';
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Event, Volume } from '../../model/objects.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import { isFaultOfNode, isReserving } from '../../model/services/replica.ts';
 import type { VolumeEpoch } from '../../model/services/volume-schema.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
@@ -43,7 +44,7 @@ function planned(overlay: Overlay, { name, uid, epoch }: VolumeEpoch): Volume | 
   return volume?.metadata.uid === uid && volume.status.epoch === epoch ? volume : undefined;
 }
 
-function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.holders'>): CommandResult {
+function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.holders'>): ApplyResult {
   for (const one of volumes) {
     const volume = planned(overlay, one);
     if (volume === undefined) return stale(`volume "${one.name}" has changed`);
@@ -52,15 +53,13 @@ function setHolders(overlay: Overlay, { volumes, holders }: CommandOf<'volume.ho
   return { kind: 'done' };
 }
 
-function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'>): CommandResult {
+function failOverManually(overlay: Overlay, command: CommandOf<'volume.failover'>): ApplyResult {
   const obstacle = failOver(overlay, command, { reason: 'VolumeFailedOver', cause: 'on request' });
-  return obstacle === undefined
-    ? { kind: 'done' }
-    : refused('CONFLICT', `Nothing has failed over: ${obstacle}.`);
+  return obstacle === undefined ? { kind: 'done' } : refused('CONFLICT', ['failover-blocked', obstacle]);
 }
 
 /** Fails over only if the owner has acknowledged the fence (V6 of schema.ts). */
-function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.autoFailover'>): CommandResult {
+function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.autoFailover'>): ApplyResult {
   const isFenced = command.volumes.every((one) => planned(overlay, one)?.status.fence?.acknowledged === true);
   if (!isFenced || (command.isOwnerOutdated && overlay.level < 4))
     return stale('the owner may still run the services');
@@ -69,7 +68,7 @@ function failOverAutomatically(overlay: Overlay, command: CommandOf<'volume.auto
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
 
-function recover(overlay: Overlay, command: CommandOf<'volume.recover'>): CommandResult {
+function recover(overlay: Overlay, command: CommandOf<'volume.recover'>): ApplyResult {
   // The latest data counts, wherever the users can run.
   const obstacle = failOver(
     overlay,
@@ -91,7 +90,7 @@ function failOver(
     cause,
     extent = '',
   }: { readonly reason: string; readonly cause: string; readonly extent?: string },
-): string | undefined {
+): Reason | undefined {
   const obstacle = obstacleToFailover(overlay, failover);
   if (obstacle !== undefined) return obstacle;
   const { to, newerOn } = failover;
@@ -132,29 +131,33 @@ function failOver(
 function obstacleToFailover(
   overlay: Overlay,
   { to, volumes: copied, emptied = [], isOwnerOutdated, isForced }: Failover,
-): string | undefined {
+): Reason | undefined {
   const volumes = [...copied, ...emptied];
   const rows = volumes.flatMap((one) => planned(overlay, one) ?? []);
   const [first] = rows;
-  if (first === undefined || rows.length < volumes.length) return 'the volume has changed meanwhile';
+  if (first === undefined || rows.length < volumes.length) return ['epoch-changed'];
   const group = groupOf(groupsOf(overlay), first.metadata.name)?.volumes ?? [first];
   // An owner that is up keeps what is intact and would otherwise be lost, or need not leave.
   const mayStay = ({ spec }: Volume): boolean =>
     overlay.level >= 4 && isOwnerOutdated && (spec.copies === 0 || copied.length === 0);
   if (rows.some((one) => !group.includes(one)) || group.some((one) => !rows.includes(one) && !mayStay(one)))
-    return 'its services mount other volumes by now';
-  if (!isOwnerOutdated && isAlive(first.status.node, overlay)) return `its node ${first.status.node} is back`;
-  const obstacle = obstacleOnNode(to, overlay);
-  if (obstacle !== undefined || overlay.level < 4 || isForced === true) return obstacle;
-  const app = usersAsApp(rows, overlay);
-  return misfitAfterFailover(app, to, overlay) ?? stepBeforeFailover(app, to, overlay, overlay.timeMs);
+    return ['group-changed'];
+  if (!isOwnerOutdated && isAlive(first.status.node, overlay))
+    return ['owner-is-back', first.status.node ?? ''];
+  let obstacle = obstacleOnNode(to, overlay);
+  if (overlay.level >= 4 && isForced !== true) {
+    const app = usersAsApp(rows, overlay);
+    obstacle ??=
+      misfitAfterFailover(app, to, overlay) ?? stepBeforeFailover(app, to, overlay, overlay.timeMs);
+  }
+  return obstacle === undefined ? undefined : ['detail', obstacle];
 }
 
 /** V7. The epoch of the marker is kept if possible, so that a later directory that turns up can still win. */
 function adopt(
   overlay: Overlay,
   { volume: expected, node, directory }: CommandOf<'volume.adopt'>,
-): CommandResult {
+): ApplyResult {
   const volume = planned(overlay, expected);
   if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
   const { uid, epoch } = directory;
@@ -181,7 +184,7 @@ function adopt(
 }
 
 /** V7. The acknowledgement of its fence was given to the former cluster. */
-function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confirm'>): CommandResult {
+function confirm(overlay: Overlay, { volume: expected }: CommandOf<'volume.confirm'>): ApplyResult {
   const volume = planned(overlay, expected);
   if (volume === undefined) return stale(`volume "${expected.name}" has changed`);
   const { fence: _fence, ...status } = volume.status;

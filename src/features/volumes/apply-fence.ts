@@ -4,7 +4,7 @@
 // F2. A replica that had it from its creation never ran without it. If an existing one gets it, the owner must acknowledge a new fence.
 // F3. So a new owner, which gets only new replicas, inherits the acknowledgement: it may fail before it has said anything.
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Assignment, Job, Service } from '../../model/objects.ts';
 import { mountsVolume } from '../../model/services/volumes.ts';
 import { groupsOf, type VolumeGroup } from '../../model/volumes/groups.ts';
@@ -95,7 +95,7 @@ function setIsolation(overlay: Overlay, replica: Assignment, onIsolation: 'stop'
 export function acknowledgeFence(
   overlay: Overlay,
   { node, id }: CommandOf<'volume.acknowledge'>,
-): CommandResult {
+): ApplyResult {
   for (const volume of overlay.volumes()) {
     const { status } = volume;
     if (status.node === node && status.fence?.id === id)

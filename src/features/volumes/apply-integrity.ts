@@ -1,7 +1,8 @@
 // Requested verifications, and the events for the damage and the collapses that agents report.
 
 import { agentSupports } from '../../model/capabilities.ts';
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import { groupOf, groupsOf } from '../../model/volumes/groups.ts';
 import { isAlive } from '../../model/volumes/operations.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
@@ -12,29 +13,24 @@ import { volumeLimits } from './limits.ts';
 
 export const integrityAppliers = { 'volume.verify': startVerification, 'volume.announce': announce };
 
-function startVerification(overlay: Overlay, { name, id }: CommandOf<'volume.verify'>): CommandResult {
+function startVerification(overlay: Overlay, { name, id }: CommandOf<'volume.verify'>): ApplyResult {
   if (overlay.get('volume', name) === undefined) return notFound('Volume', name);
   const group = groupOf(groupsOf(overlay), name);
-  if (group === undefined)
-    return refused('CONFLICT', `The volume "${name}" has no data yet: start a service that mounts it.`);
+  if (group === undefined) return refused('CONFLICT', ['volume-without-data', name]);
   const obstacle = obstacleOnOwner(overlay, group.node) ?? obstacleInVolumes(group.volumes, 'verify');
-  if (obstacle !== undefined)
-    return refused('CONFLICT', `The volume "${name}" cannot be verified: ${obstacle}.`);
+  if (obstacle !== undefined) return refused('CONFLICT', ['verification-blocked', name, obstacle]);
   const task = { id, kind: 'verify', node: group.node, since: overlay.time } as const;
   for (const one of group.volumes)
     overlay.put('volume', { ...one, status: { ...one.status, tasks: [...(one.status.tasks ?? []), task] } });
   return { kind: 'done' };
 }
 
-function obstacleOnOwner(overlay: Overlay, node: string): string | undefined {
-  if (!isAlive(node, overlay))
-    return `its node ${node} is down; a failover or a restore verifies the copy that it uses`;
-  return agentSupports(overlay.get('node', node), 'level4')
-    ? undefined
-    : `the agent of ${node} is too old; upgrade it`;
+function obstacleOnOwner(overlay: Overlay, node: string): Reason | undefined {
+  if (!isAlive(node, overlay)) return ['owner-down', node];
+  return agentSupports(overlay.get('node', node), 'level4') ? undefined : ['agent-too-old', node];
 }
 
-function announce(overlay: Overlay, command: CommandOf<'volume.announce'>): CommandResult {
+function announce(overlay: Overlay, command: CommandOf<'volume.announce'>): ApplyResult {
   const { name, uid } = command.volume;
   const { id, reason } = command;
   const volume = overlay.get('volume', name);

@@ -58,22 +58,13 @@ export const createVolumes: SectionApplier = (overlay, command) => {
     } else if (existing.metadata.owner === owner)
       changes.set(name, { kind: 'Volume', name, action: 'unchanged' });
   }
-  if (count > volumeLimits.volumesMax) {
-    return refused(
-      'CONFLICT',
-      `A cluster has at most ${volumeLimits.volumesMax} volumes: delete those that nothing mounts.`,
-    );
-  }
+  if (count > volumeLimits.volumesMax)
+    return refused('CONFLICT', ['too-many-volumes', volumeLimits.volumesMax]);
   const issues = mentions.flatMap((mention): Issue[] => {
     const message = accessProblem(overlay, mention);
     return message === undefined ? [] : [{ path: mention.path, message }];
   });
-  if (issues.length > 0)
-    return refused(
-      'CONFLICT',
-      'A volume cannot be used: fix the listed errors.',
-      issues.slice(0, limits.issuesMax),
-    );
+  if (issues.length > 0) return refused('CONFLICT', ['volume-unusable'], issues.slice(0, limits.issuesMax));
   for (const name of updateSpecs(overlay, command)) {
     if (changes.get(name)?.action !== 'created')
       changes.set(name, { kind: 'Volume', name, action: 'updated' });

@@ -1,6 +1,6 @@
 // The commands of moves, restores and imports (X1 to X6 of src/model/volumes/operations.ts).
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { isAttempt } from '../../model/jobs/jobs.ts';
 import type { Service, Volume } from '../../model/objects.ts';
 import { holdsSlot, isEnded, isHeld } from '../../model/services/replica.ts';
@@ -46,14 +46,14 @@ export const operationAppliers = {
 
 const participles = { move: 'moved', restore: 'restored', import: 'imported' } as const;
 
-function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): CommandResult {
+function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): ApplyResult {
   const { id, name, to, operation: kind } = command;
   const sources = command.operation === 'move' ? {} : command.sources;
   const filled = Object.keys(sources).map((one) => overlay.get('volume', one) ?? create(overlay, one));
   const volume = overlay.get('volume', name);
   if (volume === undefined) return notFound('Volume', name);
   if (overlay.volumes().length > volumeLimits.volumesMax)
-    return refused('CONFLICT', `A cluster has at most ${volumeLimits.volumesMax} volumes: delete some.`);
+    return refused('CONFLICT', ['too-many-volumes-to-fill', volumeLimits.volumesMax]);
   if (kind === 'move' && volume.status.node === to) {
     putResult(overlay, volume, { id, kind });
     return { kind: 'done' };
@@ -63,7 +63,7 @@ function beginOperation(overlay: Overlay, command: CommandOf<'volume.begin'>): C
   const intent = { kind, to, volumes: kind === 'move' ? movedWith(volume, overlay) : filled, ...outage };
   const obstacle = obstacleToBegin(intent, overlay);
   if (obstacle !== undefined)
-    return refused('CONFLICT', `The volume "${name}" cannot be ${participles[kind]}: ${obstacle}.`);
+    return refused('CONFLICT', ['operation-blocked', name, kind, ['detail', obstacle]]);
   return begin(overlay, intent, { id, ...outage }, sources);
 }
 
@@ -82,7 +82,7 @@ function create(overlay: Overlay, name: string): Volume {
   return volume;
 }
 
-function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>): CommandResult {
+function evacuate(overlay: Overlay, { name, to }: CommandOf<'volume.evacuate'>): ApplyResult {
   const volume = overlay.get('volume', name);
   if (volume === undefined || overlay.get('node', volume.status.node ?? '')?.spec.drain === undefined)
     return stale(`volume "${name}" is not on a draining node`);
@@ -97,7 +97,7 @@ function begin(
   { kind, to, volumes }: Intent,
   identity: Pick<VolumeOperation, 'id' | 'isForDrain' | 'isOwnerOutdated'>,
   sources: Readonly<Record<string, DataSource>> = {},
-): CommandResult {
+): ApplyResult {
   for (const volume of volumes) {
     const { name } = volume.metadata;
     const source = Object.hasOwn(sources, name) ? sources[name] : undefined;
@@ -134,8 +134,8 @@ function putResult(overlay: Overlay, volume: Volume, result: Omit<VolumeResult, 
 /** An apply function that runs only while the operation of its command is in one of `steps`. */
 function inStep<Command extends OperationStep>(
   steps: readonly VolumeOperation['step'][],
-  apply: (overlay: Overlay, running: Running, command: Command) => CommandResult,
-): (overlay: Overlay, command: Command) => CommandResult {
+  apply: (overlay: Overlay, running: Running, command: Command) => ApplyResult,
+): (overlay: Overlay, command: Command) => ApplyResult {
   return (overlay, command) => {
     const operation = overlay.get('volume', command.name)?.status.operation;
     if (operation?.id !== command.id || !steps.includes(operation.step))
@@ -145,7 +145,7 @@ function inStep<Command extends OperationStep>(
   };
 }
 
-function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['step']): CommandResult {
+function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['step']): ApplyResult {
   for (const volume of volumes) {
     const { operation } = volume.status;
     if (operation !== undefined) putOperation(overlay, volume, { ...operation, step, since: overlay.time });
@@ -154,7 +154,7 @@ function enter(overlay: Overlay, { volumes }: Running, step: VolumeOperation['st
 }
 
 /** Asks all replicas that use the volumes to stop (X3 of src/model/volumes/operations.ts). */
-function stopUsers(overlay: Overlay, running: Running): CommandResult {
+function stopUsers(overlay: Overlay, running: Running): ApplyResult {
   const obstacle = obstacleToOperation(running, overlay); // X5
   if (obstacle !== undefined) return abort(overlay, running, obstacle);
   for (const replica of replicasToEnd(running, overlay)) {
@@ -164,7 +164,7 @@ function stopUsers(overlay: Overlay, running: Running): CommandResult {
   return enter(overlay, running, 'stopping');
 }
 
-function finish(overlay: Overlay, running: Running): CommandResult {
+function finish(overlay: Overlay, running: Running): ApplyResult {
   const [replica] = replicasToEnd(running, overlay);
   if (replica !== undefined) return stale(`"${replica.metadata.name}" has to end first`); // X3
   return enter(overlay, running, 'finishing');
@@ -175,7 +175,7 @@ function commit(
   overlay: Overlay,
   running: Running,
   { generations }: CommandOf<'volume.commit'>,
-): CommandResult {
+): ApplyResult {
   const { id, kind, to, step, volumes } = running;
   const [replica] = replicasToEnd(running, overlay);
   if (replica !== undefined) return abort(overlay, running, `${replica.spec.service} has started again`); // X3
@@ -204,7 +204,7 @@ function commit(
 }
 
 /** X1. The controllers then start the users where they were. */
-function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reason: string): CommandResult {
+function abort(overlay: Overlay, { id, kind, to, step, volumes }: Running, reason: string): ApplyResult {
   const error = reason.slice(0, volumeLimits.errorCharsMax);
   const { members, replicas } = usersAsApp(volumes, overlay);
   if (kind === 'move') {

@@ -1,5 +1,6 @@
 // The roles of the commands of volumes: only an admin acts on the data of a privileged service or job.
 
+import type { Reason } from '../../model/refusals/reason.ts';
 import { type CommandRoles, fromLevel4, type Rule } from '../../server/state/command-roles.ts';
 import { firstOf, type Privileges } from '../../server/state/privileged.ts';
 import type { VolumeCommand } from './schema.ts';
@@ -8,11 +9,11 @@ type Named = { readonly name: string };
 
 const volume: Rule<Named> = ({ name }, privileges) => privileges.protectionOfVolumes([name]);
 
-const each = (rows: readonly Named[], privileges: Privileges): string | undefined =>
+const each = (rows: readonly Named[], privileges: Privileges): Reason | undefined =>
   privileges.protectionOfVolumes(rows.map(({ name }) => name));
 
 /** An operation stops and moves the whole app of each user. */
-const apps = (rows: readonly Named[], privileges: Privileges): string | undefined =>
+const apps = (rows: readonly Named[], privileges: Privileges): Reason | undefined =>
   firstOf(
     rows.flatMap(({ name }) => privileges.rows.get('volume', name)?.status.usedBy ?? []),
     (user) => privileges.protectionOfPlace(user),
@@ -24,9 +25,7 @@ export const volumeRoles: CommandRoles<VolumeCommand> = {
     sources: (command, privileges) =>
       'sources' in command ? privileges.protectionOfVolumes(Object.keys(command.sources)) : undefined,
     operation: fromLevel4(({ name, operation }, privileges) =>
-      operation === 'import'
-        ? 'An import reads any directory of a node. This needs the role admin.'
-        : apps([{ name }], privileges),
+      operation === 'import' ? ['import-needs-admin'] : apps([{ name }], privileges),
     ),
     id: 'developer',
     to: 'developer',

@@ -1,8 +1,9 @@
 // Tasks: requested copies, backups and restore tests. A volume has at most one of each kind, and each ends with a result.
 
 import { agentSupports } from '../../model/capabilities.ts';
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import type { Volume } from '../../model/objects.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import type { ScheduledKind } from '../../model/volumes/backups.ts';
 import { groupOf, groupsOf, holdersOf } from '../../model/volumes/groups.ts';
 import { policyOf } from '../../model/volumes/policy.ts';
@@ -15,13 +16,12 @@ import { volumeLimits } from './limits.ts';
 
 type Status = Volume['status'];
 
-export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask'>): CommandResult {
+export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask'>): ApplyResult {
   const { name, id, task: kind } = command;
   const volume = overlay.get('volume', name);
   if (volume === undefined) return notFound('Volume', name);
   const group = groupOf(groupsOf(overlay), name);
-  if (group === undefined)
-    return refused('CONFLICT', `The volume "${name}" has no data yet: start a service that mounts it.`);
+  if (group === undefined) return refused('CONFLICT', ['volume-without-data', name]);
   const task: VolumeTask = {
     id,
     kind,
@@ -34,39 +34,35 @@ export function startTask(overlay: Overlay, command: CommandOf<'volume.startTask
     obstacleOnNode(overlay, task.node) ??
     obstacleInVolumes(volumes, kind) ??
     (kind === 'copy' ? obstacleToCopy(volume, holdersOf(group)) : obstacleToBackup(volume));
-  if (obstacle !== undefined)
-    return refused('CONFLICT', `The ${kind} of the volume "${name}" cannot start: ${obstacle}.`);
+  if (obstacle !== undefined) return refused('CONFLICT', ['task-blocked', name, kind, obstacle]);
   for (const one of volumes)
     overlay.put('volume', { ...one, status: { ...one.status, tasks: [...(one.status.tasks ?? []), task] } });
   return { kind: 'done' };
 }
 
-function obstacleOnNode(overlay: Overlay, name: string): string | undefined {
+function obstacleOnNode(overlay: Overlay, name: string): Reason | undefined {
   const node = overlay.get('node', name);
-  if (node === undefined || node.status.state === 'down') return `the node ${name} is down`;
-  return agentSupports(node, 'level3') ? undefined : `the agent of ${name} is too old; upgrade it`;
+  if (node === undefined || node.status.state === 'down') return ['task-node-down', name];
+  return agentSupports(node, 'level3') ? undefined : ['agent-too-old', name];
 }
 
-export function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind']): string | undefined {
-  const busy = volumes.flatMap(
+export function obstacleInVolumes(volumes: readonly Volume[], kind: VolumeTask['kind']): Reason | undefined {
+  const [busy] = volumes.flatMap(
     ({ status }) => status.operation ?? status.tasks?.find((one) => one.kind === kind) ?? [],
   );
-  const work = busy[0]?.kind === 'verify' ? 'verification' : busy[0]?.kind;
-  return work && `a ${work} is in progress; retry when it has ended`;
+  return busy && ['work-in-progress', busy.kind];
 }
 
-const obstacleToBackup = ({ spec }: Volume): string | undefined =>
-  spec.backup === undefined
-    ? 'add `backup: { to: TARGET }` to it in spec.volumes of its manifest'
-    : undefined;
+const obstacleToBackup = ({ spec }: Volume): Reason | undefined =>
+  spec.backup === undefined ? ['no-backup-target'] : undefined;
 
-function obstacleToCopy({ spec }: Volume, holders: readonly string[]): string | undefined {
-  if (policyOf(spec).copies === 0) return 'it has `copies: 0`';
-  return holders.length === 0 ? 'no other node can keep a copy; add one' : undefined;
+function obstacleToCopy({ spec }: Volume, holders: readonly string[]): Reason | undefined {
+  if (policyOf(spec).copies === 0) return ['no-copies'];
+  return holders.length === 0 ? ['no-holder'] : undefined;
 }
 
 /** Ignores volumes that no longer have the task. */
-export function endTask(overlay: Overlay, { id, error, backup }: CommandOf<'volume.endTask'>): CommandResult {
+export function endTask(overlay: Overlay, { id, error, backup }: CommandOf<'volume.endTask'>): ApplyResult {
   for (const volume of overlay.volumes()) {
     const task = volume.status.tasks?.find((one) => one.id === id);
     if (task === undefined) continue;

@@ -1,6 +1,6 @@
 // The commands of volumes (V1 to V7 of schema.ts).
 
-import type { CommandResult } from '../../model/command.ts';
+import type { ApplyResult } from '../../model/command.ts';
 import { recordEvent } from '../../server/state/apply/event.ts';
 import type { CommandOf } from '../../server/state/apply/validate.ts';
 import { deleteVolume, putDeletions } from '../../server/state/apply/volume-deletion.ts';
@@ -40,7 +40,7 @@ export const volumeState = {
 function reportVolumes(
   overlay: Overlay,
   { node, created, removed }: CommandOf<'volume.report'>,
-): CommandResult {
+): ApplyResult {
   for (const { name, uid, epoch } of created) {
     const volume = overlay.get('volume', name);
     if (volume?.metadata.uid !== uid) continue;

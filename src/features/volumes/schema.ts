@@ -20,6 +20,7 @@ import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
 import { metadataSchema } from '../../model/metadata.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
+import type { Phrase } from '../../model/refusals/template.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
 import {
   type CopyCommand,
@@ -100,4 +101,34 @@ export const volumeModel = {
   responses: { VolumeHistory: volumeHistorySchema, RestoreStarted: restoreStartedSchema },
   objects: { Volume: volumeSchema },
   sections: { volumes: { kind: 'Volume' as const, level: 3, schema: volumesSchema } },
+  refusals: {
+    'too-many-volumes': (max: number) =>
+      `A cluster has at most ${max} volumes: delete those that nothing mounts.`,
+    'volume-unusable': () => 'A volume cannot be used: fix the listed errors.',
+    'too-many-volumes-to-fill': (max: number) => `A cluster has at most ${max} volumes: delete some.`,
+    'operation-blocked': (name: string, operation: string, cause: Phrase) =>
+      `The volume "${name}" cannot be ${operation === 'import' ? 'imported' : `${operation}d`}: ${cause}.`,
+    'import-needs-admin': () => 'An import reads any directory of a node. This needs the role admin.',
+    'volume-changed': (name: string) =>
+      `The volume "${name}" has changed: see \`orion describe volume ${name}\`.`,
+    'failover-blocked': (cause: Phrase) => `Nothing has failed over: ${cause}.`,
+    'epoch-changed': () => 'the volume has changed meanwhile',
+    'group-changed': () => 'its services mount other volumes by now',
+    'owner-is-back': (node: string) => `its node ${node} is back`,
+    'volume-without-data': (name: string) =>
+      `The volume "${name}" has no data yet: start a service that mounts it.`,
+    'task-blocked': (name: string, task: string, cause: Phrase) =>
+      `The ${task} of the volume "${name}" cannot start: ${cause}.`,
+    'verification-blocked': (name: string, cause: Phrase) =>
+      `The volume "${name}" cannot be verified: ${cause}.`,
+    'task-node-down': (node: string) => `the node ${node} is down`,
+    'owner-down': (node: string) =>
+      `its node ${node} is down; a failover or a restore verifies the copy that it uses`,
+    'agent-too-old': (node: string) => `the agent of ${node} is too old; upgrade it`,
+    'work-in-progress': (kind: string) =>
+      `a ${kind === 'verify' ? 'verification' : kind} is in progress; retry when it has ended`,
+    'no-backup-target': () => 'add `backup: { to: TARGET }` to it in spec.volumes of its manifest',
+    'no-copies': () => 'it has `copies: 0`',
+    'no-holder': () => 'no other node can keep a copy; add one',
+  },
 } satisfies FeatureModel;

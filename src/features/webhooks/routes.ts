@@ -15,6 +15,7 @@ import { jobLimits } from '../../lib/limits.ts';
 import type { CommandBody } from '../../model/command.ts';
 import { payloadOf } from '../../model/jobs/payload.ts';
 import { findHook } from '../../model/jobs/triggers.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { webhookUse } from '../../model/security/secret-uses.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
@@ -126,7 +127,7 @@ function assertUnreadable(
   if (view.security.secret(secret) !== undefined) return;
   const privilege = Privileges.in(view).of(view.table('job').get(job));
   if (privilege === undefined) return;
-  const message = `The job "${job}" ${privilege}, so its webhook needs a secret, not a setting. Store a new value with \`orion secret set ${secret}\`.`;
+  const message = `The job "${job}" ${renderReason(privilege)}, so its webhook needs a secret, not a setting. Store a new value with \`orion secret set ${secret}\`.`;
   throw new OrionError('FORBIDDEN', message);
 }
 

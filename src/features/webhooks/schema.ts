@@ -15,4 +15,7 @@ export type WebhookCommand = {
 
 export const webhookModel = {
   commands: commandSet<WebhookCommand>({ 'job.hook': 2 }),
+  refusals: {
+    'hook-changed': (hook: string) => `The hook "${hook}" has just changed: send the request again.`,
+  },
 } satisfies FeatureModel;

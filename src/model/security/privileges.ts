@@ -10,6 +10,7 @@ import { OrionError } from '../../lib/errors.ts';
 import type { Metadata } from '../metadata.ts';
 import { acmeSetting } from '../network/acme-options.ts';
 import type { Job, Service, Setting, Workload } from '../objects.ts';
+import type { Reason } from '../refusals/reason.ts';
 import type { ContainerOptions, Mount, MountRules } from '../services/container-schema.ts';
 import { developerUlimits, fieldRoles, optionRoles } from './field-roles.ts';
 
@@ -31,7 +32,7 @@ export interface Permitted {
 }
 
 /** P1. Why only `admin` may control `program`, such as "mounts /etc"; undefined if a developer may. */
-export function privilegeOf(program: Program, permitted: Permitted): string | undefined {
+export function privilegeOf(program: Program, permitted: Permitted): Reason | undefined {
   for (const role of checkedRoles) {
     const reason = checks[role](program, permitted);
     if (reason !== undefined) return reason;
@@ -41,16 +42,16 @@ export function privilegeOf(program: Program, permitted: Permitted): string | un
 
 const checkedRoles = Object.values(fieldRoles).filter((role) => role !== 'developer');
 
-type Check = (program: Program, permitted: Permitted) => string | undefined;
+type Check = (program: Program, permitted: Permitted) => Reason | undefined;
 
 const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
-  devices: ({ devices }) => devices && 'has devices',
+  devices: ({ devices }) => devices && ['has-devices'],
   options: ({ container = {} }, { level }) => {
     for (const [option, role] of Object.entries(optionRoles)) {
       if (container[option as keyof ContainerOptions] === undefined || role === 'developer') continue;
-      if (role === 'admin') return `sets container.${option}`;
+      if (role === 'admin') return ['sets-option', option];
       const raised = level >= 4 ? raisedUlimit(container) : undefined;
-      if (raised !== undefined) return `raises container.ulimits.${raised} above ${developerUlimits[raised]}`;
+      if (raised !== undefined) return ['raises-ulimit', raised, developerUlimits[raised] ?? 0];
     }
     return undefined;
   },
@@ -58,7 +59,7 @@ const checks: Readonly<Record<(typeof checkedRoles)[number], Check>> = {
     const outside = containerMounts(program).find(
       (mount) => !isWithin(mount.source, directories) && !inherited.some((one) => covers(one, mount)),
     );
-    return outside && `mounts ${outside.source}`;
+    return outside && ['mounts', outside.source];
   },
 };
 

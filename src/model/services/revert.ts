@@ -2,23 +2,24 @@
 
 import type { Service } from '../objects.ts';
 import type { RevisionRow } from '../records.ts';
+import type { Reason } from '../refusals/reason.ts';
 import { secretsOf } from '../security/secret-references.ts';
 import { settingsOf } from './references.ts';
 
 /**
  * The last complete revision before the current one of `service`, if the cluster can still run it unchanged,
- * or else a sentence that explains why not. `revisions`: the service's, oldest first. `changedAt`: log index
+ * or else the reason why it cannot. `revisions`: the service's, oldest first. `changedAt`: log index
  * of the last change of a setting or secret, or undefined if it does not exist.
  */
 export function revertTarget(
   { metadata, status }: Service,
   revisions: readonly RevisionRow[],
   changedAt: (kind: 'setting' | 'secret', name: string) => number | undefined,
-): RevisionRow | string {
+): RevisionRow | Reason {
   const target = revisions.findLast(
     (row) => row.serviceUid === metadata.uid && row.revision < status.revision && row.result === 'complete',
   );
-  if (target === undefined) return 'no earlier revision was complete';
+  if (target === undefined) return ['no-complete-revision'];
   const used = [
     ...[...settingsOf(target.spec)].map((name) => ['setting', name] as const),
     ...[...secretsOf(target.spec)].map((name) => ['secret', name] as const),
@@ -26,7 +27,7 @@ export function revertTarget(
   for (const [kind, name] of used) {
     const index = changedAt(kind, name);
     if (index === undefined || index > target.index) {
-      return `the ${kind} "${name}" has changed since revision ${target.revision}`;
+      return ['value-changed', kind, name, target.revision];
     }
   }
   return target;

@@ -24,6 +24,10 @@ export const writesVolume = ({ volumes }: Mounting, name: string): boolean =>
 export const sharesVolume = (a: Mounting, { volumes }: Mounting): boolean =>
   volumes?.some(({ volume }) => mountsVolume(a, volume)) === true;
 
+/** How to allow several writers on `volume`. */
+export const manyWritersHint = (volume: string): string =>
+  `if the program is made for that, add \`volumes: [{ name: ${volume}, manyWriters: true }]\` to the manifest of the volume, or \`x-orion: { manyWriters: true }\` to its Compose file`;
+
 /** Why a volume cannot be deleted. */
 export const volumeInUse = (name: string, users: readonly string[]): string =>
   `The volume "${name}" is mounted by ${users.slice(0, 10).join(', ')}: delete them, or remove their mounts and wait for the rollout.`;

@@ -7,7 +7,7 @@ import { jobNameOf } from '../jobs/jobs.ts';
 import type { Assignment, Job, Service, ServiceSpec, Volume } from '../objects.ts';
 import { dataMountsOf } from '../services/binding.ts';
 import { isReserving } from '../services/replica.ts';
-import { volumeNamesOf, writesVolume } from '../services/volumes.ts';
+import { manyWritersHint, volumeNamesOf, writesVolume } from '../services/volumes.ts';
 import type { OperationRows } from './operations.ts';
 
 export const writersLevel = 4;
@@ -61,10 +61,6 @@ export function rivalAttempt(
     (one) => isReserving(one) && names.some((name) => writesVolume(one.spec.workload, name)),
   );
 }
-
-/** How to allow several writers on `volume`. */
-export const manyWritersHint = (volume: string): string =>
-  `if the program is made for that, add \`volumes: [{ name: ${volume}, manyWriters: true }]\` to the manifest of the volume, or \`x-orion: { manyWriters: true }\` to its Compose file`;
 
 /** One for each service or job that has kept several writers on `volume` from an earlier release. */
 export function writersWarningsOf(

@@ -2,7 +2,8 @@
 // The check is in apply because the state may change between a check in the API and the entry. It examines the command
 // (command-roles.ts) and what that changed (change-roles.ts), so that it covers every way to write.
 
-import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { ApplyResult, CommandBody } from '../../model/command.ts';
+import { renderReason } from '../../model/refusals/reason.ts';
 import { inheritanceOf } from '../../model/security/privileges.ts';
 import { featureRoles } from './apply/registry.ts';
 import { refused } from './apply/validate.ts';
@@ -21,7 +22,7 @@ export function refusalForDeveloper(
   view: View,
   command: CommandBody,
   changes: readonly RowChange[],
-): CommandResult | undefined {
+): ApplyResult | undefined {
   const privileges = Privileges.in(view);
   if (!privileges.isEnforced) return undefined;
   const reason =
@@ -35,7 +36,7 @@ export function refusalForImages(
   view: View,
   command: CommandBody,
   changes: readonly RowChange[],
-): CommandResult | undefined {
+): ApplyResult | undefined {
   // A revert returns to what was accepted before, and a refusal would leave the rollout stuck.
   if (command.kind === 'rollout.revert') return undefined;
   let privileges: Privileges | undefined;
@@ -46,8 +47,13 @@ export function refusalForImages(
     if (!privileges.isEnforced) return undefined;
     const privilege = privileges.ofSpec(after, inheritanceOf(after.metadata)?.mounts ?? []);
     if (privilege === undefined) continue;
-    const message = `The ${after.kind.toLowerCase()} "${after.metadata.name}" ${privilege}, but a developer pushed its image ${after.spec.image}. Push it as admin, or delete it to use a registry.`;
-    return refused('CONFLICT', message);
+    return refused('CONFLICT', [
+      'image-by-developer',
+      after.kind,
+      after.metadata.name,
+      privilege,
+      String(after.spec.image),
+    ]);
   }
   return undefined;
 }
@@ -55,5 +61,7 @@ export function refusalForImages(
 const programOf = ({ kind, spec, status }: Owner): unknown => (kind === 'Job' ? spec : status.revision);
 
 /** Why a developer may neither change `owner` nor run commands in it. Undefined if they may. */
-export const protectionOf = (view: View, owner: Owner | undefined): string | undefined =>
-  Privileges.in(view).protectionOf(owner);
+export function protectionOf(view: View, owner: Owner | undefined): string | undefined {
+  const protection = Privileges.in(view).protectionOf(owner);
+  return protection && renderReason(protection);
+}

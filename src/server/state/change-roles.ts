@@ -2,6 +2,7 @@
 
 import type { ObjectKind } from '../../model/kinds.ts';
 import type { Image, Job, ObjectOf, ServiceSpec } from '../../model/objects.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import { containerMounts, covers, inheritanceOf } from '../../model/security/privileges.ts';
 import { isReserving } from '../../model/security/secret-uses.ts';
 import { namesPushed } from '../../model/services/image-name.ts';
@@ -10,7 +11,7 @@ import { dashboardProtection } from './dashboard-protection.ts';
 import { firstOf, needsAdmin, type Owner, type Privileges } from './privileged.ts';
 import type { ObjectRow } from './row.ts';
 import { same } from './same.ts';
-import { describeUser, secretUsersIn, secretUsesOf } from './secret-users.ts';
+import { secretUsersIn, secretUsesOf } from './secret-users.ts';
 import type { RowChange } from './view.ts';
 
 interface Change<Row> {
@@ -20,7 +21,7 @@ interface Change<Row> {
   readonly after: Row | undefined;
 }
 
-type ChangeRule<Row> = (change: Change<Row>, privileges: Privileges) => string | undefined;
+type ChangeRule<Row> = (change: Change<Row>, privileges: Privileges) => Reason | undefined;
 
 /** `admin`: a developer may neither create nor delete it, nor change its spec. A new kind does not compile until it is listed. */
 const rules: { readonly [Kind in ObjectKind]: 'developer' | 'admin' | ChangeRule<ObjectOf[Kind]> } = {
@@ -29,8 +30,8 @@ const rules: { readonly [Kind in ObjectKind]: 'developer' | 'admin' | ChangeRule
   Setting: ({ row }, privileges) => reasonForValue(privileges, 'Setting', row.metadata.name),
   Secret: ({ row }, privileges) => reasonForValue(privileges, 'Secret', row.metadata.name),
   Image: reasonForImage,
-  Channel: ({ row }) => directsPeers(row.metadata.name),
-  BackupTarget: ({ row }) => controlsRestic(row.metadata.name),
+  Channel: ({ row }) => ['directs-peers', row.metadata.name],
+  BackupTarget: ({ row }) => ['controls-restic', row.metadata.name],
   // Its spec has the command of a restore test, which runs in its service, and decides which backups stay.
   Volume: ({ row, before, after }, privileges) =>
     before === undefined || after === undefined || same(before.spec, after.spec)
@@ -58,23 +59,21 @@ const rules: { readonly [Kind in ObjectKind]: 'developer' | 'admin' | ChangeRule
 };
 
 /** Why `change` needs the role admin. Undefined if a developer may make it. */
-export function reasonForChange({ before, after }: RowChange, privileges: Privileges): string | undefined {
+export function reasonForChange({ before, after }: RowChange, privileges: Privileges): Reason | undefined {
   const row = after ?? before;
   if (row === undefined) return undefined;
   const rule = rules[row.kind] as 'developer' | 'admin' | ChangeRule<ObjectRow>;
   const change = { row, before, after };
   const reason = typeof rule === 'function' ? rule(change, privileges) : undefined;
   if (reason !== undefined || privileges.rows.level < 4 || same(before?.spec, after?.spec)) return reason;
-  return rule === 'admin'
-    ? `Changing ${describeUser(row)} needs the role admin.`
-    : reasonForUses(change, privileges);
+  return rule === 'admin' ? ['admin-object', row.kind, row.metadata.name] : reasonForUses(change, privileges);
 }
 
 /** A developer may neither direct a reserved secret, nor end its reservation. */
 function reasonForUses(
   { row, before, after }: Change<ObjectRow>,
   privileges: Privileges,
-): string | undefined {
+): Reason | undefined {
   const uses = secretUsesOf(after);
   const released = secretUsesOf(before).filter(
     (old) => isReserving(old) && !uses.some((one) => isReserving(one) && one.secret === old.secret),
@@ -84,7 +83,7 @@ function reasonForUses(
   return firstOf([...released, ...directed], ({ secret }) => privileges.protectionOfSecret(secret));
 }
 
-function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges): string | undefined {
+function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges): Reason | undefined {
   if (before !== undefined && after !== undefined && same(askedOf(before), askedOf(after))) return undefined;
   const protection = privileges.protectionOf(before);
   if (protection !== undefined || after === undefined) return protection;
@@ -97,7 +96,7 @@ function reasonForOwner({ before, after }: Change<Owner>, privileges: Privileges
 }
 
 /** The leader moves and restarts a whole app once a member does not fit its node (src/model/scheduling/app.ts, G4). */
-function reasonForApp(before: Owner | undefined, after: Owner, privileges: Privileges): string | undefined {
+function reasonForApp(before: Owner | undefined, after: Owner, privileges: Privileges): Reason | undefined {
   const { rows } = privileges;
   const { app } = after.spec;
   if (app === undefined || rows.level < 4) return undefined;
@@ -110,7 +109,7 @@ function reasonForApp(before: Owner | undefined, after: Owner, privileges: Privi
     (isStopped(after) || !isStopped(before)) &&
     (runsThere(after) || !runsThere(before));
   const protection = staysThere ? undefined : privileges.protectionOfApp(app);
-  return protection && `This change of "${after.metadata.name}" can move the app "${app}". ${protection}`;
+  return protection && ['may-move-app', after.metadata.name, app, protection];
 }
 
 const fitFields: readonly (keyof ServiceSpec)[] = [
@@ -139,14 +138,14 @@ export function reasonForValue(
   privileges: Privileges,
   kind: 'Setting' | 'Secret',
   name: string,
-): string | undefined {
+): Reason | undefined {
   const { rows } = privileges;
   const users = kind === 'Secret' ? secretUsersIn(rows, ({ secret }) => secret === name) : [];
   const userOf = (its: ObjectKind): string | undefined =>
     users.find(({ row }) => row.kind === its)?.row.metadata.name;
   const [target, channel] = [userOf('BackupTarget'), userOf('Channel')];
-  if (target !== undefined) return controlsRestic(target);
-  if (channel !== undefined) return directsPeers(channel);
+  if (target !== undefined) return ['controls-restic', target];
+  if (channel !== undefined) return ['directs-peers', channel];
   // The secret of a webhook may be a setting.
   const isUser = (job: Job): boolean =>
     secretUsesOf(job).some(
@@ -160,18 +159,12 @@ export function reasonForValue(
 }
 
 /** Peers do not read Dockerfiles, so every image of an admin may be the base of a privileged build. Without it, the name would mean a registry's. */
-function reasonForImage({ row, before }: Change<Image>, privileges: Privileges): string | undefined {
+function reasonForImage({ row, before }: Change<Image>, privileges: Privileges): Reason | undefined {
   const { rows } = privileges;
   const mayBeBase = rows.level >= 4 && before?.spec.variants.some((one) => one.byDeveloper !== true) === true;
   return firstOf([...rows.all('service'), ...rows.all('job')], (owner) => {
     if (namesPushed(owner.spec, row.spec.reference)) return privileges.protectionOf(owner);
     const protection = mayBeBase && owner.spec.dockerfile ? privileges.protectionOf(owner) : undefined;
-    return protection && `An admin pushed this image, and a build may use it. ${protection}`;
+    return protection && ['may-be-base-image', protection];
   });
 }
-
-const controlsRestic = (target: string): string =>
-  `The backup target "${target}" and its secrets control restic, which runs as root. This needs the role admin.`;
-
-const directsPeers = (channel: string): string =>
-  `The channel "${channel}" and its secrets decide where peers send alerts and secrets. This needs the role admin.`;

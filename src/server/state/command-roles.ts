@@ -3,10 +3,11 @@
 
 import type { CommandBody } from '../../model/command.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import { firstOf, type Privileges } from './privileged.ts';
 
 /** Why `command` needs the role admin; undefined if a developer may send it. It runs if its field is present, and the reason is stored in the audit. */
-export type Rule<Command> = (command: Command, privileges: Privileges) => string | undefined;
+export type Rule<Command> = (command: Command, privileges: Privileges) => Reason | undefined;
 
 type FieldOf<Command> = Command extends unknown
   ? Exclude<keyof Command, 'kind' | keyof Fenced | keyof Preconditions>
@@ -34,13 +35,13 @@ export function reasonForCommand(
   roles: CommandRoles<CommandBody>,
   command: CommandBody,
   privileges: Privileges,
-): string | undefined {
+): Reason | undefined {
   const fields = roles[command.kind] as
     | Readonly<Record<string, 'developer' | Rule<CommandBody>>>
     | string
     | undefined;
   if (typeof fields !== 'object')
-    return privileges.rows.level >= 4 ? `The command ${command.kind} needs the role admin.` : undefined;
+    return privileges.rows.level >= 4 ? ['admin-command', command.kind] : undefined;
   return firstOf(Object.entries(fields), ([field, rule]) =>
     rule === 'developer' || Reflect.get(command, field) === undefined ? undefined : rule(command, privileges),
   );

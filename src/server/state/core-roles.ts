@@ -2,6 +2,7 @@
 
 import type { CommandBody, FeatureCommand } from '../../model/command.ts';
 import { overlapOf, serviceNameOf } from '../../model/jobs/jobs.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import { isAdminSetting } from '../../model/security/privileges.ts';
 import { reasonForValue } from './change-roles.ts';
 import { type CommandRoles, fromLevel4, type Rule } from './command-roles.ts';
@@ -13,7 +14,7 @@ const service: Rule<Named> = ({ name }, privileges) => privileges.protectionOfNa
 
 const app: Rule<Named> = ({ name }, privileges) => privileges.protectionOfPlace(name);
 
-const job = (name: string | undefined, privileges: Privileges): string | undefined =>
+const job = (name: string | undefined, privileges: Privileges): Reason | undefined =>
   name === undefined ? undefined : privileges.protectionOfNamed([serviceNameOf(name)]);
 
 /** The success of a run starts its followers later, so it does not matter whether they are active now. */
@@ -27,9 +28,7 @@ const replacesRun: Rule<Named> = ({ name }, privileges) => {
 };
 
 const setting: Rule<Named> = ({ name }, { rows }) =>
-  isAdminSetting(name, rows.get('setting', name))
-    ? `The setting "${name}" configures the cluster. This needs the role admin.`
-    : undefined;
+  isAdminSetting(name, rows.get('setting', name)) ? ['admin-setting', name] : undefined;
 
 export const coreRoles: CommandRoles<Exclude<CommandBody, FeatureCommand>> = {
   'manifest.apply': {

@@ -1,6 +1,6 @@
 // What a feature declares in its apply.ts. features.ts lists the declarations.
 
-import type { CommandBody, CommandResult } from '../../model/command.ts';
+import type { ApplyResult, CommandBody } from '../../model/command.ts';
 import type { CommandOf } from './apply/validate.ts';
 import type { CommandRoles } from './command-roles.ts';
 import type { Overlay } from './overlay.ts';
@@ -10,7 +10,7 @@ export type Applier<Body> = (
   overlay: Overlay,
   command: Body,
   sections: readonly SectionApplier[],
-) => CommandResult;
+) => ApplyResult;
 
 /** An apply function for each of these commands. */
 export type Appliers<Body extends CommandBody> = {
@@ -24,7 +24,7 @@ export type Appliers<Body extends CommandBody> = {
 export type SectionApplier = (
   overlay: Overlay,
   command: CommandOf<'manifest.apply'>,
-) => Extract<CommandResult, { kind: 'applied' | 'refused' }>;
+) => Extract<ApplyResult, { kind: 'applied' | 'refused' }>;
 
 export interface FeatureState<Body extends CommandBody> {
   readonly appliers: Appliers<Body>;

@@ -6,10 +6,8 @@ export const stateLimits = {
   tokensMax: 1_000,
   /** Logouts and used links that the state records for one token; beyond that, its oldest sessions end. */
   endedSessionsMax: 100,
-  /** Stored length of a refusal's message. */
+  /** Stored length of a refusal's message, or of its reason as JSON. */
   operationMessageCharsMax: 1_024,
-  /** Messages of refusals that a peer keeps in memory. The oldest are dropped. */
-  refusalMessagesMax: 5_000,
   /** Changes stored per operation. The rest are omitted. */
   operationChangesMax: 1_000,
   /** Bindings of deleted services kept per node. The oldest are dropped. */

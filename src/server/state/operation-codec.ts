@@ -27,12 +27,12 @@ export function recordOf(row: OperationRow, before: OperationRow | undefined): s
     unlessRepeated(row.code, before?.code),
     unlessRepeated(row.status, before?.status),
   ];
-  const { bodyDigest, changes, clientMs, leader, members, message, object } = row;
-  const more = { bodyDigest, changes, clientMs, leader, members, message, object } satisfies Record<
+  const { bodyDigest, changes, clientMs, leader, members, message, object, reason } = row;
+  const more = { bodyDigest, changes, clientMs, leader, members, message, object, reason } satisfies Record<
     keyof More,
     unknown
   >;
-  if ((object ?? bodyDigest ?? changes ?? clientMs ?? leader ?? members ?? message) !== undefined)
+  if ((object ?? bodyDigest ?? changes ?? clientMs ?? leader ?? members ?? message ?? reason) !== undefined)
     record.push(more);
   return canonicalText(record);
 }

@@ -5,13 +5,14 @@
 // P2. So is every program that can influence a privileged one: it shares a namespace or a volume with it, its output is that one's input,
 //     or it has the secret of that one's webhook. Level 3 follows one volume and no input, and does not pass on the privilege of a secret.
 // P3. A program includes its replicas of older revisions, which hooks and `exec` reach, and the revision to which a failed rollout reverts.
-// P4. Reasons are stored in the audit, so their texts and their order at level 3 never change.
+// P4. Reasons are stored in the audit, so the order of the checks at a released level never changes.
 // P5. Apply asks for every changed service, and a developer chooses their number. So answers share their indexes, and no walk repeats
 //     a part that an earlier one found harmless.
 
 import { jobNameOf, serviceNameOf } from '../../model/jobs/jobs.ts';
 import { queuesOf } from '../../model/jobs/triggers.ts';
 import type { Job, Service } from '../../model/objects.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import {
   inheritanceOf,
   mountsSetting,
@@ -44,7 +45,7 @@ interface Member {
   /** The services whose namespaces it joins. */
   readonly joins: readonly string[];
   /** Why its own fields make it privileged (P1). */
-  readonly privilege: () => string | undefined;
+  readonly privilege: () => Reason | undefined;
 }
 
 /** The members that have a key in common, such as a volume, each with its position among all services and jobs. */
@@ -64,8 +65,8 @@ type Index = keyof typeof indexKeys;
 export class Privileges {
   readonly rows: Rows;
   readonly #pending: readonly Owner[];
-  readonly #reservationOf: (secret: string) => string | undefined;
-  readonly #reasons = new Map<Owner, string | undefined>();
+  readonly #reservationOf: (secret: string) => Reason | undefined;
+  readonly #reasons = new Map<Owner, Reason | undefined>();
   readonly #members = new Map<Owner, Member>();
   readonly #indexes = new Map<Index, ReadonlyMap<string, Group>>();
   /** P5: these neither are privileged, nor lead to a member that is. */
@@ -88,14 +89,14 @@ export class Privileges {
   }
 
   /** Why `owner` is privileged, such as "mounts /etc". Undefined if it is not. */
-  of(owner: Owner | undefined): string | undefined {
+  of(owner: Owner | undefined): Reason | undefined {
     if (owner === undefined || !this.isEnforced) return undefined;
     if (!this.#reasons.has(owner)) this.#reasons.set(owner, this.#reasonFor(this.#memberOf(owner)));
     return this.#reasons.get(owner);
   }
 
   /** The same for the spec of `owner` alone, with these mounts from before level 3. */
-  ofSpec(owner: Owner, inherited: Permitted['inherited']): string | undefined {
+  ofSpec(owner: Owner, inherited: Permitted['inherited']): Reason | undefined {
     const uses = this.rows.level >= 4 ? secretUsesOf(owner) : programUses(owner.spec);
     return this.#reasonFor(this.#newMember(owner, [owner.spec], uses, inherited));
   }
@@ -107,22 +108,22 @@ export class Privileges {
   }
 
   /** Why a developer may neither change `owner` nor run commands in it. Undefined if they may. */
-  protectionOf(owner: Owner | undefined): string | undefined {
+  protectionOf(owner: Owner | undefined): Reason | undefined {
     const privilege = this.of(owner);
     return owner && privilege && needsAdmin(owner, privilege);
   }
 
   /** The first protection among these services and `job/NAME`. */
-  protectionOfNamed(names: readonly string[]): string | undefined {
+  protectionOfNamed(names: readonly string[]): Reason | undefined {
     return firstOf(names, (name) => this.protectionOf(this.ownerNamed(name)));
   }
 
-  protectionOfApp(app: string): string | undefined {
+  protectionOfApp(app: string): Reason | undefined {
     return this.protectionOfNamed(this.rows.membersOf(app).map(({ metadata }) => metadata.name));
   }
 
   /** Why a developer may not move the service or `job/NAME`. The whole app moves with one of its members. */
-  protectionOfPlace(name: string): string | undefined {
+  protectionOfPlace(name: string): Reason | undefined {
     const app = this.ownerNamed(name)?.spec.app;
     return app === undefined ? this.protectionOfNamed([name]) : this.protectionOfApp(app);
   }
@@ -136,27 +137,27 @@ export class Privileges {
     return [...jobs];
   }
 
-  protectionOfVolumes(names: readonly string[]): string | undefined {
+  protectionOfVolumes(names: readonly string[]): Reason | undefined {
     return this.protectionOfNamed(
       names.flatMap((name) => this.rows.get('volume', name)?.status.usedBy ?? []),
     );
   }
 
   /** Why a developer may neither use nor replace `secret`. */
-  protectionOfSecret(secret: string): string | undefined {
+  protectionOfSecret(secret: string): Reason | undefined {
     const user = this.#reservationOf(secret);
-    if (user !== undefined) return `The secret "${secret}" belongs to ${user}. This needs the role admin.`;
+    if (user !== undefined) return ['admin-secret', secret, user];
     if (this.rows.level < 4) return undefined;
     const called = membersIn(this.#groups('webhook', [secret]));
     const protection = firstOf(called, ({ owner }) => this.protectionOf(owner));
-    return protection && `The secret "${secret}" starts a job through its webhook. ${protection}`;
+    return protection && ['secret-starts-job', secret, protection];
   }
 
   /** Why a developer may not change the messages of `queue`. */
-  protectionOfQueue(queue: string): string | undefined {
+  protectionOfQueue(queue: string): Reason | undefined {
     const consumers = this.rows.all('job').filter((job) => queuesOf(job).includes(queue));
     const protection = firstOf(consumers, (job) => this.protectionOf(job));
-    return protection && `The messages of the queue "${queue}" are the input of a job. ${protection}`;
+    return protection && ['queue-feeds-job', queue, protection];
   }
 
   /** A developer can give any other service a higher priority, so only privileged services preempt privileged ones. An app counts as one. */
@@ -173,19 +174,19 @@ export class Privileges {
     return !arePrivileged(victim).includes(true) || !arePrivileged(preemptor).includes(false);
   };
 
-  #reasonFor(start: Member): string | undefined {
+  #reasonFor(start: Member): Reason | undefined {
     const { level } = this.rows;
     const expanded = new Set<Group>();
     const reached = [...this.#influencedBy(start, expanded)];
     const byFields = firstOf(reached, ([member, path]) => {
       const privilege = member.privilege();
-      return privilege && path + privilege;
+      return privilege && reachedBy(path, privilege);
     });
     const reason =
       byFields ??
       firstOf(level >= 4 ? reached : reached.slice(0, 1), ([{ uses }, path]) => {
         const user = firstOf(uses, ({ secret }) => this.#reservationOf(secret));
-        return user && `${path}uses a secret of ${user}`;
+        return user && reachedBy(path, ['uses-admin-secret', user]);
       });
     // A walk at level 3 ends after one step, so it proves nothing about the others.
     if (reason === undefined && level >= 4) {
@@ -195,28 +196,26 @@ export class Privileges {
     return reason;
   }
 
-  /** P2. `start` and the members that it can influence, nearest first, each with the words that lead to it. Omits the harmless ones. */
-  #influencedBy(start: Member, expanded: Set<Group>): ReadonlyMap<Member, string> {
-    const reached = new Map<Member, string>();
+  /** Finds `start` and the members that it can influence (P2), nearest first, each with the links that lead to it. Omits the harmless ones. */
+  #influencedBy(start: Member, expanded: Set<Group>): ReadonlyMap<Member, readonly Reason[]> {
+    const reached = new Map<Member, readonly Reason[]>();
     const isNew = (member: Member): boolean => !reached.has(member) && !this.#harmless.has(member);
-    const add = (member: Member, path: string): void => {
+    const add = (member: Member, path: readonly Reason[]): void => {
       if (!isNew(member)) return;
       reached.set(member, path);
       addJoined(member, path);
     };
-    const addJoined = (member: Member, path: string): void => {
+    const addJoined = (member: Member, path: readonly Reason[]): void => {
       for (const joined of this.#joinedWith(member, isNew))
-        reached.set(joined, `${path}shares a namespace with "${joined.name}" that `);
+        reached.set(joined, [...path, ['shares-namespace', joined.name]]);
     };
-    add(start, '');
+    add(start, []);
     for (const [member, path] of reached) {
       addJoined(member, path); // Its older revisions may be in another app.
       const groups = this.#linksOf(member).filter((one) => !expanded.has(one) && !this.#harmless.has(one));
       for (const group of groups) expanded.add(group);
-      for (const next of membersIn(groups)) {
-        const link = member === start ? linkText(start, next) : 'is connected to';
-        add(next, `${link} "${next.owner.metadata.name}" that `);
-      }
+      for (const next of membersIn(groups))
+        add(next, [member === start ? findLink(start, next) : ['is-connected', next.owner.metadata.name]]);
       if (this.rows.level < 4) break;
     }
     return reached;
@@ -293,7 +292,7 @@ export class Privileges {
       rows.get('setting', mountsSetting)?.spec.data,
     ));
     const permitted = { directories, inherited, level: rows.level };
-    let found: { readonly privilege: string | undefined } | undefined;
+    let found: { readonly privilege: Reason | undefined } | undefined;
     return {
       owner,
       name: nameOf(owner),
@@ -312,12 +311,16 @@ const membersIn = (groups: readonly Group[]): readonly Member[] =>
   [...new Map(groups.flatMap((group) => [...group]))].sort(([, a], [, b]) => a - b).map(([member]) => member);
 
 /** How `member` influences `other`, which is in one of its groups. */
-function linkText({ volumes, uses }: Member, other: Member): string {
-  const shared = other.volumes.find((name) => volumes.includes(name));
-  if (shared !== undefined) return `shares the volume "${shared}" with`;
-  const isCaller = webhookSecretsOf(other.owner).some((name) => uses.some(({ secret }) => secret === name));
-  return isCaller ? 'has the secret of the webhook of' : 'passes its output to';
+function findLink({ volumes, uses }: Member, other: Member): Reason {
+  const { name } = other.owner.metadata;
+  const shared = other.volumes.find((one) => volumes.includes(one));
+  if (shared !== undefined) return ['shares-volume', name, shared];
+  const isCaller = webhookSecretsOf(other.owner).some((one) => uses.some(({ secret }) => secret === one));
+  return isCaller ? ['calls-webhook', name] : ['passes-output', name];
 }
+
+const reachedBy = (path: readonly Reason[], privilege: Reason): Reason =>
+  path.length === 0 ? privilege : ['reaches-privilege', privilege, ...path];
 
 const nameOf = ({ kind, metadata: { name } }: Owner): string => (kind === 'Job' ? serviceNameOf(name) : name);
 
@@ -327,8 +330,8 @@ const webhookSecretsOf = (owner: Owner): readonly string[] =>
 /** The first reason that `reasonFor` gives. */
 export function firstOf<T>(
   items: Iterable<T>,
-  reasonFor: (item: T) => string | undefined,
-): string | undefined {
+  reasonFor: (item: T) => Reason | undefined,
+): Reason | undefined {
   for (const item of items) {
     const reason = reasonFor(item);
     if (reason !== undefined) return reason;
@@ -336,7 +339,7 @@ export function firstOf<T>(
   return undefined;
 }
 
-const mountsHint = ` Developers may mount from /srv, /mnt, /media and the directories in the setting ${mountsSetting}.`;
-
-export const needsAdmin = ({ kind, metadata }: Owner, privilege: string): string =>
-  `The ${kind.toLowerCase()} "${metadata.name}" ${privilege}, which can lead to root on its node. This needs the role admin.${privilege.startsWith('mounts ') ? mountsHint : ''}`;
+export function needsAdmin({ kind, metadata }: Owner, privilege: Reason): Reason {
+  const protection: Reason = ['privileged', kind, metadata.name, privilege];
+  return privilege[0] === 'mounts' ? ['mounts-restricted', protection, mountsSetting] : protection;
+}

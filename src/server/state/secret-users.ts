@@ -5,6 +5,7 @@ import { otelOptionsOf, otelSetting } from '../../features/otel/schema.ts';
 import { aiOptionsOf, aiSetting } from '../../model/ai-options.ts';
 import { kinds, type ObjectKind, objectKinds } from '../../model/kinds.ts';
 import type { ObjectOf, Setting } from '../../model/objects.ts';
+import type { Reason } from '../../model/refusals/reason.ts';
 import { isOwnName } from '../../model/security/own-secrets.ts';
 import {
   assistantUse,
@@ -90,17 +91,13 @@ export const secretUsersIn = (rows: Pick<Rows, 'all'>, isWanted: (use: SecretUse
     .flatMap((row) => secretUsesOf(row).flatMap((use) => (isWanted(use) ? { row, use } : [])))
     .sort((a, b) => purposes.indexOf(a.use.purpose) - purposes.indexOf(b.use.purpose));
 
-/** Such as `the backup target "nas"`. */
-export const describeUser = ({ kind, metadata }: ObjectRow): string =>
-  `the ${kind === 'BackupTarget' ? 'backup target' : kind.toLowerCase()} "${metadata.name}"`;
-
-/** Looks up the object that reserves a secret for admins, as text. */
-export function reservationsIn(rows: Pick<Rows, 'all' | 'level'>): (secret: string) => string | undefined {
+/** Looks up the object that reserves a secret for admins. */
+export function reservationsIn(rows: Pick<Rows, 'all' | 'level'>): (secret: string) => Reason | undefined {
   let users: readonly SecretUser[] | undefined;
   return (secret) => {
-    if (rows.level >= 4 && isOwnName(secret)) return 'the cluster itself';
+    if (rows.level >= 4 && isOwnName(secret)) return ['cluster-itself'];
     users ??= secretUsersIn(rows, isReserving);
     const user = users.find(({ use }) => use.secret === secret);
-    return user && describeUser(user.row);
+    return user && ['objects', user.row.kind, 1, user.row.metadata.name];
   };
 }

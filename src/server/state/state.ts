@@ -12,6 +12,7 @@
 import { assert, present, unreachable } from '../../lib/assert.ts';
 import { messageOf } from '../../lib/errors.ts';
 import {
+  type ApplyResult,
   type Command,
   type CommandBody,
   type CommandResult,
@@ -24,6 +25,7 @@ import { type RowOf, type TableName, tableOf } from '../../model/kinds.ts';
 import { firstLevel } from '../../model/level.ts';
 import type { Assignment, Event, Node, Run, Service, Setting } from '../../model/objects.ts';
 import type { LevelRow, OperationRow, RevisionRow } from '../../model/records.ts';
+import { type Reason, renderReason } from '../../model/refusals/reason.ts';
 import { replyWithoutRun, type MembersChanged, outcomeOf, remember } from './apply/operation.ts';
 import { afterCommand } from './apply/registry.ts';
 import { runCommand } from './apply/run.ts';
@@ -33,7 +35,6 @@ import { refusalForDeveloper, refusalForImages } from './authorization.ts';
 import type { Bundles } from './bundles.ts';
 import { atOnce, type Contents, contentsInSteps, contentsOf, rowsOf } from './contents.ts';
 import { Overlay, type Sealed } from './overlay.ts';
-import { RefusalMessages } from './refusal-messages.ts';
 import { byCodeUnits, levelKey, type ObjectRow, type Row, type RowKey, type RowWrite } from './row.ts';
 import { emptyStateHash, IncrementalHash } from './state-hash.ts';
 import { writesOf, writesOfRaise } from './stored.ts';
@@ -75,7 +76,6 @@ export class State implements View {
   #clusterId = '';
   #dirty = new Map<RowKey, Row | undefined>();
   #hash = new IncrementalHash(emptyStateHash);
-  readonly #refusals = new RefusalMessages();
 
   constructor(restored: RestoredState) {
     atOnce(this.replace(restored));
@@ -191,10 +191,6 @@ export class State implements View {
     return this.#contents.operations.countBefore(index);
   }
 
-  operationMessage(row: OperationRow): string | undefined {
-    return this.#refusals.messageOf(row);
-  }
-
   revisionsOf(service: string): readonly RevisionRow[] {
     return this.#contents.revisions.of(service);
   }
@@ -226,7 +222,7 @@ export class State implements View {
   ): { readonly result: CommandResult; readonly changes: readonly RowChange[] } {
     const command: Command = { ...body, schema: commandSchemaVersion, requestId: '' };
     const { result, sealed } = this.#execute(command, { ...entry, index: this.#appliedIndex + 1 }, role);
-    return { result, changes: sealed.changes };
+    return { result: withMessage(result), changes: sealed.changes };
   }
 
   /** All rows, in no order. */
@@ -271,19 +267,12 @@ export class State implements View {
     const { origin } = command;
     const { operations } = this.#contents;
     const answer =
-      origin &&
-      replyWithoutRun(operations, origin, {
-        find: (kind, name, index) => this.#found(kind, name, index),
-        messageOf: (row) => this.operationMessage(row),
-      });
+      origin && replyWithoutRun(operations, origin, (kind, name, index) => this.#found(kind, name, index));
     if (answer !== undefined) return { result: answer, changes: [] };
     const { result, sealed } = this.#execute(command, entry, origin?.role);
     this.#store(entry, sealed);
-    if (origin !== undefined) {
-      remember(operations, origin, entry, outcomeOf(command, result, this.level));
-      if (result.kind === 'refused') this.#refusals.add(entry.index, result.message);
-    }
-    return { result, changes: sealed.changes };
+    if (origin !== undefined) remember(operations, origin, entry, outcomeOf(command, result, this.level));
+    return { result: withMessage(result), changes: sealed.changes };
   }
 
   /** An object as of `index`, or its current version if the change window does not reach that far. */
@@ -296,7 +285,7 @@ export class State implements View {
     command: Command,
     entry: { readonly index: number; readonly term: number; readonly time: number },
     role: Origin['role'],
-  ): { result: CommandResult; sealed: Sealed } {
+  ): { result: ApplyResult; sealed: Sealed } {
     try {
       const actor = command.origin?.actor ?? 'anonymous';
       const overlay = new Overlay(this.#contents, entry, { clusterId: this.#clusterId, actor, role });
@@ -310,13 +299,13 @@ export class State implements View {
       if (refusal !== undefined) return { result: refusal, sealed: nothing };
       return { result: this.#asSealed(result, sealed.changes), sealed };
     } catch (error) {
-      const message = `internal error applying entry ${entry.index} (${command.kind}); state unchanged: ${messageOf(error)}`;
-      return { result: refused('INTERNAL', message), sealed: nothing }; // S3
+      const reason: Reason = ['internal-error', entry.index, command.kind, ['detail', messageOf(error)]];
+      return { result: refused('INTERNAL', reason), sealed: nothing }; // S3
     }
   }
 
   /** Replaces the result's object with its final form, including version and derived status. */
-  #asSealed(result: CommandResult, changes: readonly RowChange[]): CommandResult {
+  #asSealed(result: ApplyResult, changes: readonly RowChange[]): ApplyResult {
     if (result.kind !== 'object') return result;
     const { kind, metadata } = result.object;
     const changed = changes.find(
@@ -375,6 +364,12 @@ export class State implements View {
   get #tables(): Tables {
     return this.#contents.tables;
   }
+}
+
+function withMessage(result: ApplyResult): CommandResult {
+  if (result.kind !== 'refused') return result;
+  const { reason, ...refusal } = result;
+  return { ...refusal, message: renderReason(reason) };
 }
 
 const nothing: Sealed = { changes: [], level: undefined, revisions: [], security: undefined, messages: [] };

@@ -93,8 +93,6 @@ export interface View {
   operationsBefore(index: number, count: number): readonly OperationRow[];
   /** The number of operations with an index below `index`. */
   operationCountBefore(index: number): number;
-  /** The message of an operation, also if its row has none. Peers may word it differently (refusal-messages.ts). */
-  operationMessage(row: OperationRow): string | undefined;
   /** Oldest first. */
   revisionsOf(service: string): readonly RevisionRow[];
 }

@@ -4,8 +4,8 @@
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import type { OperationRow } from '../../../model/records.ts';
+import { renderReason } from '../../../model/refusals/reason.ts';
 import type { AuditResponse, OperationView } from '../../../protocol/api/operations.ts';
-import type { View } from '../../state/view.ts';
 import { sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { apiLimits } from '../limits.ts';
@@ -25,7 +25,7 @@ export const operationRoutes: readonly Handler[] = [
         `No operation with this id has been applied or rejected yet: ${known}.`,
       );
     }
-    return sendJson(reply, 200, operationView(view, row));
+    return sendJson(reply, 200, operationView(row));
   }),
 
   handle(operationSpec.audit, async ({ context, request, reply }) => {
@@ -33,7 +33,7 @@ export const operationRoutes: readonly Handler[] = [
     const limit = count(query, 'limit', apiLimits.auditPageMax, apiLimits.auditPage, 1);
     const below = query.continue === undefined ? Number.POSITIVE_INFINITY : indexOf(query.continue);
     const view = await viewAs(query.consistency, reply, context);
-    const items = view.operationsBefore(below, limit).map((row) => operationView(view, row));
+    const items = view.operationsBefore(below, limit).map(operationView);
     const last = items.at(-1);
     const remaining = last === undefined ? 0 : view.operationCountBefore(last.index);
     const page: Omit<AuditResponse, 'items'> = {
@@ -44,14 +44,9 @@ export const operationRoutes: readonly Handler[] = [
   }),
 ];
 
-function operationView(view: View, row: OperationRow): OperationView {
-  const { kind: _kind, ...fields } = row;
-  const message = view.operationMessage(row);
-  return {
-    ...fields,
-    ...(message !== undefined && { message }),
-    state: row.code === 'OK' ? 'applied' : 'refused',
-  };
+function operationView({ kind: _kind, reason, ...row }: OperationRow): OperationView {
+  if (row.code === 'OK') return { ...row, state: 'applied' };
+  return { ...row, message: row.message ?? renderReason(reason), state: 'refused' };
 }
 
 /** The `continue` of the previous page. Operations are never written in between: the log index is enough. */

@@ -176,10 +176,6 @@ class RedactedView implements View {
     return this.#view.operationCountBefore(index);
   }
 
-  operationMessage(row: OperationRow): string | undefined {
-    return this.#view.operationMessage(row);
-  }
-
   /** Like a service, a revision has only the names of settings and secrets. */
   revisionsOf(service: string): readonly RevisionRow[] {
     return this.#view.revisionsOf(service);

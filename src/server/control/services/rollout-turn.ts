@@ -33,7 +33,7 @@ export function turnOf({ service, rollout, failed, view }: Turning): RolloutComm
     const version = view.table(table).get(name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
   });
-  if (typeof target === 'string') return undefined;
+  if (!('kind' in target)) return undefined;
   return { kind: 'rollout.revert', ...rolloutKey(service), target: target.revision, message }; // T1
 }
 

@@ -4,10 +4,11 @@
 // Y3. A request that would pin the members of an app to different nodes is refused.
 
 import type { Issue } from '../../../lib/errors.ts';
-import type { CommandResult, Manifest } from '../../../model/command.ts';
+import type { ApplyResult, Manifest } from '../../../model/command.ts';
 import { jobNameOf, programsIn } from '../../../model/jobs/jobs.ts';
 import { modelLimits } from '../../../model/limits.ts';
 import type { Service } from '../../../model/objects.ts';
+import type { Reason } from '../../../model/refusals/reason.ts';
 import {
   type App,
   appOf,
@@ -37,7 +38,7 @@ import { type CommandOf, refused, stale } from './validate.ts';
 
 type AppNode = NonNullable<Service['status']['appNode']>;
 
-export function placeApp(overlay: Overlay, command: CommandOf<'app.place'>): CommandResult {
+export function placeApp(overlay: Overlay, command: CommandOf<'app.place'>): ApplyResult {
   const { node, from, reason, avoided } = command;
   const app = appOf(command.app, overlay);
   if (app.members.length === 0 || nodeOfApp(app) !== from) return stale(`app "${app.name}" has changed`);
@@ -49,16 +50,16 @@ export function placeApp(overlay: Overlay, command: CommandOf<'app.place'>): Com
   return obstacle === undefined ? { kind: 'done' } : stale(obstacle);
 }
 
-/** Y1. Returns the obstacle, if there is one, and then changes nothing. */
-export function moveApp(overlay: Overlay, app: App, to: AppNode): string | undefined {
+/** Gives an app another node (Y1). Returns the obstacle, if there is one, and then changes nothing. */
+export function moveApp(overlay: Overlay, app: App, to: AppNode): Reason | undefined {
   const node = overlay.get('node', to.name);
-  if (node === undefined) return `there is no node "${to.name}"`;
+  if (node === undefined) return ['no-such-node', to.name];
   const pins = pinsOf(app).filter((pin) => pin.node !== to.name);
-  if (pins.length > 0) return pinsText(pins);
+  if (pins.length > 0) return ['detail', pinsText(pins)];
   const free = freeCapacityOf(node, rivalsOf(app, overlay.assignmentsOfNode(to.name)));
   const misfit = misfitOfApp(app, needsOf(app), node, free);
   const obstacle = misfit ? `${to.name} ${misfitText(misfit, node, free)}` : obstacleToMove(app, to.name);
-  if (obstacle !== undefined) return obstacle;
+  if (obstacle !== undefined) return ['detail', obstacle];
   const from = nodeOfApp(app);
   const lead = leadOf(app)?.metadata;
   stopOutside(overlay, app, to.name);
@@ -125,24 +126,24 @@ export function retryDependents(overlay: Overlay, { spec }: Service): void {
 }
 
 /** Y3. Called after the writes of a request, which a refusal discards. `path`: the location of the issue. */
-export function refusedApp(overlay: Overlay, name: string | undefined, path = ''): CommandResult | undefined {
+export function refusedApp(overlay: Overlay, name: string | undefined, path = ''): ApplyResult | undefined {
   if (name === undefined) return undefined;
   const members = overlay.membersOf(name);
   const issue = (message: string): Issue[] => [{ path, message }];
   if (members.length > modelLimits.appMembersMax) {
     const message = `"${name}" would have ${members.length}: apply with --prune, or split it`;
-    return refused(
-      'INVALID',
-      `An app has at most ${modelLimits.appMembersMax} services and jobs.`,
-      issue(message),
-    );
+    return refused('INVALID', ['too-many-app-members', modelLimits.appMembersMax], issue(message));
   }
   if (members.some(({ spec }) => spec.everyNode === true))
-    return refused('CONFLICT', `A service of the app "${name}" cannot run on every node.`);
-  const pins = pinsOf({ members: members.map((one) => withVolumes(overlay, one)) });
-  if (pins.length < 2) return undefined;
-  const message = `The app "${name}" runs on one node, but ${pinsText(pins)}.`;
-  return refused('CONFLICT', message, issue(splitDataHint));
+    return refused('CONFLICT', ['app-on-every-node', name]);
+  const [first, ...rest] = pinsOf({ members: members.map((one) => withVolumes(overlay, one)) });
+  if (first === undefined || rest.length === 0) return undefined;
+  const others = rest.map(({ member, node }): Reason => ['data-on-node', member.metadata.name, node]);
+  return refused(
+    'CONFLICT',
+    ['app-split', name, first.member.metadata.name, first.node, ...others],
+    issue(splitDataHint),
+  );
 }
 
 /** `status.volumes` is derived only after the command. */
@@ -154,7 +155,7 @@ function withVolumes(overlay: Overlay, member: Service): Service {
   return { ...member, status: { ...member.status, volumes } };
 }
 
-export function refusedApps(overlay: Overlay, manifests: readonly Manifest[]): CommandResult | undefined {
+export function refusedApps(overlay: Overlay, manifests: readonly Manifest[]): ApplyResult | undefined {
   if (overlay.level < 3) return undefined;
   return manifests
     .map((one, number) =>

@@ -1,6 +1,6 @@
 // Records what agents report about their replicas (A2 to A4 and A6 of assignment.ts).
 
-import type { AssignmentReport, CommandResult } from '../../../model/command.ts';
+import type { AssignmentReport, ApplyResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment } from '../../../model/objects.ts';
 import { isLive, isReady } from '../../../model/services/replica.ts';
@@ -11,7 +11,7 @@ import { recordImage } from './image-pin.ts';
 import { reportAttempt } from './job-attempt.ts';
 import type { CommandOf } from './validate.ts';
 
-export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): CommandResult {
+export function reportAssignments(overlay: Overlay, command: CommandOf<'assignment.report'>): ApplyResult {
   for (const report of command.reports) {
     const assignment = overlay.get('assignment', report.assignmentId);
     if (assignment === undefined || assignment.spec.node !== command.node) continue;

@@ -19,8 +19,9 @@
 // A11. No replica starts while an operation of its volume suspends it (src/model/volumes/operations.ts).
 
 import { assert } from '../../../lib/assert.ts';
-import type { CommandResult, NewReplica } from '../../../model/command.ts';
+import type { ApplyResult, NewReplica } from '../../../model/command.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
+import type { Reason } from '../../../model/refusals/reason.ts';
 import { appOf, effectivePriority, obstacleInApp, runsOnce } from '../../../model/scheduling/app.ts';
 import { isAskedFor } from '../../../model/scheduling/every-node.ts';
 import { misfit, misfitWhileHeld, freeCapacityOf } from '../../../model/scheduling/fit.ts';
@@ -50,7 +51,7 @@ import { storedImageFor } from './stored-images.ts';
 import { succeed } from './succession.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 
-export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): CommandResult {
+export function createAssignment(overlay: Overlay, command: CommandOf<'assignment.create'>): ApplyResult {
   const service = plannedService(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
   const obstacle = obstacleToSlot(overlay, service, command) ?? obstacleOnNode(overlay, service, command);
@@ -67,7 +68,7 @@ export function createAssignment(overlay: Overlay, command: CommandOf<'assignmen
 export function createAssignments(
   overlay: Overlay,
   command: CommandOf<'assignment.createSome'>,
-): CommandResult {
+): ApplyResult {
   const service = plannedService(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
   const { replicas } = command;
@@ -138,7 +139,7 @@ export function placeReplica(
   return assignment;
 }
 
-export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignment.release'>): CommandResult {
+export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignment.release'>): ApplyResult {
   const service = plannedService(overlay, command);
   const assignment = overlay.get('assignment', command.assignmentId);
   if (service === undefined || assignment === undefined || !isHeld(assignment) || !isLive(assignment)) {
@@ -151,7 +152,7 @@ export function releaseAssignment(overlay: Overlay, command: CommandOf<'assignme
     overlay.assignmentsOfService(spec.service),
     overlay.level,
   );
-  if (first !== undefined) return stale(`"${first.metadata.name}" has to end first`);
+  if (first !== undefined) return stale(['must-end-first', first.metadata.name]);
   const node = overlay.get('node', spec.node);
   if (node === undefined || lacksCapacity(service, node, overlay.assignmentsOfNode(spec.node))) {
     return stale(`it does not fit node "${spec.node}"`);
@@ -179,7 +180,7 @@ function gpusFor(overlay: Overlay, name: string, spec: Service['spec']): Pick<As
 export function moveReplica(
   overlay: Overlay,
   { name, index, node, ...preconditions }: CommandOf<'service.move'>,
-): CommandResult {
+): ApplyResult {
   const service = overlay.get('service', name);
   if (service === undefined) return notFound('Service', name);
   const unmet = unmetPrecondition(preconditions, service);
@@ -189,67 +190,64 @@ export function moveReplica(
     const obstacle = moveApp(overlay, appOf(app, overlay), { name: node, reason: 'a user moved it' }); // A10
     return obstacle === undefined
       ? { kind: 'object', created: false, object: overlay.get('service', name) ?? service }
-      : refused('CONFLICT', `The app "${app}" is not moved: ${obstacle}.`);
+      : refused('CONFLICT', ['app-not-moved', app, obstacle]);
   }
   const moving = slotHolder(overlay, slotOf(service, index));
   if (moving?.spec.node === node) return { kind: 'object', created: false, object: service };
   const replica = { index, node, replaces: moving?.metadata.name };
   const obstacle = obstacleToMove(service, moving) ?? obstacleToSlot(overlay, service, replica);
   const reason = obstacle ?? obstacleOnNode(overlay, service, replica);
-  if (reason !== undefined)
-    return refused('CONFLICT', `Replica ${index} of "${name}" is not moved: ${reason}.`);
+  if (reason !== undefined) return refused('CONFLICT', ['replica-not-moved', name, index, reason]);
   placeReplica(overlay, service, replica);
   return { kind: 'object', created: false, object: service };
 }
 
-function obstacleToMove(service: Service, moving: Assignment | undefined): string | undefined {
+function obstacleToMove(service: Service, moving: Assignment | undefined): Reason | undefined {
   const { restart, rollout } = service.spec;
-  if (moving === undefined) return 'none of this revision runs';
+  if (moving === undefined) return ['replica-not-running'];
   const runsAlone = restart === 'never' || isRecreated(service) || rollout?.surge === 0;
-  return runsAlone ? 'no other may run beside it' : undefined;
+  return runsAlone ? ['replica-runs-alone'] : undefined;
 }
 
-function obstacleToSlot(overlay: Overlay, service: Service, replica: NewReplica): string | undefined {
+function obstacleToSlot(overlay: Overlay, service: Service, replica: NewReplica): Reason | undefined {
   const { name } = service.metadata;
   const { index, replaces } = replica;
-  if (!isAskedFor(service, replica)) return `service "${name}" has no such replica`;
+  if (!isAskedFor(service, replica)) return ['no-such-replica', name];
   const holder = slotHolder(overlay, slotOf(service, index))?.metadata.name; // A1
   if (holder !== replaces) {
-    return holder === undefined
-      ? `"${replaces}" is not replica ${index} any more`
-      : `replica ${index} is "${holder}" already`;
+    return holder === undefined ? ['slot-left', replaces ?? '', index] : ['slot-taken', holder, index];
   }
-  if (isBoundElsewhere(service, replica)) return `its data is on ${boundNode(service, index)}`; // A9
+  if (isBoundElsewhere(service, replica)) return ['bound-elsewhere', boundNode(service, index) ?? '']; // A9
   if (replica.held === true) return undefined;
   const [first] = mustEndFirst(service, index, overlay.assignmentsOfService(name), overlay.level); // A8, A9
-  return first && `"${first.metadata.name}" has to end first`;
+  return first && ['must-end-first', first.metadata.name];
 }
 
 function obstacleOnNode(
   overlay: Overlay,
   service: Service,
   { node: name, held }: NewReplica,
-): string | undefined {
+): Reason | undefined {
   const node = overlay.get('node', name);
-  if (node === undefined) return `node "${name}" is gone`;
+  if (node === undefined) return ['node-gone', name];
   const free = freeCapacityOf(node, overlay.assignmentsOfNode(name));
   const reason = held === true ? misfitWhileHeld(service, node, free) : misfit(service, node, free);
-  if (reason !== undefined) return `it does not fit node "${name}" (${reason.explain(1, service)})`;
+  if (reason !== undefined) return ['misfit', name, ['detail', reason.explain(1, service)]];
   return obstacleFromOthers(overlay, service, name);
 }
 
 /** A9 to A11: the operations, and replicas of other services and jobs, that keep one of `service` from starting on `node`. */
-export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): string | undefined {
+export function obstacleFromOthers(overlay: Overlay, service: Service, node: string): Reason | undefined {
   const { app, mounts, volumes } = service.spec;
   if (overlay.level < 3 || (app ?? mounts ?? volumes) === undefined) return undefined;
   const busy = suspendingVolume(service, overlay); // A11
-  if (busy !== undefined)
-    return `the ${busy.status.operation?.kind} of the volume ${busy.metadata.name} has to end first`;
+  if (busy !== undefined) return ['volume-suspends', busy.metadata.name, busy.status.operation?.kind ?? ''];
   const writer = formerWriter(service, overlay.assignmentsOfNode(node), (name) =>
     overlay.get('service', name),
   );
-  if (writer !== undefined) return `"${writer.metadata.name}" has to end first`;
-  return app && obstacleInApp(appOf(app, overlay), node);
+  if (writer !== undefined) return ['must-end-first', writer.metadata.name];
+  const obstacle = app && obstacleInApp(appOf(app, overlay), node);
+  return obstacle === undefined ? undefined : ['detail', obstacle];
 }
 
 interface SlotKey {
@@ -280,7 +278,7 @@ export function slotHolder(overlay: Overlay, slot: SlotKey): Assignment | undefi
     );
 }
 
-export function stopAssignment(overlay: Overlay, command: CommandOf<'assignment.stop'>): CommandResult {
+export function stopAssignment(overlay: Overlay, command: CommandOf<'assignment.stop'>): ApplyResult {
   const assignment = overlay.get('assignment', command.assignmentId);
   if (assignment?.metadata.resourceVersion !== command.resourceVersion) {
     return stale(`assignment "${command.assignmentId}" has changed`);
@@ -294,7 +292,7 @@ export function stopAssignment(overlay: Overlay, command: CommandOf<'assignment.
 }
 
 /** Stops a replica, or its whole app, for a service of higher priority (A7). */
-export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignment.preempt'>): CommandResult {
+export function preemptAssignment(overlay: Overlay, command: CommandOf<'assignment.preempt'>): ApplyResult {
   const assignment = overlay.get('assignment', command.assignmentId);
   if (assignment?.metadata.resourceVersion !== command.resourceVersion) {
     return stale(`assignment "${command.assignmentId}" has changed`);

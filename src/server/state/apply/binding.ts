@@ -11,7 +11,7 @@
 //     directories of a service with a volume go first, and the volume follows by a move, a failover or a restore.
 
 import { limits } from '../../../lib/limits.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import { asService, isAttempt, jobNameOf, serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Job, Node, Service } from '../../../model/objects.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
@@ -166,7 +166,7 @@ export function knownDataFor(
   return { knownData: { mounts: binding.mounts, imageVolumes: binding.imageVolumes } };
 }
 
-export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): CommandResult {
+export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): ApplyResult {
   const { name, index, node } = command;
   const jobName = jobNameOf(name);
   const owner = ownerOf(overlay, name);
@@ -176,13 +176,10 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
   const unmet = unmetPrecondition(command, before);
   if (unmet !== undefined) return unmet;
   if (node !== undefined && overlay.get('node', node) === undefined) return notFound('Node', node);
-  if (node !== undefined && owner.spec.everyNode === true) {
-    return refused('CONFLICT', `"${name}" runs on every node, so its replicas cannot move.`);
-  }
+  if (node !== undefined && owner.spec.everyNode === true)
+    return refused('CONFLICT', ['unbind-every-node', name]);
   const { app } = owner.spec;
-  if (app !== undefined && index !== undefined) {
-    return refused('CONFLICT', `"${name}" runs with the app "${app}", whose replicas move only together.`);
-  }
+  if (app !== undefined && index !== undefined) return refused('CONFLICT', ['unbind-app-member', name, app]);
   const owners = app === undefined ? [owner] : overlay.membersOf(app);
   const goesFirst = overlay.level >= 4 && owners.some((one) => unboundBindings(one, node).length > 0); // D7
   for (const { metadata, status } of goesFirst ? [] : owners) {
@@ -191,19 +188,16 @@ export function unbind(overlay: Overlay, command: CommandOf<'service.unbind'>): 
     );
     if (volume === undefined) continue;
     if (overlay.level >= 4 && !isAlive(volume.node, overlay))
-      return refused(
-        'CONFLICT',
-        `Only the volume "${volume.name}" binds "${metadata.name}": see \`orion describe volume ${volume.name}\` for a failover or restore.`,
-      );
-    const message = `"${metadata.name}" mounts the volume "${volume.name}", which is on ${volume.node}. \`orion volume move ${volume.name} NODE\` moves both. To start without its data, mount a volume with another name.`;
-    return refused('CONFLICT', message);
+      return refused('CONFLICT', ['bound-by-lost-volume', metadata.name, volume.name]);
+    return refused('CONFLICT', ['bound-by-volume', metadata.name, volume.name, volume.node]);
   }
   const stranded = app === undefined ? strandedIndexes(overlay, owner) : []; // D5, D6
   const chosen = index === undefined ? stranded : [index];
-  if (!owners.map((one) => rebind(overlay, one, { chosen, node })).includes(true)) {
-    const subject = index === undefined ? `"${name}"` : `Replica ${index} of "${name}"`;
-    return refused('CONFLICT', `${subject} is not bound to a node.`);
-  }
+  if (!owners.map((one) => rebind(overlay, one, { chosen, node })).includes(true))
+    return refused(
+      'CONFLICT',
+      index === undefined ? ['not-bound', name] : ['replica-not-bound', name, index],
+    );
   return { kind: 'object', created: false, object: rowOf(overlay, name) ?? before };
 }
 

@@ -5,13 +5,13 @@
 
 import { digest128 } from '../../../lib/hash.ts';
 import { eventLimits } from '../../../lib/limits.ts';
-import type { CommandResult, SeenEvent } from '../../../model/command.ts';
+import type { ApplyResult, SeenEvent } from '../../../model/command.ts';
 import type { Event, Service } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { byCodeUnits } from '../row.ts';
 import type { CommandOf } from './validate.ts';
 
-export function recordEvents(overlay: Overlay, command: CommandOf<'event.record'>): CommandResult {
+export function recordEvents(overlay: Overlay, command: CommandOf<'event.record'>): ApplyResult {
   for (const seen of command.events) record(overlay, seen);
   evictOldest(overlay);
   return { kind: 'done' };

@@ -2,7 +2,7 @@
 // because an insecure cluster has no secrets.
 
 import type { Issue } from '../../../lib/errors.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { JobSpec, Secret, Setting } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { refused } from './validate.ts';
@@ -40,12 +40,9 @@ export function hookIssues(
 export function neededByHook(
   overlay: Overlay,
   { kind, metadata: { name } }: Secret | Setting,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   if (kind === 'Setting' && overlay.get('secret', name) !== undefined) return undefined;
   const job = overlay.jobs().find(({ spec }) => spec.triggers?.some(({ secret }) => secret === name));
   if (job === undefined) return undefined;
-  return refused(
-    'CONFLICT',
-    `A hook of the job "${job.metadata.name}" uses "${name}" as its secret: remove that trigger first.`,
-  );
+  return refused('CONFLICT', ['hook-needs-secret', name, job.metadata.name]);
 }

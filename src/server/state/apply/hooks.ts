@@ -6,7 +6,7 @@
 // H3. At most `stateLimits.hookRunsMax` runs are kept per service. One whose result is unknown is dropped
 //     first.
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { hookEvent } from '../../../model/services/hook-events.ts';
@@ -47,7 +47,7 @@ function withRuns(service: Service, runs: readonly HookRun[]): Service {
 }
 
 /** H2: assigns the run to the replica that the leader chose. */
-export function giveHook(overlay: Overlay, command: CommandOf<'hook.give'>): CommandResult {
+export function giveHook(overlay: Overlay, command: CommandOf<'hook.give'>): ApplyResult {
   const service = overlay.get('service', command.service);
   const run = service?.status.hooks?.find(({ id }) => id === command.run);
   const assignment = overlay.get('assignment', command.assignmentId);
@@ -74,7 +74,7 @@ const neverStarted: HookEnd = {
 export function endHook(
   overlay: Overlay,
   { service: name, run: id, node, end }: CommandOf<'hook.end'>,
-): CommandResult {
+): ApplyResult {
   const service = overlay.get('service', name);
   const run = service?.status.hooks?.find((one) => one.id === id);
   if (service === undefined || run === undefined || run.node !== node) return { kind: 'done' };
@@ -89,7 +89,7 @@ export function endHook(
 }
 
 /** The node is down, and may have lost the result of the run. */
-export function loseHook(overlay: Overlay, command: CommandOf<'hook.lose'>): CommandResult {
+export function loseHook(overlay: Overlay, command: CommandOf<'hook.lose'>): ApplyResult {
   const service = overlay.get('service', command.service);
   const run = service?.status.hooks?.find(({ id }) => id === command.run);
   const { node } = command;

@@ -9,7 +9,7 @@
 // T5. Nor does one that its node could not start, within bounds (failed-start.ts). It stays in the history.
 // T6. An attempt gets the job's current spec. So it fails without an assignment if a developer altered the run, and the job is privileged by now.
 
-import type { AssignmentReport, CommandResult } from '../../../model/command.ts';
+import type { AssignmentReport, ApplyResult } from '../../../model/command.ts';
 import { commitVariables } from '../../../model/commit.ts';
 import { blockagesOf } from '../../../model/jobs/blocked.ts';
 import type { Attempt } from '../../../model/jobs/job-schema.ts';
@@ -53,7 +53,7 @@ type Progress = Omit<Attempt, 'assignment' | 'task' | 'number' | 'node'>;
 
 const messageCharsMax = 400;
 
-export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>): CommandResult {
+export function placeAttempt(overlay: Overlay, command: CommandOf<'run.place'>): ApplyResult {
   const { service, serviceUid, revision, index } = command;
   const run = overlay.get('run', command.run);
   const job = run && overlay.get('job', run.spec.job);

@@ -7,7 +7,7 @@
 
 import { assert, present } from '../../../lib/assert.ts';
 import { jobLimits, KiB } from '../../../lib/limits.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import {
   isActive,
   isFailure,
@@ -32,22 +32,14 @@ type RunRequest = Pick<
   Partial<Pick<Run['spec'], 'tasks' | 'retries'>>;
 
 /** Returns the run, or a refusal with nothing written. The controllers start it when `overlap` permits. */
-export function createRun(overlay: Overlay, jobName: string, request: RunRequest): CommandResult {
+export function createRun(overlay: Overlay, jobName: string, request: RunRequest): ApplyResult {
   const job = overlay.get('job', jobName);
   if (job === undefined) return notFound('Job', jobName);
-  if (job.status.active >= jobLimits.activeRunsMax) {
-    return refused(
-      'CONFLICT',
-      `The job "${jobName}" has ${jobLimits.activeRunsMax} active runs: wait for them, or cancel some.`,
-    );
-  }
+  if (job.status.active >= jobLimits.activeRunsMax)
+    return refused('CONFLICT', ['too-many-runs', jobName, jobLimits.activeRunsMax]);
   const bytes = Buffer.byteLength(JSON.stringify(request));
-  if (bytes > jobLimits.runBytesMax) {
-    return refused(
-      'TOO_LARGE',
-      `Input, variables and arguments of the run take ${bytes} bytes, above ${jobLimits.runBytesMax}: pass a reference to the data instead.`,
-    );
-  }
+  if (bytes > jobLimits.runBytesMax)
+    return refused('TOO_LARGE', ['run-too-large', bytes, jobLimits.runBytesMax]);
   const { parallel = jobDefaults.parallel, retries = jobDefaults.retries } = job.spec;
   const number = job.status.runs + 1;
   const name = `${jobName}-${number}`;
@@ -63,7 +55,7 @@ export function createRun(overlay: Overlay, jobName: string, request: RunRequest
   return { kind: 'object', created: true, object: run };
 }
 
-export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): CommandResult {
+export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): ApplyResult {
   const { name, env, args, input } = command;
   const job = overlay.get('job', name);
   const unmet = job && unmetPrecondition(command, job);
@@ -80,7 +72,7 @@ export function runJob(overlay: Overlay, command: CommandOf<'job.run'>): Command
 }
 
 /** Also abandons attempts on nodes that are down: the user vouches that they block nothing. */
-export function cancelRun(overlay: Overlay, command: CommandOf<'run.cancel'>): CommandResult {
+export function cancelRun(overlay: Overlay, command: CommandOf<'run.cancel'>): ApplyResult {
   const run = overlay.get('run', command.name);
   if (run === undefined) return notFound('Run', command.name);
   const unmet = unmetPrecondition(command, run);
@@ -88,9 +80,7 @@ export function cancelRun(overlay: Overlay, command: CommandOf<'run.cancel'>): C
   const { state } = run.status;
   const lost = assignmentsOf(overlay, run).filter(({ status }) => status.state === 'lost');
   const hasResult = state === 'succeeded' || state === 'failed';
-  if (hasResult && lost.length === 0) {
-    return refused('CONFLICT', `The run "${command.name}" has ${state} already: there is nothing to cancel.`);
-  }
+  if (hasResult && lost.length === 0) return refused('CONFLICT', ['run-ended', command.name, state]);
   for (const one of lost) overlay.delete(one);
   return { kind: 'object', created: false, object: hasResult ? run : cancel(overlay, run, overlay.actor) };
 }
@@ -103,12 +93,12 @@ function cancel(overlay: Overlay, run: Run, cancelledBy: string): Run {
   return cancelled;
 }
 
-export function setRunWaiting(overlay: Overlay, command: CommandOf<'run.wait'>): CommandResult {
+export function setRunWaiting(overlay: Overlay, command: CommandOf<'run.wait'>): ApplyResult {
   const { reason, message } = command;
   return changeStatus(overlay, command, { reason, message });
 }
 
-export function expireRun(overlay: Overlay, command: CommandOf<'run.expire'>): CommandResult {
+export function expireRun(overlay: Overlay, command: CommandOf<'run.expire'>): ApplyResult {
   const obstacle = overlay.get('run', command.run)?.status.message;
   const message = `it did not start within startWithinSeconds${obstacle === undefined ? '' : `: ${obstacle}`}`;
   return changeStatus(overlay, command, {
@@ -123,7 +113,7 @@ function changeStatus(
   overlay: Overlay,
   command: CommandOf<'run.wait' | 'run.expire'>,
   change: Partial<Run['status']>,
-): CommandResult {
+): ApplyResult {
   const run = overlay.get('run', command.run);
   if (run?.metadata.resourceVersion !== command.resourceVersion)
     return stale(`run "${command.run}" has changed`);
@@ -187,7 +177,7 @@ function startFollowers(overlay: Overlay, run: Run): void {
 }
 
 /** No caller would see the refusal of an input, so the run is created without it and fails. */
-function createFollowerRun(overlay: Overlay, job: string, request: RunRequest): CommandResult {
+function createFollowerRun(overlay: Overlay, job: string, request: RunRequest): ApplyResult {
   const result = createRun(overlay, job, request);
   if (result.kind !== 'refused' || result.code !== 'TOO_LARGE') return result;
   const { input: _input, ...rest } = request;

@@ -9,7 +9,7 @@
 import { present } from '../../../lib/assert.ts';
 import type { Issue } from '../../../lib/errors.ts';
 import { jobLimits, limits } from '../../../lib/limits.ts';
-import type { CommandResult, ManifestJob, ObjectChange } from '../../../model/command.ts';
+import type { ApplyResult, ManifestJob, ObjectChange } from '../../../model/command.ts';
 import type { Commit } from '../../../model/commit.ts';
 import { blocksJob } from '../../../model/jobs/blocked.ts';
 import type { MissedTick } from '../../../model/jobs/job-schema.ts';
@@ -33,7 +33,7 @@ import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './v
 export function refusedJobs(
   overlay: Overlay,
   { manifests, prune }: CommandOf<'manifest.apply'>,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   const listed = manifests.flatMap(({ owner, jobs = [] }, number) =>
     jobs.map(({ name, spec }, at) => ({
       name,
@@ -49,8 +49,7 @@ export function refusedJobs(
       ? []
       : [{ path: `${path}.name`, message: `"${name}" belongs to "${holder}", not to "${owner}"` }];
   });
-  if (foreign.length > 0)
-    return refused('CONFLICT', 'A job belongs to another owner: rename it, or delete that one.', foreign);
+  if (foreign.length > 0) return refused('CONFLICT', ['other-owner', 'Job'], foreign);
   const gone = new Set(prune ? prunedBy(overlay, manifests) : []);
   const specs = new Map(
     overlay
@@ -78,7 +77,7 @@ export function refusedJobs(
     }
   }
   if (issues.length === 0) return undefined;
-  return refused('INVALID', 'A job could not run: fix the listed errors.', issues.slice(0, limits.issuesMax));
+  return refused('INVALID', ['job-unusable'], issues.slice(0, limits.issuesMax));
 }
 
 export function applyJob(
@@ -119,7 +118,7 @@ export function applyJob(
   return { kind: 'Job', name, action: 'updated' };
 }
 
-export function deleteJob(overlay: Overlay, command: CommandOf<'job.delete'>): CommandResult {
+export function deleteJob(overlay: Overlay, command: CommandOf<'job.delete'>): ApplyResult {
   const job = overlay.get('job', command.name);
   if (job === undefined) return notFound('Job', command.name);
   const unmet = unmetPrecondition(command, job);
@@ -135,7 +134,7 @@ export function removeJob(overlay: Overlay, job: Job): void {
 }
 
 /** Settles a tick in the entry that creates its run or reports it as missed (J2). */
-export function tickJob(overlay: Overlay, command: CommandOf<'job.tick'>): CommandResult {
+export function tickJob(overlay: Overlay, command: CommandOf<'job.tick'>): ApplyResult {
   const { due, settled, nextTick } = command;
   const planned = overlay.get('job', command.job);
   if (

@@ -1,7 +1,7 @@
 // Raises the active feature level. The leader proposes this once every member supports it
 // (src/model/level.ts).
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import { holdsLevel, upgradeName } from '../../../model/level.ts';
 import type { Overlay } from '../overlay.ts';
 import { beginBindings } from './binding.ts';
@@ -11,7 +11,7 @@ import { labelMachineTokens } from './token.ts';
 import { inheritTrust } from './trust.ts';
 import { type CommandOf, stale } from './validate.ts';
 
-export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>): CommandResult {
+export function raiseLevel(overlay: Overlay, { level }: CommandOf<'level.raise'>): ApplyResult {
   if (level <= overlay.level) return stale(`level ${overlay.level} is active already`);
   if (holdsLevel(overlay.get('upgrade', upgradeName))) return stale('an upgrade holds the level');
   if (overlay.level < 2) beginMaintenance(overlay);

@@ -8,7 +8,7 @@
 // M5. Services that an operation or a failover of their volume has stopped start again on a cordoned node, until the deadline of its
 //     drain.
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Node, Service } from '../../../model/objects.ts';
 import { drainedType } from '../../../model/scheduling/node.ts';
 import { isEnded, isLive } from '../../../model/services/replica.ts';
@@ -31,7 +31,7 @@ export function beginMaintenance(overlay: Overlay): void {
 
 type MaintenanceCommand = CommandOf<'node.schedule' | 'node.drain' | 'node.label' | 'node.trust'>;
 
-export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): CommandResult {
+export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule'>): ApplyResult {
   return change(overlay, command, (node) => {
     const { drain, ...spec } = node.spec;
     const { schedulable } = command;
@@ -46,7 +46,7 @@ export function scheduleNode(overlay: Overlay, command: CommandOf<'node.schedule
 }
 
 /** Records the drain in the node's row, so the next leader continues it (M1). */
-export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): CommandResult {
+export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): ApplyResult {
   return change(overlay, command, (node) => {
     const { deadlineSeconds } = command;
     const drain = {
@@ -60,15 +60,14 @@ export function drainNode(overlay: Overlay, command: CommandOf<'node.drain'>): C
 }
 
 /** Sets an operator's labels, which take precedence over the agent's (M2). */
-export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): CommandResult {
+export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): ApplyResult {
   return change(overlay, command, (node) => {
     const agentLabels = node.status.labels ?? node.metadata.labels;
     const labels = new Map(Object.entries(node.spec.labels ?? {}));
     for (const [key, value] of Object.entries(command.labels)) {
       if (value !== null) labels.set(key, value);
       else if (!labels.delete(key) && Object.hasOwn(agentLabels, key)) {
-        const message = `The label ${key}=${agentLabels[key]} of "${command.name}" comes from its agent: start that without \`--label ${key}=${agentLabels[key]}\`, or give the label another value.`;
-        return refused('CONFLICT', message);
+        return refused('CONFLICT', ['label-from-agent', command.name, key, agentLabels[key] ?? '']);
       }
     }
     const { labels: _labels, ...rest } = { schedulable: true, ...node.spec };
@@ -82,15 +81,15 @@ export function labelNode(overlay: Overlay, command: CommandOf<'node.label'>): C
   });
 }
 
-export function trustNode(overlay: Overlay, command: CommandOf<'node.trust'>): CommandResult {
+export function trustNode(overlay: Overlay, command: CommandOf<'node.trust'>): ApplyResult {
   return change(overlay, command, (node) => ({ ...node, spec: { ...node.spec, trusted: command.trusted } }));
 }
 
 function change(
   overlay: Overlay,
   command: MaintenanceCommand,
-  to: (node: Node) => Node | CommandResult,
-): CommandResult {
+  to: (node: Node) => Node | ApplyResult,
+): ApplyResult {
   const node = overlay.get('node', command.name);
   if (node === undefined) return notFound('Node', command.name);
   const unmet = unmetPrecondition(command, node);
@@ -101,7 +100,7 @@ function change(
   return { kind: 'object', created: false, object: changed };
 }
 
-export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>): CommandResult {
+export function evictReplicas(overlay: Overlay, command: CommandOf<'node.evict'>): ApplyResult {
   const node = overlay.get('node', command.node);
   if (node === undefined) return stale(`node "${command.node}" is gone`);
   if (command.cause === 'shutdown') {
@@ -137,7 +136,7 @@ export function letResume(overlay: Overlay, name: string, users: readonly Servic
   overlay.put('node', { ...node, status: withField(node.status, 'resumable', resumable) });
 }
 
-export function setDrained(overlay: Overlay, command: CommandOf<'node.drained'>): CommandResult {
+export function setDrained(overlay: Overlay, command: CommandOf<'node.drained'>): ApplyResult {
   const node = overlay.get('node', command.node);
   if (node?.metadata.resourceVersion !== command.resourceVersion) {
     return stale(`node "${command.node}" has changed`);

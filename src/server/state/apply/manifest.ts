@@ -7,7 +7,7 @@
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { CommandResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
+import type { ApplyResult, Manifest, ManifestService, ObjectChange } from '../../../model/command.ts';
 import { serviceNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { SectionApplier } from '../feature.ts';
@@ -43,16 +43,12 @@ export function applyManifests(
   overlay: Overlay,
   command: CommandOf<'manifest.apply'>,
   sectionAppliers: readonly SectionApplier[],
-): CommandResult {
+): ApplyResult {
   const { manifests, prune } = command;
   const listedTwice = findListedTwice(manifests);
-  if (listedTwice.length > 0) {
-    return refused('INVALID', 'A service is listed twice: give each a name of its own.', listedTwice);
-  }
+  if (listedTwice.length > 0) return refused('INVALID', ['service-listed-twice'], listedTwice);
   const foreign = findForeign(overlay, manifests);
-  if (foreign.length > 0) {
-    return refused('CONFLICT', 'A service belongs to another owner: rename it, or delete that one.', foreign);
-  }
+  if (foreign.length > 0) return refused('CONFLICT', ['other-owner', 'Service'], foreign);
   const unmet = unmetForOne(overlay, command) ?? refusedAsNew(overlay, command);
   if (unmet !== undefined) return unmet;
   const changes: ObjectChange[] = [];
@@ -62,17 +58,9 @@ export function applyManifests(
     changes.push(...result.changes);
   }
   const unusable = findUnusable(overlay, manifests);
-  if (unusable.length > 0) {
-    return refused(
-      'INVALID',
-      'A service could not run with the current settings and secrets: fix the listed errors.',
-      unusable,
-    );
-  }
+  if (unusable.length > 0) return refused('INVALID', ['settings-unusable'], unusable);
   const unstartable = dependencyIssues(overlay, manifests, (number) => rootOf(manifests, number));
-  if (unstartable.length > 0) {
-    return refused('INVALID', 'A service would wait forever: fix the listed errors.', unstartable);
-  }
+  if (unstartable.length > 0) return refused('INVALID', ['service-never-starts'], unstartable);
   const refusal =
     unreachableIn(overlay, command) ??
     refusedJobs(overlay, command) ??
@@ -100,12 +88,12 @@ export function applyManifests(
 }
 
 /** Checks ports and routes. Most requests have neither, and skip the comparison with all other services. */
-function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
+function unreachableIn(overlay: Overlay, command: CommandOf<'manifest.apply'>): ApplyResult | undefined {
   if (!command.manifests.some(hasPortsOrRoutes)) return undefined;
   const outcome = outcomeOf(overlay, command);
   const conflicts = portIssues(outcome);
   if (conflicts.length === 0) return refusedRoutes(overlay, outcome);
-  return refused('INVALID', 'A port is taken on every node: fix the listed errors.', conflicts);
+  return refused('INVALID', ['port-taken'], conflicts);
 }
 
 const hasPortsOrRoutes = ({ services, routes }: Manifest): boolean =>
@@ -148,7 +136,7 @@ function findForeign(overlay: Overlay, manifests: readonly Manifest[]): Issue[] 
 }
 
 /** Preconditions refer to one object, so a client that edits a service or job applies it alone. */
-function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): CommandResult | undefined {
+function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): ApplyResult | undefined {
   if (command.ifMatch === undefined && command.ifNoneMatch === undefined) return undefined;
   const [only, ...others] = command.manifests.flatMap(({ services, jobs = [] }) => [
     ...services.map(({ name }) => ({ table: 'service' as const, name })),
@@ -158,25 +146,21 @@ function unmetForOne(overlay: Overlay, command: CommandOf<'manifest.apply'>): Co
   const hasMore = command.manifests.some(
     ({ routes, jobs, sections }) => (routes ?? sections ?? (takesJobs ? undefined : jobs)) !== undefined,
   );
-  if (only === undefined || others.length > 0 || hasMore || command.prune) {
-    const one = takesJobs ? 'one service or job' : 'one service';
-    return refused('INVALID', `If-Match and If-None-Match go with ${one}, and without prune.`);
-  }
+  if (only === undefined || others.length > 0 || hasMore || command.prune)
+    return refused('INVALID', ['precondition-needs-one', overlay.level]);
   return unmetPrecondition(command, overlay.get(only.table, only.name));
 }
 
 function refusedAsNew(
   overlay: Overlay,
   { isNew, manifests }: CommandOf<'manifest.apply'>,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   if (isNew !== true) return undefined;
   const owners = new Set([...overlay.services(), ...overlay.jobs()].map(({ metadata }) => metadata.owner));
   const taken = manifests.find(
     ({ owner }) => owners.has(owner) || overlay.get('repository', owner) !== undefined,
   );
-  return (
-    taken && refused('CONFLICT', `There is already an app "${taken.owner}": edit it, or choose another name.`)
-  );
+  return taken && refused('CONFLICT', ['app-exists', taken.owner]);
 }
 
 /** Finds the settings and secrets that services use, but that are missing or exceed the limits (M4). */

@@ -2,7 +2,7 @@
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { isExternalModel } from '../../../model/services/models.ts';
 import type { Overlay } from '../overlay.ts';
@@ -12,7 +12,7 @@ import { type CommandOf, refused } from './validate.ts';
 export function refusedModels(
   overlay: Overlay,
   command: CommandOf<'manifest.apply'>,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   if (!command.manifests.some(({ services }) => services.some(({ spec }) => spec.model))) return undefined;
   const { services } = outcomeOf(overlay, command);
   const owners = new Map<string, (typeof services)[number]>();
@@ -30,7 +30,7 @@ export function refusedModels(
     }
   }
   if (issues.length === 0) return undefined;
-  return refused('CONFLICT', 'A model name is taken: choose another one.', issues.slice(0, limits.issuesMax));
+  return refused('CONFLICT', ['model-name-taken'], issues.slice(0, limits.issuesMax));
 }
 
 /** The spec `earlier`, which `service` returns to, with the names that its clients use now. */

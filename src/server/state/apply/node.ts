@@ -18,7 +18,7 @@
 
 import { unreachable } from '../../../lib/assert.ts';
 import { listsCapability } from '../../../model/capabilities.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import { isAttempt } from '../../../model/jobs/jobs.ts';
 import type { Assignment, Node, NodeState, Volume } from '../../../model/objects.ts';
 import { hasAppLeft } from '../../../model/scheduling/app.ts';
@@ -39,11 +39,11 @@ import { withdrawn } from './succession.ts';
 import { defaultTrustOf } from './trust.ts';
 import { type CommandOf, notFound, refused, stale, unmetPrecondition } from './validate.ts';
 
-export function registerNode(overlay: Overlay, command: CommandOf<'node.register'>): CommandResult {
+export function registerNode(overlay: Overlay, command: CommandOf<'node.register'>): ApplyResult {
   const { node: name, address, capacity, capabilities, facts } = command;
   const labels = facts === undefined ? command.labels : { arch: facts.arch, ...command.labels }; // N6
   const existing = overlay.get('node', name);
-  if (existing?.status.removing === true) return refused('CONFLICT', `node "${name}" is being removed`); // N10
+  if (existing?.status.removing === true) return refused('CONFLICT', ['node-being-removed', name]); // N10
   const conditions = withConditions(
     existing?.status.conditions ?? [],
     [readyCondition('ready', 'SessionOpened')],
@@ -151,7 +151,7 @@ const withSequenceReset = (assignment: Assignment): Assignment => ({
   status: { ...assignment.status, sequence: 0 },
 });
 
-export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>): CommandResult {
+export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>): ApplyResult {
   const { state, reason } = command;
   const node = overlay.get('node', command.node);
   if (node?.metadata.resourceVersion !== command.resourceVersion) {
@@ -169,7 +169,7 @@ export function setNodeState(overlay: Overlay, command: CommandOf<'node.state'>)
 }
 
 /** Makes a node `unknown`. It loses only the replicas that may run twice (N9). */
-export function setUnreachable(overlay: Overlay, command: CommandOf<'node.unreachable'>): CommandResult {
+export function setUnreachable(overlay: Overlay, command: CommandOf<'node.unreachable'>): ApplyResult {
   const result = setNodeState(overlay, {
     ...command,
     kind: 'node.state',
@@ -193,7 +193,7 @@ function lose(overlay: Overlay, assignment: Assignment): void {
   overlay.put('assignment', { ...alone, status: { ...status, state: 'lost', reason: 'NODE_DOWN' } });
 }
 
-export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>): CommandResult {
+export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>): ApplyResult {
   const node = overlay.get('node', command.name);
   if (node === undefined) {
     // Its agent may have joined but never connected.
@@ -204,14 +204,13 @@ export function deleteNode(overlay: Overlay, command: CommandOf<'node.delete'>):
   const unmet = unmetPrecondition(command, node);
   if (unmet !== undefined) return unmet;
   const isDown = node.status.state === 'down';
-  if (!isDown && (command.force !== true || overlay.level < 4)) {
-    return refused('CONFLICT', isInUse(command.name, node.status.state, overlay.level));
-  }
+  if (!isDown && (command.force !== true || overlay.level < 4))
+    return refused('CONFLICT', ['node-not-down', command.name, node.status.state, overlay.level]);
   const volumes = overlay
     .volumes()
     .filter(({ status }) => status.phase === 'ready' && status.node === command.name);
   if (volumes.length > 0 && command.force !== true)
-    return refused('CONFLICT', hasVolumes(command.name, volumes));
+    return refused('CONFLICT', ['node-has-volumes', command.name, ...namesOf(volumes)]);
   expelMachine(overlay, 'agent', command.name);
   const isIdle = volumes.length + overlay.assignmentsOfNode(command.name).length === 0;
   if (isDown || isIdle) deleteRow(overlay, node);
@@ -226,7 +225,8 @@ function beginRemoval(overlay: Overlay, node: Node, volumes: readonly Volume[]):
   const updates = status.state === 'ready' ? [readyCondition('unknown', 'Removed')] : [];
   const conditions = withConditions(status.conditions, updates, overlay.time);
   overlay.put('node', { ...node, status: { ...status, state: 'unknown', removing: true, conditions } });
-  const data = volumes.length === 0 ? '' : `, and still has the files of ${namesOf(volumes)}`;
+  const names = `the volume${volumes.length > 1 ? 's' : ''} ${namesOf(volumes).join(', ')}`;
+  const data = volumes.length === 0 ? '' : `, and still has the files of ${names}`;
   recordEvent(overlay, {
     regarding: { kind, name: metadata.name, uid: metadata.uid },
     type: 'Warning',
@@ -245,21 +245,8 @@ function deleteRow(overlay: Overlay, node: Node): void {
   }
 }
 
-function namesOf(volumes: readonly Volume[]): string {
-  const names = volumes.slice(0, 10).map(({ metadata }) => metadata.name);
-  return `the volume${names.length > 1 ? 's' : ''} ${names.join(', ')}`;
-}
-
-function hasVolumes(name: string, volumes: readonly Volume[]): string {
-  return `The node "${name}" has ${namesOf(volumes)}: run \`orion volume failover\`, \`orion volume restore\` or \`orion delete volume\` first, or \`orion node remove ${name} --force\`.`;
-}
-
-function isInUse(name: string, state: NodeState, level: number): string {
-  const what = `The node "${name}" is ${state}, and only one that is down can be deleted:`;
-  if (level < 2) return `${what} stop its agent.`;
-  const force = level < 4 ? '' : ` \`orion node remove ${name} --force\` throws it out now.`;
-  return `${what} run \`orion node drain ${name} --wait\`, then stop its agent.${force}`;
-}
+const namesOf = (volumes: readonly Volume[]): readonly string[] =>
+  volumes.slice(0, 10).map(({ metadata }) => metadata.name);
 
 /** `event`: what happened to its node. */
 function withoutOutcome(assignment: Assignment, event: string): Assignment {

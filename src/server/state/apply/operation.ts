@@ -6,55 +6,55 @@
 //     peers of different versions may respond differently.
 // N3. A key whose earliest possible use predates the retained operations is refused, because there is no way
 //     to know whether it was used.
-// N4. From level 4 on, the record of a refusal has no message (../refusal-messages.ts). Below, it has the
-//     wording of the releases (released-wording.ts).
+// N4. From level 4 on, the record of a refusal has its reason, and no text. Below, it has the text in the
+//     wording of the releases, because their peers compare state hashes with this one.
 
 import { unreachable } from '../../../lib/assert.ts';
-import type { CommandBody, CommandResult, EntryResult, Origin } from '../../../model/command.ts';
+import type { ErrorCode } from '../../../lib/errors.ts';
+import type { ApplyResult, CommandBody, CommandResult, EntryResult, Origin } from '../../../model/command.ts';
 import type { OrionObject } from '../../../model/objects.ts';
 import type { OperationRow } from '../../../model/records.ts';
+import { renderReason, toStoredReason } from '../../../model/refusals/reason.ts';
 import { errorMeanings } from '../../../protocol/api/error-meanings.ts';
 import { stateLimits } from '../limits.ts';
 import type { Operations } from '../operations.ts';
 import { timestamp } from '../timestamp.ts';
-import { toReleasedWording } from './released-wording.ts';
-import { refused } from './validate.ts';
 
-/** The parts of a response that the record of an operation lacks. */
-interface Details {
-  /** Finds an object as it was at `index`, or its current version if that is no longer known. */
-  readonly find: (kind: OrionObject['kind'], name: string, index: number) => OrionObject | undefined;
-  readonly messageOf: (row: OperationRow) => string | undefined;
-}
+/** Finds an object as it was at `index`, or its current version if that is no longer known. */
+type Find = (kind: OrionObject['kind'], name: string, index: number) => OrionObject | undefined;
+
+/** A refusal that is only a response: no command runs for it, and no row records it. */
+const refusal = (code: ErrorCode, message: string): CommandResult => ({
+  kind: 'refused',
+  code,
+  message,
+  issues: [],
+});
 
 /** The result for `origin` without running its command; undefined if the command must run. */
-export function replyWithoutRun(
-  operations: Operations,
-  origin: Origin,
-  details: Details,
-): EntryResult | undefined {
+export function replyWithoutRun(operations: Operations, origin: Origin, find: Find): EntryResult | undefined {
   const row = operations.get(origin.operation);
   if (row === undefined) {
     const { since } = origin;
     if (since === undefined || since >= operations.start) return undefined;
     const message = `This key was created at version ${since}, and operations before version ${operations.start + 1} have expired.`;
-    return refused('IDEMPOTENCY_EXPIRED', message); // N3
+    return refusal('IDEMPOTENCY_EXPIRED', message); // N3
   }
   if (row.bodyDigest !== origin.bodyDigest) {
     const message = `This key was used for another request (${row.method} ${row.path}, version ${row.index}).`;
-    return refused('IDEMPOTENCY_MISMATCH', message); // N1
+    return refusal('IDEMPOTENCY_MISMATCH', message); // N1
   }
-  return { kind: 'repeated', index: row.index, result: rebuildResult(row, details) };
+  return { kind: 'repeated', index: row.index, result: rebuildResult(row, find) };
 }
 
 /** Rebuilds the first result for a retry (N2). */
-function rebuildResult(row: OperationRow, { find, messageOf }: Details): CommandResult {
+function rebuildResult(row: OperationRow, find: Find): CommandResult {
   const { code, status, object, changes = [], index } = row;
-  if (code !== 'OK') return refused(code, messageOf(row) ?? '');
+  if (code !== 'OK') return refusal(code, row.message ?? renderReason(row.reason));
   if (object !== undefined) {
     const found = find(object.kind, object.name, index);
     if (found?.metadata.uid !== object.uid) {
-      return refused(
+      return refusal(
         'NOT_FOUND',
         `The request was applied as version ${index}, but its object has been deleted since.`,
       );
@@ -97,7 +97,7 @@ function operationRow(
   outcome: Outcome,
 ): OperationRow {
   const { operation, actor, method, path, from, agent, bodyDigest, clientMs } = origin;
-  const { code, status, message, object, changes, members, leader } = outcome;
+  const { code, status, message, reason, object, changes, members, leader } = outcome;
   const row: { -readonly [Key in keyof OperationRow]: OperationRow[Key] } = {
     actor,
     agent,
@@ -119,15 +119,16 @@ function operationRow(
   if (leader !== undefined) row.leader = leader;
   if (members !== undefined) row.members = members;
   if (message !== undefined) row.message = message;
+  if (reason !== undefined) row.reason = reason;
   return row;
 }
 
 type Outcome = Pick<
   OperationRow,
-  'code' | 'status' | 'message' | 'object' | 'changes' | 'members' | 'leader'
+  'code' | 'status' | 'message' | 'reason' | 'object' | 'changes' | 'members' | 'leader'
 >;
 
-export function outcomeOf(command: CommandBody, result: CommandResult, level: number): Outcome {
+export function outcomeOf(command: CommandBody, result: ApplyResult, level: number): Outcome {
   if (command.kind === 'leadership.moved') {
     return { code: 'OK', status: 200, leader: { after: command.after, before: command.before } };
   }
@@ -144,14 +145,13 @@ export function outcomeOf(command: CommandBody, result: CommandResult, level: nu
     case 'done':
       return { code: 'OK', status: 200 };
     case 'refused': {
-      const { code, message } = result;
+      const { code } = result;
       const { status } = errorMeanings[code];
-      if (level >= 4) return { code, status }; // N4
-      return {
-        code,
-        status,
-        message: toReleasedWording(message).slice(0, stateLimits.operationMessageCharsMax),
-      };
+      const charsMax = stateLimits.operationMessageCharsMax;
+      if (level < 4)
+        return { code, status, message: renderReason(result.reason, 'released').slice(0, charsMax) }; // N4
+      const reason = toStoredReason(result.reason, charsMax);
+      return { code, status, ...(reason && { reason }) };
     }
     default:
       return unreachable(result);

@@ -1,12 +1,12 @@
 // The proxies of nodes, from level 2 on, as their agents report them.
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import { proxyType } from '../../../model/scheduling/node.ts';
 import { withConditions } from '../conditions.ts';
 import type { Overlay } from '../overlay.ts';
 import { type CommandOf, stale } from './validate.ts';
 
-export function setProxy(overlay: Overlay, command: CommandOf<'node.proxy'>): CommandResult {
+export function setProxy(overlay: Overlay, command: CommandOf<'node.proxy'>): ApplyResult {
   const node = overlay.get('node', command.node);
   if (node === undefined) return stale(`node "${command.node}" is gone`);
   const { proxy } = command;

@@ -2,7 +2,7 @@
 
 import { unreachable } from '../../../lib/assert.ts';
 import { mergeParts } from '../../../lib/merge-parts.ts';
-import type { CommandResult, FeatureCommand } from '../../../model/command.ts';
+import type { ApplyResult, FeatureCommand } from '../../../model/command.ts';
 import type { SectionName } from '../../../model/manifest/sections.ts';
 import type { CommandRoles } from '../command-roles.ts';
 import type { Applier, Appliers, FeatureState, SectionApplier } from '../feature.ts';
@@ -23,7 +23,7 @@ const states: readonly (Pick<FeatureState<FeatureCommand>, 'afterCommand'> & {
   readonly appliers: object;
 })[] = Object.values(features);
 
-export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): CommandResult {
+export function applyFeatureCommand(overlay: Overlay, command: FeatureCommand): ApplyResult {
   if (!Object.hasOwn(appliers, command.kind)) return unreachable(command as never);
   const apply = appliers[command.kind] as Applier<FeatureCommand>;
   return apply(overlay, command, sectionAppliers);

@@ -3,7 +3,7 @@
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import { commonData } from '../../../model/services/recreate.ts';
 import type { Overlay } from '../overlay.ts';
 import { prunedBy, rootOf } from './outcome.ts';
@@ -12,7 +12,7 @@ import { type CommandOf, refused } from './validate.ts';
 export function refusedRenames(
   overlay: Overlay,
   { manifests, prune }: CommandOf<'manifest.apply'>,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   if (overlay.level < 3 || prune) return undefined;
   const created = manifests.flatMap(({ services }, number) =>
     services
@@ -37,9 +37,5 @@ export function refusedRenames(
     }
   }
   if (issues.length === 0) return undefined;
-  return refused(
-    'CONFLICT',
-    'A new service would write to the data of one that is no longer listed.',
-    issues,
-  );
+  return refused('CONFLICT', ['rename-needs-prune'], issues);
 }

@@ -5,10 +5,11 @@
 // L3. A pause and a promotion end with their rollout: the next revision starts without them.
 
 import { unreachable } from '../../../lib/assert.ts';
-import type { CommandResult, RolloutAction } from '../../../model/command.ts';
+import type { ApplyResult, RolloutAction } from '../../../model/command.ts';
 import { firstLevel } from '../../../model/level.ts';
 import type { Assignment, Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
+import type { Reason } from '../../../model/refusals/reason.ts';
 import { gpuCountOf } from '../../../model/scheduling/gpus.ts';
 import { revertOf } from '../../../model/services/progress.ts';
 import { holdsSlot, isLive, isReady } from '../../../model/services/replica.ts';
@@ -28,22 +29,20 @@ import { storedImageFor } from './stored-images.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 import { withinWriters } from './writers.ts';
 
-export function controlRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): CommandResult {
+export function controlRollout(overlay: Overlay, command: CommandOf<'service.rollout'>): ApplyResult {
   const { name, action } = command;
   const service = overlay.get('service', name);
   if (service === undefined) return notFound('Service', name);
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
   const row = currentOf(overlay, service);
-  if (row === undefined || row.result === 'complete') {
-    return refused('CONFLICT', `The service "${name}" has no rollout in progress.`);
-  }
+  if (row === undefined || row.result === 'complete') return refused('CONFLICT', ['no-rollout', name]);
   return action === 'abort' ? abort(overlay, service, row) : hold(overlay, service, action);
 }
 
-function hold(overlay: Overlay, service: Service, action: Exclude<RolloutAction, 'abort'>): CommandResult {
+function hold(overlay: Overlay, service: Service, action: Exclude<RolloutAction, 'abort'>): ApplyResult {
   const { rollout } = service.status;
-  const unchanged: CommandResult = { kind: 'object', created: false, object: service };
+  const unchanged: ApplyResult = { kind: 'object', created: false, object: service };
   switch (action) {
     case 'pause':
       return rollout?.paused === true
@@ -57,10 +56,7 @@ function hold(overlay: Overlay, service: Service, action: Exclude<RolloutAction,
     case 'promote': {
       if (rolloutRules(service.spec, overlay.level).canary === undefined) {
         const { name } = service.metadata;
-        return refused(
-          'CONFLICT',
-          `The service "${name}" has no canary: its rollout continues automatically.`,
-        );
+        return refused('CONFLICT', ['no-canary', name]);
       }
       return rollout?.promoted === true
         ? unchanged
@@ -75,7 +71,7 @@ function updateRollout(
   overlay: Overlay,
   service: Service,
   rollout: Omit<NonNullable<Service['status']['rollout']>, 'since'>,
-): CommandResult {
+): ApplyResult {
   const updated: Service = {
     ...service,
     status: { ...service.status, rollout: { ...rollout, since: overlay.time } },
@@ -84,30 +80,27 @@ function updateRollout(
   return { kind: 'object', created: false, object: updated };
 }
 
-function abort(overlay: Overlay, service: Service, row: RevisionRow): CommandResult {
+function abort(overlay: Overlay, service: Service, row: RevisionRow): ApplyResult {
   const { name } = service.metadata;
-  if (row.reverts !== undefined) {
-    return refused('CONFLICT', `The service "${name}" is already reverting to revision ${row.repeats}.`);
-  }
+  if (row.reverts !== undefined)
+    return refused('CONFLICT', ['already-reverting', name, row.repeats ?? row.revision]);
   const target = targetOf(overlay, service);
-  if (typeof target === 'string') {
-    return refused('CONFLICT', `The service "${name}" cannot go back: ${target}.`);
-  }
+  if (!('kind' in target)) return refused('CONFLICT', ['cannot-revert', name, target]);
   return revert(overlay, service, { target, message: 'it was aborted by a user' });
 }
 
 /** Promotes a canary that has been ready for long enough. */
-export function promoteRollout(overlay: Overlay, command: CommandOf<'rollout.promote'>): CommandResult {
+export function promoteRollout(overlay: Overlay, command: CommandOf<'rollout.promote'>): ApplyResult {
   const service = plannedFor(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
   return updateRollout(overlay, service, { ...service.status.rollout, promoted: true });
 }
 
-export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.revert'>): CommandResult {
+export function revertRollout(overlay: Overlay, command: CommandOf<'rollout.revert'>): ApplyResult {
   const service = plannedFor(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
   const target = targetOf(overlay, service);
-  if (typeof target === 'string' || target.revision !== command.target) {
+  if (!('kind' in target) || target.revision !== command.target) {
     return stale(`the revisions of service "${command.service}" have changed`);
   }
   return revert(overlay, service, { target, message: command.message });
@@ -122,7 +115,7 @@ function plannedFor(
   return service !== undefined && currentOf(overlay, service)?.result !== 'complete' ? service : undefined;
 }
 
-function targetOf(overlay: Overlay, service: Service): RevisionRow | string {
+function targetOf(overlay: Overlay, service: Service): RevisionRow | Reason {
   return revertTarget(service, overlay.revisionsOf(service.metadata.name), (table, name) => {
     const version = overlay.get(table, name)?.metadata.resourceVersion;
     return version === undefined ? undefined : Number(version);
@@ -133,7 +126,7 @@ function revert(
   overlay: Overlay,
   service: Service,
   { target, message }: { readonly target: RevisionRow; readonly message: string },
-): CommandResult {
+): ApplyResult {
   const failed = currentOf(overlay, service);
   const withHookRun =
     failed === undefined

@@ -6,10 +6,9 @@
 
 import type { Issue } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { CommandResult, ManifestRoute, ObjectChange } from '../../../model/command.ts';
+import type { ApplyResult, ManifestRoute, ObjectChange } from '../../../model/command.ts';
 import { servicePorts } from '../../../model/network/published-ports.ts';
 import { coversHost, placeOfRoute } from '../../../model/network/route-names.ts';
-import type { Route } from '../../../model/objects.ts';
 import { keepsNoSecrets } from '../../../model/security/security.ts';
 import type { Overlay } from '../overlay.ts';
 import { same } from '../same.ts';
@@ -19,23 +18,18 @@ import { type CommandOf, notFound, refused, unmetPrecondition } from './validate
 type Planned = Outcome['routes'][number];
 
 /** The refusal for the routes of a request, or undefined if they can be applied. */
-export function refusedRoutes(overlay: Overlay, outcome: Outcome): CommandResult | undefined {
+export function refusedRoutes(overlay: Overlay, outcome: Outcome): ApplyResult | undefined {
   const { routes } = outcome;
   if (!routes.some(({ path }) => path !== undefined)) return undefined;
   const conflicts = [...conflictsIn(overlay, routes), ...dashboardConflicts(routes)].slice(
     0,
     limits.issuesMax,
   );
-  if (conflicts.length > 0) {
-    const message = 'Another route has this name, or this host and path: change or delete one of them.';
-    return refused('CONFLICT', message, conflicts);
-  }
-  if (routes.length > limits.routesMax) {
-    return refused('CONFLICT', `A cluster has at most ${limits.routesMax} routes: delete unused ones.`);
-  }
+  if (conflicts.length > 0) return refused('CONFLICT', ['route-taken'], conflicts);
+  if (routes.length > limits.routesMax) return refused('CONFLICT', ['too-many-routes', limits.routesMax]);
   const issues = routes.flatMap((route) => missingFor(overlay, outcome, route)).slice(0, limits.issuesMax);
   if (issues.length === 0) return undefined;
-  return refused('INVALID', 'A route could not be served: fix the listed errors.', issues);
+  return refused('INVALID', ['route-unusable'], issues);
 }
 
 /** Finds the routes that share a host and path, or take a name of another owner (T1). */
@@ -137,25 +131,11 @@ export function applyRoute(overlay: Overlay, owner: string, { name, spec }: Mani
   return { kind: 'Route', name, action: existing === undefined ? 'created' : 'updated' };
 }
 
-export function deleteRoute(overlay: Overlay, command: CommandOf<'route.delete'>): CommandResult {
+export function deleteRoute(overlay: Overlay, command: CommandOf<'route.delete'>): ApplyResult {
   const existing = overlay.get('route', command.name);
   if (existing === undefined) return notFound('Route', command.name);
   const unmet = unmetPrecondition(command, existing);
   if (unmet !== undefined) return unmet;
   overlay.delete(existing);
   return { kind: 'deleted' };
-}
-
-/**
- * The routes that need a secret or a certificate, as text for the refusal to delete it; undefined if there
- * are none.
- */
-export function routesNeeding(overlay: Overlay, needs: (spec: Route['spec']) => boolean): string | undefined {
-  const names = overlay
-    .routes()
-    .filter(({ spec }) => needs(spec))
-    .map(({ metadata }) => `"${metadata.name}"`);
-  if (names.length === 0) return undefined;
-  const more = names.length > 10 ? ` and ${names.length - 10} more` : '';
-  return `the ${names.length === 1 ? 'route' : 'routes'} ${names.slice(0, 10).join(', ')}${more}`;
 }

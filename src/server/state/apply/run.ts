@@ -1,6 +1,6 @@
 // Dispatches each command to its apply function.
 
-import type { Command, CommandResult } from '../../../model/command.ts';
+import type { Command, ApplyResult } from '../../../model/command.ts';
 import type { Overlay } from '../overlay.ts';
 import { placeApp } from './app.ts';
 import { reportAssignments } from './assignment-report.ts';
@@ -49,9 +49,9 @@ import { createToken, deleteToken } from './token.ts';
 import { stale } from './validate.ts';
 
 /** The result of `command`. Its writes are in `overlay`, and are kept unless it is refused. */
-export function runCommand(overlay: Overlay, command: Command, term: number): CommandResult {
+export function runCommand(overlay: Overlay, command: Command, term: number): ApplyResult {
   if ('fence' in command && command.fence.term !== term) {
-    return stale(`it was decided in term ${command.fence.term}, and this is ${term}`);
+    return stale(['other-term', command.fence.term, term]);
   }
   switch (command.kind) {
     case 'manifest.apply':

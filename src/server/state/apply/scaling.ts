@@ -1,6 +1,6 @@
 // Applies the replica counts of autoscaled services (src/features/autoscaling/autoscaler.ts).
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import { withinScale } from '../../../model/services/scaling.ts';
 import { autoscalingLimitOf } from '../../../model/volumes/writers.ts';
@@ -16,7 +16,7 @@ export function keepScale(wanted: ServiceSpec, replicas: number = wanted.replica
   return wanted.scale === undefined ? wanted : { ...wanted, replicas: withinScale(wanted.scale, replicas) };
 }
 
-export function autoscaleService(overlay: Overlay, command: CommandOf<'service.autoscale'>): CommandResult {
+export function autoscaleService(overlay: Overlay, command: CommandOf<'service.autoscale'>): ApplyResult {
   const service = overlay.get('service', command.service);
   const { scale } = service?.spec ?? {};
   if (

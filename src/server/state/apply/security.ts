@@ -11,7 +11,7 @@
 //     everything that they could vouch for.
 
 import { limits } from '../../../lib/limits.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import {
   type CredentialRow,
   type IssuedCertificate,
@@ -29,16 +29,14 @@ import { revokeMachineTokens, revokeToken, tokensBefore } from './token.ts';
 import { inheritTrust, reviewTrust } from './trust.ts';
 import { type CommandOf, refused, stale } from './validate.ts';
 
-const done: CommandResult = { kind: 'done' };
+const done: ApplyResult = { kind: 'done' };
 
 /** Rotations that a token outlives. */
 const rotationsMax = limits.clusterSecretsMax - 1;
 
-export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security.found'>): CommandResult {
+export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security.found'>): ApplyResult {
   const { security } = overlay;
-  if (security.cluster !== undefined) {
-    return refused('CONFLICT', 'This cluster already has a CA: `orion cert status` shows it.');
-  }
+  if (security.cluster !== undefined) return refused('CONFLICT', ['ca-exists']);
   const { mode, domain, authority, authorityKey, secret, recoveryKey, machines, invite } = command;
   security.put({
     kind: 'Security',
@@ -56,7 +54,7 @@ export function bootstrapSecurity(overlay: Overlay, command: CommandOf<'security
   return done;
 }
 
-export function lockCluster(overlay: Overlay): CommandResult {
+export function lockCluster(overlay: Overlay): ApplyResult {
   const { security } = overlay;
   if (security.cluster === undefined) return refusedAsInsecure();
   const wasLocked = security.cluster.mode === 'locked';
@@ -66,49 +64,38 @@ export function lockCluster(overlay: Overlay): CommandResult {
   return done;
 }
 
-export function createInvite(overlay: Overlay, { invite }: CommandOf<'invite.create'>): CommandResult {
+export function createInvite(overlay: Overlay, { invite }: CommandOf<'invite.create'>): ApplyResult {
   if (overlay.security.cluster === undefined) return refusedAsInsecure();
   deleteExpiredInvites(overlay);
-  if (overlay.security.invites().length >= stateLimits.invitesMax) {
-    const message = `${stateLimits.invitesMax} invitations are open: use them, or wait until they expire.`;
-    return refused('CONFLICT', message);
-  }
+  if (overlay.security.invites().length >= stateLimits.invitesMax)
+    return refused('CONFLICT', ['too-many-invitations', stateLimits.invitesMax]);
   putInvite(overlay, invite);
   return done;
 }
 
 /** Consumes the invitation in the entry in which the machines join (Y1, Y2). */
-export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'>): CommandResult {
+export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'>): ApplyResult {
   const { security } = overlay;
   const { cluster } = security;
   if (cluster === undefined) return refusedAsInsecure();
   const { machines, sealed } = command;
   const invite = security.invite(command.invite);
-  const hint = 'make another one with `orion cluster invite`';
-  if (invite === undefined) {
-    const message = `This invitation was used, has expired, or is of another cluster: ${hint}.`;
-    return refused('FORBIDDEN', message);
-  }
-  if (Date.parse(invite.expires) <= overlay.timeMs) {
-    return refused('FORBIDDEN', `This invitation has expired: ${hint}.`);
-  }
+  if (invite === undefined) return refused('FORBIDDEN', ['invitation-unknown']);
+  if (Date.parse(invite.expires) <= overlay.timeMs) return refused('FORBIDDEN', ['invitation-expired']);
   const keys = machines.map(({ key }) => key);
-  if (invite.usedBy !== undefined && !keys.every((key) => invite.usedBy?.includes(key))) {
-    return refused('FORBIDDEN', `This invitation was used: ${hint}.`);
-  }
-  if (invite.role === 'agent' && machines.some(({ role }) => role !== 'agent')) {
-    const message = 'This invitation is for an agent alone: `orion cluster invite` makes one for a peer.';
-    return refused('FORBIDDEN', message);
-  }
+  if (invite.usedBy !== undefined && !keys.every((key) => invite.usedBy?.includes(key)))
+    return refused('FORBIDDEN', ['invitation-used']);
+  if (invite.role === 'agent' && machines.some(({ role }) => role !== 'agent'))
+    return refused('FORBIDDEN', ['invitation-for-agent']);
   const peers = machines.filter(({ role }) => role === 'peer');
   const generations = cluster.secrets.map(({ generation }) => generation);
   if (peers.length > 0 && !generations.every((generation) => sealed[generation] !== undefined)) {
-    return stale('the cluster has another secret');
+    return stale(['cluster-secret-changed']);
   }
   for (const machine of machines) {
     const before = security.credential(machine.role, machine.name);
     if (before !== undefined && before.key !== machine.key && before.key !== machine.replaces) {
-      return stale(`another ${machine.role} "${machine.name}" has joined`);
+      return stale(['machine-joined', machine.role, machine.name]);
     }
     const isReplaced = before !== undefined && before.key !== machine.key;
     if (isReplaced && machine.role === 'peer') revokeMachineTokens(overlay, machine.name);
@@ -135,20 +122,15 @@ export function joinMachines(overlay: Overlay, command: CommandOf<'machine.join'
   return done;
 }
 
-export function admitMachine(
-  overlay: Overlay,
-  { machine, sealed }: CommandOf<'machine.admit'>,
-): CommandResult {
+export function admitMachine(overlay: Overlay, { machine, sealed }: CommandOf<'machine.admit'>): ApplyResult {
   const { cluster } = overlay.security;
   const { role, name } = machine;
-  if (cluster?.mode !== 'converting') {
-    const message = `This cluster is not being locked: the ${role} "${name}" joins with \`orion cluster join\`.`;
-    return refused('CONFLICT', message);
-  }
+  if (cluster?.mode !== 'converting') return refused('CONFLICT', ['cluster-not-locking', role, name]);
   const before = overlay.security.credential(role, name);
-  if (before !== undefined && before.isWaiting !== true) return stale(`${role} "${name}" has credentials`);
+  if (before !== undefined && before.isWaiting !== true)
+    return stale(['machine-has-credentials', role, name]);
   const isForAll = cluster.secrets.every(({ generation }) => sealed[generation] !== undefined);
-  if (role === 'peer' && !isForAll) return stale('the cluster has another secret'); // Y2
+  if (role === 'peer' && !isForAll) return stale(['cluster-secret-changed']); // Y2
   overlay.security.put(credentialOf(overlay, machine));
   if (role === 'peer') sealFor(overlay, [name], sealed);
   return done;
@@ -157,7 +139,7 @@ export function admitMachine(
 export function restorePeer(
   overlay: Overlay,
   { machine, sealed }: CommandOf<'machine.restore'>,
-): CommandResult {
+): ApplyResult {
   if (overlay.security.cluster === undefined) return refusedAsInsecure();
   // Peers that were still joining are not members of the restored cluster, and have to join again.
   for (const { joins, ...settled } of overlay.security.credentials()) {
@@ -185,23 +167,17 @@ function sealFor(
   security.put({ ...cluster, secrets });
 }
 
-export function renewMachine(overlay: Overlay, command: CommandOf<'machine.renew'>): CommandResult {
+export function renewMachine(overlay: Overlay, command: CommandOf<'machine.renew'>): ApplyResult {
   const { role, name, key, authority, expires } = command;
   const before = overlay.security.credential(role, name);
-  if (before?.key !== key) {
-    const message = `The ${role} "${name}" with this key does not belong to the cluster: let it join again with \`orion cluster join\`.`;
-    return refused('FORBIDDEN', message);
-  }
+  if (before?.key !== key) return refused('FORBIDDEN', ['machine-key-unknown', role, name]);
   const { isWaiting: _done, ...settled } = before;
   overlay.security.put({ ...settled, authority, expires });
   maybeForget(overlay);
   return done;
 }
 
-export function progressPeer(
-  overlay: Overlay,
-  { name, state }: CommandOf<'machine.progress'>,
-): CommandResult {
+export function progressPeer(overlay: Overlay, { name, state }: CommandOf<'machine.progress'>): ApplyResult {
   const before = overlay.security.credential('peer', name);
   if (before?.joins === undefined) return stale(`peer "${name}" does not join any more`);
   const { joins, ...settled } = before;
@@ -210,9 +186,9 @@ export function progressPeer(
   return done;
 }
 
-export function removeMachine(overlay: Overlay, { role, name }: CommandOf<'machine.remove'>): CommandResult {
+export function removeMachine(overlay: Overlay, { role, name }: CommandOf<'machine.remove'>): ApplyResult {
   if (expelMachine(overlay, role, name)) return done;
-  return refused('NOT_FOUND', `No ${role} "${name}" has credentials.`);
+  return refused('NOT_FOUND', ['no-credentials', role, name]);
 }
 
 /** Deletes a machine's credentials. Returns false if it has none. */
@@ -234,7 +210,7 @@ export function expelMachine(overlay: Overlay, role: MachineRole, name: string):
   return true;
 }
 
-export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'>): CommandResult {
+export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'>): ApplyResult {
   const { security } = overlay;
   const { cluster } = security;
   if (cluster === undefined) return refusedAsInsecure();
@@ -242,7 +218,7 @@ export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'
   const peers = security.credentials().filter(({ role }) => role === 'peer');
   const isForAll = peers.every(({ name }) => sealed[recipientOf(name)] !== undefined);
   if (generation !== generationOf(cluster) + 1 || !isForAll) {
-    return stale('the peers or the secret of the cluster have changed'); // Y2
+    return stale(['peers-changed']); // Y2
   }
   if (!areSealedWithCurrent(overlay, cluster)) return earlierSecrets();
   const refusal = refusalForOldTokens(overlay, cluster);
@@ -260,20 +236,17 @@ export function replaceCa(overlay: Overlay, command: CommandOf<'security.rotate'
 }
 
 /** Y7. Refuses a rotation that would drop a secret with which a valid token is signed. */
-function refusalForOldTokens(overlay: Overlay, { secrets }: SecurityRow): CommandResult | undefined {
+function refusalForOldTokens(overlay: Overlay, { secrets }: SecurityRow): ApplyResult | undefined {
   if (secrets.length < limits.clusterSecretsMax) return undefined;
   const names = tokensBefore(overlay, secrets[1])
     .filter(({ spec }) => spec.expiresAt === undefined || Date.parse(spec.expiresAt) > overlay.timeMs)
     .map(({ metadata }) => metadata.name);
   if (names.length === 0) return undefined;
-  return refused(
-    'CONFLICT',
-    `A token outlives at most ${rotationsMax} rotations. Replace and revoke these first, or end all earlier tokens with \`orion cert rotate --finish\`: ${names.join(', ')}.`,
-  );
+  return refused('CONFLICT', ['tokens-too-old', rotationsMax, names.length, ...names]);
 }
 
 /** Drops the earlier CAs and secrets on request, and revokes what they could vouch for (Y3, Y4, Y7). */
-export function forgetCas(overlay: Overlay): CommandResult {
+export function forgetCas(overlay: Overlay): ApplyResult {
   const { security } = overlay;
   if (security.cluster === undefined) return refusedAsInsecure();
   const { formerAuthorities: _former, ...cluster } = security.cluster;
@@ -297,7 +270,7 @@ export function forgetCas(overlay: Overlay): CommandResult {
 const areSealedWithCurrent = ({ security }: Overlay, cluster: SecurityRow): boolean =>
   security.secrets().every(({ generation }) => generation === generationOf(cluster));
 
-const earlierSecrets = (): CommandResult => stale('a secret was set meanwhile');
+const earlierSecrets = (): ApplyResult => stale(['secret-set']);
 
 /** Drops the earlier CAs once every machine has a certificate from the current one (Y3). */
 function maybeForget(overlay: Overlay): void {
@@ -316,8 +289,7 @@ function maybeForget(overlay: Overlay): void {
 
 const generationOf = ({ secrets }: SecurityRow): number => secrets.at(-1)?.generation ?? 0;
 
-const refusedAsInsecure = (): CommandResult =>
-  refused('CONFLICT', 'This cluster is insecure, and has no certificates: `orion cluster lock` protects it.');
+const refusedAsInsecure = (): ApplyResult => refused('CONFLICT', ['cluster-insecure']);
 
 function credentialOf(
   overlay: Overlay,

@@ -1,6 +1,6 @@
 // Service commands other than manifests: scale, undo, restart, delete, and the controllers' updates.
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Service } from '../../../model/objects.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import { isExternalModel } from '../../../model/services/models.ts';
@@ -27,22 +27,14 @@ import { useIssues } from './uses.ts';
 import { type CommandOf, notFound, plannedService, refused, stale, unmetPrecondition } from './validate.ts';
 import { refusedSharing, refusedWriters } from './writers.ts';
 
-export function scaleService(overlay: Overlay, command: CommandOf<'service.scale'>): CommandResult {
+export function scaleService(overlay: Overlay, command: CommandOf<'service.scale'>): ApplyResult {
   const service = overlay.get('service', command.name);
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
-  if (service.spec.scale !== undefined) {
-    const message = `The load decides how many replicas the service "${command.name}" has: change min and max of its \`scale\`, or remove that.`;
-    return refused('CONFLICT', message);
-  }
-  if (service.spec.everyNode === true) {
-    const message = `The service "${command.name}" runs once on every node: to scale it, replace everyNode by replicas in its manifest.`;
-    return refused('CONFLICT', message);
-  }
-  if (isExternalModel(service.spec)) {
-    return refused('CONFLICT', `The model "${command.name}" runs outside the cluster, and has no replicas.`);
-  }
+  if (service.spec.scale !== undefined) return refused('CONFLICT', ['service-autoscales', command.name]);
+  if (service.spec.everyNode === true) return refused('CONFLICT', ['service-on-every-node', command.name]);
+  if (isExternalModel(service.spec)) return refused('CONFLICT', ['model-external', command.name]);
   const scaled: Service = { ...service, spec: { ...service.spec, replicas: command.replicas } };
   overlay.put('service', scaled);
   syncCurrentRevision(overlay, scaled);
@@ -51,7 +43,7 @@ export function scaleService(overlay: Overlay, command: CommandOf<'service.scale
 }
 
 /** Begins a new revision with the workload of an earlier one. The replica count is unchanged. */
-export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>): CommandResult {
+export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>): ApplyResult {
   const service = overlay.get('service', command.name);
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
@@ -62,12 +54,7 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
       : overlay.revisionsOf(command.name).find(({ revision }) => revision === command.revision);
   if (target === undefined) return noSuchRevision(overlay, command);
   const { revision } = service.status;
-  if (target.revision === revision) {
-    return refused(
-      'CONFLICT',
-      `The service "${command.name}" is at revision ${revision}: restart it instead.`,
-    );
-  }
+  if (target.revision === revision) return refused('CONFLICT', ['revision-current', command.name, revision]);
   const { everyNode: _everyNode, ...earlier } = withPublished(overlay, service, target.spec);
   const { everyNode, scale } = service.spec;
   // Nothing would wake a sleeping service that returns to a revision without `scale`.
@@ -81,15 +68,9 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   });
   const spec = withStopMark(keepStopped(kept, service.spec), target);
   const issues = useIssues(overlay)(spec);
-  if (issues.length > 0) {
-    const message = `Revision ${target.revision} could not run with the current settings and secrets.`;
-    return refused('INVALID', message, issues);
-  }
+  if (issues.length > 0) return refused('INVALID', ['revision-unusable', target.revision], issues);
   const conflicts = portIssues(outcomeWith(overlay, service.metadata.name, spec));
-  if (conflicts.length > 0) {
-    const message = `Revision ${target.revision} has a port that is taken on every node.`;
-    return refused('INVALID', message, conflicts);
-  }
+  if (conflicts.length > 0) return refused('INVALID', ['revision-port-taken', target.revision], conflicts);
   const undone: Service = { ...service, metadata: { ...service.metadata, labels: target.labels }, spec };
   const repeats = target.repeats ?? target.revision;
   beginRevision(overlay, undone, {
@@ -103,43 +84,28 @@ export function undoService(overlay: Overlay, command: CommandOf<'service.undo'>
   return refusal ?? { kind: 'object', created: false, object: undone };
 }
 
-function noSuchRevision(overlay: Overlay, { name, revision }: CommandOf<'service.undo'>): CommandResult {
-  if (revision === undefined) {
-    return refused('CONFLICT', `No earlier revision of the service "${name}" is kept.`);
-  }
+function noSuchRevision(overlay: Overlay, { name, revision }: CommandOf<'service.undo'>): ApplyResult {
+  if (revision === undefined) return refused('CONFLICT', ['no-earlier-revision', name]);
   const kept = overlay.revisionsOf(name).map((row: RevisionRow) => row.revision);
-  const which = kept.length === 0 ? 'none' : kept.join(', ');
-  return refused(
-    'NOT_FOUND',
-    `There is no revision ${revision} of the service "${name}". Kept revisions: ${which}.`,
-  );
+  return refused('NOT_FOUND', ['revision-not-kept', name, revision, ...kept]);
 }
 
 /** The same spec in a new revision: every replica is replaced, as in any rollout. */
-export function restartService(overlay: Overlay, command: CommandOf<'service.restart'>): CommandResult {
+export function restartService(overlay: Overlay, command: CommandOf<'service.restart'>): ApplyResult {
   const service = overlay.get('service', command.name);
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
   if (unmet !== undefined) return unmet;
-  if (service.spec.stopped === true) {
-    return refused('CONFLICT', `The service "${command.name}" is stopped: start it instead.`);
-  }
-  if (command.pull === true && service.spec.dockerfile !== undefined) {
-    const hint =
-      'to build it on a newer base image, set container.pull to always and change one of dockerfile.args';
-    return refused('CONFLICT', `The image of "${command.name}" is built, not pulled: ${hint}.`);
-  }
-  if (command.pull === true && service.spec.image === undefined) {
-    return refused(
-      'CONFLICT',
-      `The service "${command.name}" has no image to pull: restart it without --pull.`,
-    );
-  }
+  if (service.spec.stopped === true) return refused('CONFLICT', ['service-stopped', command.name]);
+  if (command.pull === true && service.spec.dockerfile !== undefined)
+    return refused('CONFLICT', ['image-not-pulled', command.name]);
+  if (command.pull === true && service.spec.image === undefined)
+    return refused('CONFLICT', ['no-image-to-pull', command.name]);
   repeatRevision(overlay, service, command.pull);
   return { kind: 'object', created: false, object: service };
 }
 
-export function deleteService(overlay: Overlay, command: CommandOf<'service.delete'>): CommandResult {
+export function deleteService(overlay: Overlay, command: CommandOf<'service.delete'>): ApplyResult {
   const service = overlay.get('service', command.name);
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);
@@ -161,7 +127,7 @@ export function removeService(overlay: Overlay, service: Service): void {
 export function setServiceConditions(
   overlay: Overlay,
   command: CommandOf<'service.conditions'>,
-): CommandResult {
+): ApplyResult {
   const service = plannedService(overlay, command);
   if (service === undefined) return stale(`service "${command.service}" has changed`);
   const conditions = withConditions(service.status.conditions, command.conditions, overlay.time);

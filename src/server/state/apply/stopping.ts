@@ -3,7 +3,7 @@
 //     revision contains it.
 // S2. A rollout in progress resumes when the service is started; its deadline counts from then.
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Service, ServiceSpec } from '../../../model/objects.ts';
 import type { Overlay } from '../overlay.ts';
 import { currentOf } from './revision.ts';
@@ -14,13 +14,13 @@ export function keepStopped(wanted: ServiceSpec, before: ServiceSpec | undefined
   return before?.stopped === true ? { ...wanted, stopped: true } : wanted;
 }
 
-export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>): CommandResult {
+export function stopService(overlay: Overlay, command: CommandOf<'service.stop'>): ApplyResult {
   return change(overlay, command, (service) =>
     service.spec.stopped === true ? service : { ...service, spec: { ...service.spec, stopped: true } },
   );
 }
 
-export function startService(overlay: Overlay, command: CommandOf<'service.start'>): CommandResult {
+export function startService(overlay: Overlay, command: CommandOf<'service.start'>): ApplyResult {
   return change(overlay, command, (service) => {
     if (service.spec.stopped !== true) return service;
     const { stopped: _stopped, ...spec } = service.spec;
@@ -34,7 +34,7 @@ function change(
   overlay: Overlay,
   command: CommandOf<'service.stop' | 'service.start'>,
   changed: (service: Service) => Service,
-): CommandResult {
+): ApplyResult {
   const service = overlay.get('service', command.name);
   if (service === undefined) return notFound('Service', command.name);
   const unmet = unmetPrecondition(command, service);

@@ -1,6 +1,6 @@
 // The records of access tokens, so that they can be listed and revoked. The token itself is never stored.
 
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Token } from '../../../model/objects.ts';
 import type { MemberNames } from '../../../model/records.ts';
 import { machineLabel, tokensOfMachine } from '../../../model/security/machine-tokens.ts';
@@ -10,15 +10,11 @@ import type { Overlay } from '../overlay.ts';
 import { timestamp } from '../timestamp.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
-export function createToken(overlay: Overlay, command: CommandOf<'token.create'>): CommandResult {
+export function createToken(overlay: Overlay, command: CommandOf<'token.create'>): ApplyResult {
   const { name, role, limits, ttlSeconds, machine } = command;
-  if (overlay.get('token', name) !== undefined) {
-    return refused('CONFLICT', `There is a token "${name}": choose another name, or revoke that one first.`);
-  }
-  if (overlay.sizeBefore('token') >= stateLimits.tokensMax) {
-    const message = `A cluster has at most ${stateLimits.tokensMax} tokens: revoke unused ones with \`orion token revoke\`.`;
-    return refused('CONFLICT', message);
-  }
+  if (overlay.get('token', name) !== undefined) return refused('CONFLICT', ['token-exists', name]);
+  if (overlay.sizeBefore('token') >= stateLimits.tokensMax)
+    return refused('CONFLICT', ['too-many-tokens', stateLimits.tokensMax]);
   const labels = overlay.level >= 3 && machine !== undefined ? { [machineLabel]: machine } : {};
   const token: Token = {
     kind: 'Token',
@@ -34,7 +30,7 @@ export function createToken(overlay: Overlay, command: CommandOf<'token.create'>
   return { kind: 'object', created: true, object: token };
 }
 
-export function deleteToken(overlay: Overlay, command: CommandOf<'token.delete'>): CommandResult {
+export function deleteToken(overlay: Overlay, command: CommandOf<'token.delete'>): ApplyResult {
   const existing = overlay.get('token', command.name);
   if (existing === undefined) return notFound('Token', command.name);
   const unmet = unmetPrecondition(command, existing);

@@ -1,6 +1,6 @@
 // Stores the secrets and settings that come with a manifest. They share its entry, so a dry run or a refusal leaves none behind.
 
-import type { ObjectChange } from '../../../model/command.ts';
+import type { ObjectChange, Refusal } from '../../../model/command.ts';
 import type { Secret, Setting } from '../../../model/objects.ts';
 import { secretBytesOf } from '../../../protocol/api/secrets.ts';
 import type { SectionApplier } from '../feature.ts';
@@ -32,13 +32,14 @@ export const storeValues: SectionApplier = (overlay, { manifests, values }) => {
 function refusedReplacement(
   existing: Secret | Setting | undefined,
   owner: string | undefined,
-): ReturnType<typeof refused> | undefined {
+): Refusal | undefined {
   if (existing === undefined) return undefined;
   const { kind, metadata, spec } = existing;
   if (metadata.owner === owner && !('generated' in spec)) return undefined;
-  const reason = metadata.owner === owner ? 'the cluster generated it' : `it does not belong to "${owner}"`;
   return refused(
     'CONFLICT',
-    `The ${kind.toLowerCase()} "${metadata.name}" would be overwritten, but ${reason}: choose another name.`,
+    metadata.owner === owner
+      ? ['value-generated', kind, metadata.name]
+      : ['value-of-other-owner', kind, metadata.name, String(owner)],
   );
 }

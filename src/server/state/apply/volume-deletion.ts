@@ -2,15 +2,15 @@
 
 import { volumeLimits } from '../../../features/volumes/limits.ts';
 import { agentSupports } from '../../../model/capabilities.ts';
-import type { CommandResult } from '../../../model/command.ts';
+import type { ApplyResult } from '../../../model/command.ts';
 import type { Node } from '../../../model/objects.ts';
 import type { VolumeId } from '../../../model/services/volume-schema.ts';
-import { mountsVolume, volumeInUse } from '../../../model/services/volumes.ts';
+import { mountsVolume } from '../../../model/services/volumes.ts';
 import type { Overlay } from '../overlay.ts';
 import { type CommandOf, notFound, refused, unmetPrecondition } from './validate.ts';
 
 /** Replicas that are stopping do not count as users: the agent waits for them. */
-export function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete'>): CommandResult {
+export function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete'>): ApplyResult {
   const { name } = command;
   const volume = overlay.get('volume', name);
   if (volume === undefined) return notFound('Volume', name);
@@ -18,13 +18,13 @@ export function deleteVolume(overlay: Overlay, command: CommandOf<'volume.delete
   if (unmet !== undefined) return unmet;
   const { operation } = volume.status;
   if (operation !== undefined && volume.status.phase === 'ready')
-    return refused('CONFLICT', `The ${operation.kind} of the volume "${name}" has not ended: wait for it.`);
+    return refused('CONFLICT', ['volume-busy', name, operation.kind]);
   const { node: nodeName = '', usedBy } = volume.status;
   const running = overlay
     .assignmentsOfNode(nodeName)
     .filter(({ spec }) => spec.desired === 'running' && mountsVolume(spec.workload, name));
   const users = [...new Set([...usedBy, ...running.map(({ spec }) => spec.service)])];
-  if (users.length > 0) return refused('CONFLICT', volumeInUse(name, users));
+  if (users.length > 0) return refused('CONFLICT', ['volume-mounted', name, ...users.slice(0, 10)]);
   overlay.delete(volume);
   // Former owners and holders may have data of it, too.
   const mayHaveData = (node: Node): boolean =>

@@ -5,14 +5,13 @@
 // W3. `orion scale` does not put a second replica on a writable directory of the node. A manifest may, with a warning:
 //     a directory has no `manyWriters`, and may hold logs or uploads.
 
-import type { CommandResult, Manifest } from '../../../model/command.ts';
+import type { ApplyResult, Manifest } from '../../../model/command.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import type { Job, Service, ServiceSpec, Volume } from '../../../model/objects.ts';
 import { isHeld, isLive } from '../../../model/services/replica.ts';
 import { writesVolume } from '../../../model/services/volumes.ts';
 import {
   exclusiveVolumesOf,
-  manyWritersHint,
   sharedDirectoryOf,
   writersLevel,
   writersOf,
@@ -30,7 +29,7 @@ const volumesOf =
 export function refusedWriters(
   overlay: Overlay,
   manifests: readonly Manifest[] = [],
-): CommandResult | undefined {
+): ApplyResult | undefined {
   if (overlay.level < writersLevel || overlay.volumes().length === 0) return undefined;
   for (const owner of [...overlay.services(), ...overlay.jobs()]) {
     const volume = exclusiveVolumesOf(owner.spec, volumesOf(overlay)).find((one) =>
@@ -39,14 +38,11 @@ export function refusedWriters(
     if (volume === undefined) continue;
     const { name } = owner.metadata;
     const { field } = writersOf(owner);
-    const several =
-      owner.kind === 'Job' ? `runs or tasks of the job "${name}"` : `replicas of the service "${name}"`;
-    const message = `Several ${several} would write to the volume "${volume}" at once, which corrupts the data of most programs, such as databases. Allow only one; ${manyWritersHint(volume)}.`;
     const issues = pathsOf(owner, manifests).map((path) => ({
       path: `${path}.${field}`,
       message: `it allows several writers on the volume "${volume}", which does not have manyWriters`,
     }));
-    return refused('CONFLICT', message, issues);
+    return refused('CONFLICT', ['many-writers', owner.kind, name, volume], issues);
   }
   return undefined;
 }
@@ -93,7 +89,7 @@ export function refusedSharing(
   overlay: Overlay,
   service: Service,
   replicas: number,
-): CommandResult | undefined {
+): ApplyResult | undefined {
   const { metadata, spec } = service;
   const directory = sharedDirectoryOf(spec);
   if (overlay.level < writersLevel || directory === undefined || spec.replicas > 1) return undefined;
@@ -102,8 +98,5 @@ export function refusedSharing(
     .filter((node) => node.status.state === 'ready' && node.spec.schedulable !== false);
   const nodes = (spec.app ?? spec.volumes) === undefined ? usable.length : 1;
   if (replicas <= Math.max(1, nodes)) return undefined;
-  return refused(
-    'CONFLICT',
-    `Several replicas of the service "${metadata.name}" would write to the directory ${directory} of one node at once, which corrupts the data of most programs, such as databases. If the program is made for that, set its replicas in the manifest or Compose file.`,
-  );
+  return refused('CONFLICT', ['directory-shared', metadata.name, directory]);
 }
