@@ -2,14 +2,8 @@
 
 import type { Handler } from '../../server/api/handle.ts';
 import { handleDeletion, handleUpdate } from '../../server/api/resources/writing.ts';
-import { deletion } from '../../server/api/spec/object-writes.ts';
-import {
-  idempotencyKey,
-  ifMatch,
-  objectResponse,
-  type Spec,
-  submitting,
-} from '../../server/api/spec/route.ts';
+import { deletion, writtenResponses } from '../../server/api/spec/object-writes.ts';
+import { idempotencyKey, ifMatch, type Spec, submitting } from '../../server/api/spec/route.ts';
 
 export const alertSpec = {
   deleteAlert: deletion('Alert', {
@@ -26,10 +20,7 @@ export const alertSpec = {
     description: 'Replaces the silence with the same alert and subject.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'SilenceBody', required: true },
-    responses: {
-      200: objectResponse('Silence', 'the object was updated'),
-      201: objectResponse('Silence', 'the object was created'),
-    },
+    responses: writtenResponses('Silence'),
     errors: ['INVALID', 'PRECONDITION_FAILED', ...submitting],
   },
   deleteSilence: deletion('Silence', { linked: true, summary: 'End a silence' }),

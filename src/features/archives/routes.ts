@@ -14,26 +14,24 @@ import type { ArchiveName, Archives } from '../../protocol/api/archives.ts';
 import { callerOf } from '../../server/api/callers.ts';
 import { type ApiContext, sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { type Query, queryOf } from '../../server/api/request.ts';
+import type { Query } from '../../server/api/request.ts';
 import { archivesNeededBy } from './needed.ts';
 import { sendArchive } from './send.ts';
 import { archiveSpec } from './spec.ts';
 
 export const archiveRoutes = (archives: Archives): readonly Handler[] => [
   handle(archiveSpec.list, async ({ context, request, reply }) => {
-    queryOf(request, []);
     const mayRead = findAccess(context, request);
     return sendJson(reply, 200, { items: archives.list().filter(({ digest }) => mayRead(digest)) });
   }),
 
-  handle(archiveSpec.status, async ({ request, reply, params }) => {
-    queryOf(request, []);
-    return sendJson(reply, 200, archives.status(parseDigest(params.digest)));
-  }),
+  handle(archiveSpec.status, async ({ reply, params }) =>
+    sendJson(reply, 200, archives.status(parseDigest(params.digest))),
+  ),
 
   handle(archiveSpec.download, async (call) => {
     const { context, request, reply, params } = call;
-    const offset = parseSize(queryOf(request, ['offset']), 'offset', 0);
+    const offset = parseSize(call.readQuery(), 'offset', 0);
     const digest = parseDigest(params.digest);
     // This peer may not have applied the node's new work yet.
     if (!findAccess(context, request)(digest)) {
@@ -48,19 +46,19 @@ export const archiveRoutes = (archives: Archives): readonly Handler[] => [
     return sendArchive(call, archives, digest, offset);
   }),
 
-  handle(archiveSpec.fetch, async ({ request, reply, params }) =>
-    sendJson(reply, 200, archives.obtain(parseArchive(params.digest, queryOf(request, ['bytes'])))),
+  handle(archiveSpec.fetch, async ({ reply, params, readQuery }) =>
+    sendJson(reply, 200, archives.obtain(parseArchive(params.digest, readQuery()))),
   ),
 
-  handle(archiveSpec.replicate, async ({ request, reply, params }) => {
-    const archive = parseArchive(params.digest, queryOf(request, ['bytes']));
+  handle(archiveSpec.replicate, async ({ reply, params, readQuery }) => {
+    const archive = parseArchive(params.digest, readQuery());
     return sendJson(reply, 200, await archives.copy(archive, limits.requestMs));
   }),
 
   handle(
     archiveSpec.upload,
-    async ({ request, reply, params }) => {
-      const query = queryOf(request, ['offset', 'bytes']);
+    async ({ request, reply, params, readQuery }) => {
+      const query = readQuery();
       const archive = parseArchive(params.digest, query);
       const body = bodyOf(request);
       try {

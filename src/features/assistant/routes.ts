@@ -6,9 +6,7 @@ import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { BodyName } from '../../protocol/api/request-bodies.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { type BodyOf, type Call, handle, type Handler } from '../../server/api/handle.ts';
-import { passOn } from '../../server/api/pass-on.ts';
 import { ReplyStream } from '../../server/api/reply-stream.ts';
-import { queryOf } from '../../server/api/request.ts';
 import { viewerOf } from '../../server/api/resources/visible.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { jsonResponse, type Route, type Spec, unavailable } from '../../server/api/spec/route.ts';
@@ -68,11 +66,9 @@ export function assistantRoutes(load: () => Promise<Assistant>, clock: Clock): r
     serve: (assistant: Assistant, body: BodyOf<Body>, call: Call) => Promise<FastifyReply>,
   ): Handler {
     return handle(route, async (call) => {
-      const { context, request, reply } = call;
-      queryOf(request, []);
+      const { context, request, isLeader, forward } = call;
       allowResponse(request, assistantLimits.silenceMs);
-      if (context.controlPlane.controlTerm() === undefined)
-        return passOn(context, request, reply, assistantLimits.silenceMs);
+      if (!isLeader()) return forward(assistantLimits.silenceMs);
       const body = await call.readBody({ required: [] });
       await context.controlPlane.readBarrier();
       return serve(await load(), body, call);

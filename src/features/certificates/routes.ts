@@ -6,13 +6,11 @@ import { parseFields } from '../../model/documents/parse-fields.ts';
 import { namePattern, nameRule } from '../../model/names.ts';
 import { certificateSecret } from '../../model/security/own-secrets.ts';
 import { keepsNoSecrets } from '../../model/security/security.ts';
-import { accepted, sendWritten } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
+import { invalid } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
-import { deletion, sealedWrite } from '../../server/api/spec/object-writes.ts';
+import { deletion, replacement } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, nothing, type Spec, submitting } from '../../server/api/spec/route.ts';
-import { submit } from '../../server/api/submit.ts';
 import { readCertificateFiles } from './certificate-files.ts';
 import { certificateBodySchema } from './schema.ts';
 
@@ -20,7 +18,7 @@ import { certificateBodySchema } from './schema.ts';
 const reserved = new Set(['auto', 'off']);
 
 export const certificateSpec = {
-  put: sealedWrite('Certificate', 'CertificateBody', {
+  put: replacement('Certificate', 'CertificateBody', {
     summary: 'Upload a certificate',
     description: 'Routes refer to it in `tls`. Its private key cannot be read back.',
   }),
@@ -44,27 +42,24 @@ export const certificateSpec = {
 
 export const certificateRoutes = (clock: Clock): readonly Handler[] => [
   handleDeletion(certificateSpec.delete, 'certificate.delete'),
-  handle(certificateSpec.dropLocalCas, async ({ context, request, reply }) => {
-    queryOf(request, []);
-    preconditionsOf(request, { match: false, create: false });
-    accepted((await submit(context, request, { kind: 'certificate.dropLocalCas' })).result);
+  handle(certificateSpec.dropLocalCas, async ({ reply, readPreconditions, commit }) => {
+    readPreconditions(); // It refuses all.
+    await commit({ kind: 'certificate.dropLocalCas' });
     return reply.code(204).send();
   }),
-  handle(certificateSpec.put, async ({ context, request, reply, params: { name }, readFields }) => {
-    queryOf(request, []);
+  handle(certificateSpec.put, async ({ context, params: { name }, readPreconditions, readFields, write }) => {
     const fields = await readFields();
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     if (reserved.has(name)) {
       const message = `\`tls: ${name}\` is a keyword in routes: choose another name`;
       throw invalid([{ path: 'metadata.name', message }]);
     }
-    const preconditions = preconditionsOf(request, { match: true, create: true });
+    const preconditions = readPreconditions();
     const files = parseFields(certificateBodySchema, fields);
     const { mode } = context.registrar.status();
     if (mode !== 'locked') throw new OrionError('CONFLICT', keepsNoSecrets(mode));
     const { privateKey, ...facts } = readCertificateFiles(files, clock.wallMs());
     const sealed = context.registrar.sealSecret(certificateSecret(name), Buffer.from(privateKey));
-    const body = { kind: 'certificate.put', name, ...facts, sealed } as const;
-    return sendWritten(reply, await submit(context, request, { ...body, ...preconditions }));
+    return write({ kind: 'certificate.put', name, ...facts, sealed, ...preconditions });
   }),
 ];

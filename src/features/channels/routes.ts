@@ -3,8 +3,6 @@
 import { OrionError } from '../../lib/errors.ts';
 import type { Channel } from '../../model/objects.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { passOn } from '../../server/api/pass-on.ts';
-import { queryOf } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
@@ -12,7 +10,7 @@ import { nothing, type Spec, unavailable } from '../../server/api/spec/route.ts'
 import { channelLimits } from './limits.ts';
 
 export const channelSpec = {
-  delete: deletion('Channel', { summary: 'Delete a channel' }, { access: 'admin' }),
+  delete: deletion('Channel', { access: 'admin', summary: 'Delete a channel' }),
   test: {
     method: 'post',
     path: '/api/channels/{name}/test',
@@ -32,14 +30,13 @@ export const channelRoutes = (
 ): readonly Handler[] => [
   handleDeletion(channelSpec.delete, 'channel.delete'),
 
-  handle(channelSpec.test, async ({ context, request, reply, params: { name } }) => {
+  handle(channelSpec.test, async ({ context, request, reply, params: { name }, view, forward }) => {
     const { controlPlane } = context;
-    queryOf(request, []);
     await controlPlane.readBarrier();
-    const channel = context.viewOf(request.raw).table('channel').get(name);
+    const channel = view.table('channel').get(name);
     if (channel === undefined) throw new OrionError('NOT_FOUND', `There is no channel "${name}".`);
     allowResponse(request, channelLimits.testMs);
-    if (controlPlane.leaderApi() !== undefined) return passOn(context, request, reply, channelLimits.testMs);
+    if (controlPlane.leaderApi() !== undefined) return forward(channelLimits.testMs);
     const error = await test(channel);
     if (error !== undefined)
       throw new OrionError('CONFLICT', `The test of the channel "${name}" failed: ${error}.`);

@@ -2,6 +2,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { isOrionError, OrionError } from '../../lib/errors.ts';
+import type { Origin } from '../../model/command.ts';
 import { nameFrom } from '../../model/names.ts';
 import { renderReason } from '../../model/refusals/reason.ts';
 import { linkKeySecret } from '../../model/security/own-secrets.ts';
@@ -10,9 +11,7 @@ import type { OpenSecret } from '../../platform/pki/cluster-secret.ts';
 import { derivedKey } from '../../platform/pki/sealing.ts';
 import { accepted } from '../../server/api/context.ts';
 import type { BodyOf, Call } from '../../server/api/handle.ts';
-import { queryOf } from '../../server/api/request.ts';
 import { allowResponse } from '../../server/api/serving.ts';
-import { keylessOrigin } from '../../server/api/submit.ts';
 import type { Applied } from '../../server/peer/control-plane.ts';
 import { contactFor, receivedContactSchema } from './contact.ts';
 import { encodeInvitation, hashOf, type Invitation, parseInvitation } from './invitation.ts';
@@ -26,13 +25,11 @@ export type GetSecret = () => OpenSecret | undefined;
 /** Runs on the hub. */
 export async function invite(
   call: Call<string, 'ClusterInviteBody'>,
+  origin: Origin,
   getSecret: GetSecret,
   nowMs: number,
 ): Promise<ClusterInvitation> {
-  const { context, request } = call;
-  const { controlPlane } = context;
-  const origin = keylessOrigin(request);
-  queryOf(request, []);
+  const { controlPlane } = call.context;
   const { name, ...spec } = await call.readBody({ required: [] });
   const { generation, ca } = await readSecurity(call, getSecret);
   const hub = nameFrom(controlPlane.cluster().name);
@@ -45,16 +42,17 @@ export async function invite(
   const expires = new Date(nowMs + federationLimits.invitationMs).toISOString();
   const invitation = { id: hashOf(secret), expires, generation };
   accepted((await controlPlane.propose({ kind: 'cluster.invite', name, spec, invitation }, origin)).result);
-  const { addresses } = contactFor(controlPlane, context.viewOf(request.raw), spec);
+  const { addresses } = contactFor(controlPlane, call.view, spec);
   return { token: encodeInvitation({ hub, member: name, secret, ca, addresses }), expires };
 }
 
 /** Runs on the member. */
-export async function join(call: Call<string, 'HubJoinBody'>, getSecret: GetSecret): Promise<Applied> {
-  const { context, request } = call;
-  const { controlPlane, registrar } = context;
-  const origin = keylessOrigin(request);
-  queryOf(request, []);
+export async function join(
+  call: Call<string, 'HubJoinBody'>,
+  origin: Origin,
+  getSecret: GetSecret,
+): Promise<Applied> {
+  const { controlPlane, registrar } = call.context;
   const { token, allow } = await call.readBody({ required: [] });
   const invitation = parseInvitation(token);
   const { hub: name, member, secret, addresses } = invitation;
@@ -64,11 +62,11 @@ export async function join(call: Call<string, 'HubJoinBody'>, getSecret: GetSecr
       'CONFLICT',
       'This cluster issued the invitation. Run the command on the other cluster.',
     );
-  const [hub] = context.viewOf(request.raw).table('hub').values();
+  const [hub] = call.view.table('hub').values();
   if (hub !== undefined) throw new OrionError('CONFLICT', renderReason(['hub-joined', hub.metadata.name]));
   // Derived rather than random, so that a retry on any peer enrols the same key.
   const key = derivedKey(keys.sealing, `link ${hashOf(`${invitation.ca} ${secret}`)}`).toString('base64url');
-  allowResponse(request, (addresses.length + 1) * federationLimits.dialMs);
+  allowResponse(call.request, (addresses.length + 1) * federationLimits.dialMs);
   const contact = await enrolAtHub(invitation, { secret, keyHash: hashOf(key), allow });
   const sealed = registrar.sealSecret(linkKeySecret, Buffer.from(key));
   return controlPlane.propose(
@@ -78,21 +76,22 @@ export async function join(call: Call<string, 'HubJoinBody'>, getSecret: GetSecr
 }
 
 /** Runs on the hub, for a caller without a token. */
-export async function enrol(call: Call<string, 'ClusterEnrolBody'>, name: string): Promise<Contact> {
-  const { context, request } = call;
-  const { controlPlane } = context;
-  const origin = { ...keylessOrigin(request), actor: `cluster/${name}` };
-  queryOf(request, []);
+export async function enrol(
+  call: Call<string, 'ClusterEnrolBody'>,
+  origin: Origin,
+  name: string,
+): Promise<Contact> {
+  const { controlPlane } = call.context;
   const { secret, keyHash, allow } = await call.readBody({ required: [] });
   const invitationId = hashOf(secret);
   await controlPlane.readBarrier();
-  const cluster = context.viewOf(request.raw).table('cluster').get(name);
+  const cluster = call.view.table('cluster').get(name);
   // A wrong secret must not cost a log entry.
   if (cluster?.status.invitation?.id !== invitationId)
     throw new OrionError('FORBIDDEN', renderReason(['hub-invitation-invalid']));
   const command = { kind: 'cluster.enrol', name, invitationId, keyHash, allow } as const;
-  accepted((await controlPlane.propose(command, origin)).result);
-  return contactFor(controlPlane, context.viewOf(request.raw), cluster.spec);
+  accepted((await controlPlane.propose(command, { ...origin, actor: `cluster/${name}` })).result);
+  return contactFor(controlPlane, call.view, cluster.spec);
 }
 
 /** Tries each address. Throws CONFLICT if the hub refuses, or CLUSTER_UNREACHABLE. */
@@ -132,11 +131,11 @@ async function enrolAtHub(
 
 /** Returns the current secret and CA fingerprint. Throws unless this cluster can take part in a federation. */
 async function readSecurity(
-  { context: { controlPlane, viewOf }, request }: Call,
+  { context, view }: Call,
   getSecret: GetSecret,
 ): Promise<OpenSecret & { readonly ca: string }> {
-  await controlPlane.readBarrier();
-  const { level, security } = viewOf(request.raw);
+  await context.controlPlane.readBarrier();
+  const { level, security } = view;
   if (security.cluster?.mode !== 'locked')
     throw new OrionError('CONFLICT', 'Federation needs a secure cluster. Run `orion cluster lock` first.');
   if (level < federationModel.commands['hub.join'])

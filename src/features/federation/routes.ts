@@ -3,7 +3,7 @@
 import type { FastifyInstance } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { sendJson, sendWritten } from '../../server/api/context.ts';
-import { handle, type Handler, handleUpgrade } from '../../server/api/handle.ts';
+import { handle, handleKeyless, type Handler, handleUpgrade } from '../../server/api/handle.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
 import type { GetLinks } from './gateway.ts';
 import type { GetSecret } from './joining.ts';
@@ -19,19 +19,19 @@ export const federationRoutes = ({ memberLinks, secret, clock }: FederationParts
   handleDeletion(federationSpec.deleteCluster, 'cluster.delete'),
   handleDeletion(federationSpec.deleteHub, 'hub.delete'),
 
-  handle(federationSpec.invite, async (call) => {
+  handleKeyless(federationSpec.invite, async (call, origin) => {
     const { invite } = await import('./joining.ts');
-    return sendJson(call.reply, 201, await invite(call, secret, clock.wallMs()));
+    return sendJson(call.reply, 201, await invite(call, origin, secret, clock.wallMs()));
   }),
 
-  handle(federationSpec.enrol, async (call) => {
+  handleKeyless(federationSpec.enrol, async (call, origin) => {
     const { enrol } = await import('./joining.ts');
-    return sendJson(call.reply, 200, await enrol(call, call.params.name));
+    return sendJson(call.reply, 200, await enrol(call, origin, call.params.name));
   }),
 
-  handle(federationSpec.join, async (call) => {
+  handleKeyless(federationSpec.join, async (call, origin) => {
     const { join } = await import('./joining.ts');
-    return sendWritten(call.reply, await join(call, secret));
+    return sendWritten(call.reply, await join(call, origin, secret));
   }),
 
   ...(['get', 'put', 'post', 'delete'] as const).map((method) =>

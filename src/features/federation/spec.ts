@@ -36,7 +36,7 @@ export const federationSpec = {
     responses: { 201: jsonResponse('ClusterInvitation', 'the token for the member') },
     errors: ['INVALID', 'CONFLICT', ...writing],
   },
-  deleteCluster: deletion('Cluster', { summary: 'Remove a member, and close its link' }, { access: 'admin' }),
+  deleteCluster: deletion('Cluster', { access: 'admin', summary: 'Remove a member, and close its link' }),
   enrol: {
     method: 'post',
     path: '/api/clusters/{name}/enrol',
@@ -58,7 +58,7 @@ export const federationSpec = {
     responses: { 201: objectResponse('Hub', 'the hub accepted this cluster, which now dials it') },
     errors: ['INVALID', 'CONFLICT', 'CLUSTER_UNREACHABLE', ...writing],
   },
-  deleteHub: deletion('Hub', { summary: 'Leave the hub, and close the link' }, { access: 'admin' }),
+  deleteHub: deletion('Hub', { access: 'admin', summary: 'Leave the hub, and close the link' }),
   getAtMember: memberRoute('get'),
   putAtMember: memberRoute('put'),
   postAtMember: memberRoute('post'),

@@ -51,7 +51,7 @@ export async function contentOf(
   const { notes, ...changed } = changedValues(host, target, values);
   return {
     manifests,
-    ...candidatesFor({ view: host.peer.view, registrar: host.registrar }, manifests),
+    ...candidatesFor(host.peer.view, host.registrar, manifests),
     ...changed,
     notes: boundedMessage([...notes, ...(preview?.notes ?? []), ...plan.notes].join('\n'))
       .split('\n')

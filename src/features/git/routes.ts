@@ -8,9 +8,8 @@ import { renderReason } from '../../model/refusals/reason.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { passOn } from '../../server/api/pass-on.ts';
-import { invalid, queryOf } from '../../server/api/request.ts';
-import { absent } from '../../server/api/resources/reading.ts';
+import { invalid } from '../../server/api/request.ts';
+import { findObject } from '../../server/api/resources/reading.ts';
 import { handleDeletion, handleUpdate } from '../../server/api/resources/writing.ts';
 import { allowResponse } from '../../server/api/serving.ts';
 import { Privileges } from '../../server/state/privileged.ts';
@@ -37,28 +36,22 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
   handleUpdate(gitSpec.resume, ({ params: { name } }) => ({ kind: 'repository.pause', paused: false, name })),
   handleUpdate(gitSpec.retry, ({ params: { name } }) => ({ kind: 'repository.retry', name })),
 
-  handle(gitSpec.sync, async ({ context, request, reply, params: { name } }) => {
-    const { controlPlane } = context;
-    queryOf(request, []);
-    await controlPlane.readBarrier();
-    const repository = context.viewOf(request.raw).table('repository').get(name);
-    if (repository === undefined) throw absent('repositories', name);
-    if (repository.spec.paused)
+  handle(gitSpec.sync, async ({ context, reply, params: { name }, view, isLeader, forward }) => {
+    await context.controlPlane.readBarrier();
+    if (findObject(view, 'Repository', name).spec.paused)
       throw new OrionError(
         'CONFLICT',
         `The repository "${name}" is paused: run \`orion git resume ${name}\`.`,
       );
-    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    if (!isLeader()) return forward();
     polls.sync(name);
     return reply.code(202).send();
   }),
 
-  handle(gitSpec.plan, async ({ context, request, reply, params: { name }, readBody }) => {
-    const { controlPlane } = context;
-    queryOf(request, []);
+  handle(gitSpec.plan, async ({ context, request, reply, params: { name }, readBody, isLeader, forward }) => {
     const body = await readBody();
     assertName(name);
-    await controlPlane.readBarrier();
+    await context.controlPlane.readBarrier();
     const protection =
       restrictedRoleOf(request.raw) &&
       body.credentials &&
@@ -66,19 +59,17 @@ export const gitRoutes = ({ polls, planner }: GitParts): readonly Handler[] => [
     if (protection) throw new OrionError('FORBIDDEN', renderReason(protection));
     const responseMs = gitLimits.planMs + limits.requestMs;
     allowResponse(request, responseMs);
-    if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply, responseMs);
+    if (!isLeader()) return forward(responseMs);
     return sendJson(reply, 200, await planner.plan(name, body));
   }),
 
   // The webhook needs no secret: its body is ignored, and the leader limits the rate of polls.
   handle(
     gitSpec.webhook,
-    async ({ context, request, reply, params: { name } }) => {
-      const { controlPlane } = context;
-      await controlPlane.readBarrier();
-      if (context.viewOf(request.raw).table('repository').get(name) === undefined)
-        throw absent('repositories', name);
-      if (controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
+    async ({ context, reply, params: { name }, view, isLeader, forward }) => {
+      await context.controlPlane.readBarrier();
+      findObject(view, 'Repository', name);
+      if (!isLeader()) return forward();
       polls.wake(name);
       return reply.code(202).send();
     },

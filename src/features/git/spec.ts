@@ -1,9 +1,7 @@
 // The OpenAPI entries of routes.ts.
 
-import { deletion, sealedWrite } from '../../server/api/spec/object-writes.ts';
+import { deletion, replacement, update } from '../../server/api/spec/object-writes.ts';
 import {
-  idempotencyKey,
-  ifMatch,
   jsonResponse,
   type NamedRoute,
   nothing,
@@ -13,20 +11,16 @@ import {
   unavailable,
 } from '../../server/api/spec/route.ts';
 
-const action = (verb: string, summary: string): NamedRoute => ({
-  method: 'post',
-  path: `/api/repositories/{name}/${verb}`,
-  access: 'developer',
-  linked: true,
-  tag: 'repositories',
-  summary,
-  headers: [ifMatch, idempotencyKey],
-  responses: { 200: objectResponse('Repository', 'the object was updated') },
-  errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
-});
+const command = (verb: string, summary: string): NamedRoute =>
+  update('Repository', verb, {
+    linked: true,
+    summary,
+    responses: { 200: objectResponse('Repository', 'the object was updated') },
+    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', ...submitting],
+  });
 
 export const gitSpec = {
-  put: sealedWrite('Repository', 'RepositoryBody', {
+  put: replacement('Repository', 'RepositoryBody', {
     linked: true,
     summary: 'Follow a git repository',
     description: 'The body replaces all options. A paused repository stays paused.',
@@ -36,18 +30,18 @@ export const gitSpec = {
     summary: 'Stop following a repository',
     description: 'Its services keep running, its previews stop, and all volumes stay.',
   }),
-  pause: action('pause', 'Stop polling a repository'),
-  resume: action('resume', 'Poll a paused repository again'),
-  retry: action('retry', 'Let the next poll try the failed commits again'),
+  pause: command('pause', 'Stop polling a repository'),
+  resume: command('resume', 'Poll a paused repository again'),
+  retry: command('retry', 'Let the next poll try the failed commits again'),
   sync: {
-    ...action('sync', 'Poll a repository now'),
+    ...command('sync', 'Poll a repository now'),
     description: '`status.poll` is absent until that poll has ended.',
     headers: [],
     responses: { 202: nothing('the poll is due') },
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
   plan: {
-    ...action('plan', 'Plan the newest commit of a repository, without following it'),
+    ...command('plan', 'Plan the newest commit of a repository, without following it'),
     description:
       'A node fetches the commit and uploads its files. /api/deploy takes the manifests and values.',
     headers: [],

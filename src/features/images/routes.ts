@@ -6,19 +6,11 @@ import { pushedImageName } from '../../model/services/image-name.ts';
 import { blobsOf, type StoredImage } from '../../model/services/stored-image.ts';
 import type { Archives } from '../../protocol/api/archives.ts';
 import { restrictedRoleOf } from '../../server/api/callers.ts';
-import { sendWritten } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { invalid, preconditionsOf, queryOf } from '../../server/api/request.ts';
+import { invalid } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
-import { deletion } from '../../server/api/spec/object-writes.ts';
-import {
-  idempotencyKey,
-  ifMatch,
-  objectResponse,
-  type Spec,
-  submitting,
-} from '../../server/api/spec/route.ts';
-import { submit } from '../../server/api/submit.ts';
+import { deletion, writtenResponses } from '../../server/api/spec/object-writes.ts';
+import { idempotencyKey, ifMatch, type Spec, submitting } from '../../server/api/spec/route.ts';
 import type { Ports } from '../../server/ports.ts';
 
 export const imageSpec = {
@@ -33,10 +25,7 @@ export const imageSpec = {
       'Upload its configuration and its uncompressed layers as archives first. It replaces the image of the same reference and architecture. The image of a privileged service or job needs the role admin.',
     headers: [ifMatch, idempotencyKey],
     body: { schema: 'ImagePush', required: true },
-    responses: {
-      200: objectResponse('Image', 'the object was updated'),
-      201: objectResponse('Image', 'the object was created'),
-    },
+    responses: writtenResponses('Image'),
     errors: ['INVALID', 'MISSING_ARCHIVE', 'PRECONDITION_FAILED', ...submitting],
   },
   delete: deletion('Image', {
@@ -48,18 +37,14 @@ export const imageSpec = {
 export const imageRoutes = (ports: () => Pick<Ports, 'archives'>): readonly Handler[] => [
   handleDeletion(imageSpec.delete, 'image.delete'),
 
-  handle(imageSpec.push, async ({ context, request, reply, readBody }) => {
-    queryOf(request, []);
+  handle(imageSpec.push, async ({ request, readPreconditions, readBody, write }) => {
     const body = await readBody();
-    const preconditions = preconditionsOf(request, { match: true, create: false });
+    const preconditions = readPreconditions();
     await assertStored(ports().archives, body.image);
     const byDeveloper = restrictedRoleOf(request.raw) === 'developer';
     const variant = { ...body.image, ...(byDeveloper && { byDeveloper }) };
     const reference = pushedImageName(body.reference);
-    return sendWritten(
-      reply,
-      await submit(context, request, { kind: 'image.push', reference, variant, ...preconditions }),
-    );
+    return write({ kind: 'image.push', reference, variant, ...preconditions });
   }),
 ];
 

@@ -7,11 +7,9 @@ import { limits } from '../../lib/limits.ts';
 import type { Assignment } from '../../model/objects.ts';
 import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { passOn } from '../../server/api/pass-on.ts';
 import { ReplyStream } from '../../server/api/reply-stream.ts';
-import { queryOf } from '../../server/api/request.ts';
-import { absent, viewFor } from '../../server/api/resources/reading.ts';
-import { consistency, fresh, type Spec, unavailable } from '../../server/api/spec/route.ts';
+import { findObject } from '../../server/api/resources/reading.ts';
+import { consistency, fresh, type Spec, textResponse, unavailable } from '../../server/api/spec/route.ts';
 import type { View } from '../../server/state/view.ts';
 import { endpointOf, targetGroups } from './discovery.ts';
 import { textFormat } from './exposition.ts';
@@ -19,7 +17,6 @@ import { scrapeLimits } from './limits.ts';
 import { Scraper } from './scraper.ts';
 
 const common = { method: 'get', access: 'readonly', tag: 'usage', errors: unavailable } as const;
-const text = { type: 'text/plain', schema: { type: 'string' } };
 
 const targetGroupsSchema = {
   type: 'array',
@@ -39,7 +36,7 @@ export const metricsSpec = {
     path: '/metrics/cluster',
     summary: 'Get the metrics of the cluster, for Prometheus',
     description: "Every peer returns the leader's values.",
-    responses: { 200: { description: 'in the text format of Prometheus', content: text } },
+    responses: { 200: textResponse('in the text format of Prometheus') },
   },
   discovery: {
     ...common,
@@ -61,12 +58,7 @@ export const metricsSpec = {
     summary: 'Scrape a replica',
     description:
       'Requests the port and path in `metrics` of its service, with the Accept and Accept-Encoding of this request.',
-    responses: {
-      200: {
-        description: "the replica's response; OpenMetrics or protobuf if it was negotiated",
-        content: text,
-      },
-    },
+    responses: { 200: textResponse("the replica's response; OpenMetrics or protobuf if it was negotiated") },
     errors: ['NOT_FOUND', 'SCRAPE_FAILED', ...unavailable],
   },
 } as const satisfies Spec;
@@ -81,26 +73,21 @@ interface MetricsSources {
 export function metricsRoutes(sources: MetricsSources, clock: Clock): readonly Handler[] {
   const scraper = new Scraper(clock);
   return [
-    handle(metricsSpec.cluster, async ({ context, request, reply }) => {
-      queryOf(request, []);
-      if (context.controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
-      return reply
-        .header('content-type', textFormat)
-        .send(sources.clusterMetrics(context.viewOf(request.raw)));
+    handle(metricsSpec.cluster, async ({ reply, view, isLeader, forward }) => {
+      if (!isLeader()) return forward();
+      return reply.header('content-type', textFormat).send(sources.clusterMetrics(view));
     }),
 
-    handle(metricsSpec.discovery, async ({ context, request, reply }) => {
-      const view = await viewFor(request, reply, context);
+    handle(metricsSpec.discovery, async ({ context, request, reply, readView }) => {
+      const view = await readView();
       return sendJson(reply, 200, targetGroups(view, request.host, context.access.isLocked()));
     }),
 
-    handle(metricsSpec.scrape, async ({ context, request, reply, params: { name } }) => {
-      queryOf(request, []);
-      if (context.controlPlane.controlTerm() === undefined)
-        return passOn(context, request, reply, scrapeLimits.timeoutMs + limits.requestMs);
-      const view = context.viewOf(request.raw);
-      const replica = view.assignments.get(name);
-      if (replica === undefined) throw absent('assignments', name);
+    handle(metricsSpec.scrape, async (call) => {
+      const { context, request, reply, view } = call;
+      const { name } = call.params;
+      if (!call.isLeader()) return call.forward(scrapeLimits.timeoutMs + limits.requestMs);
+      const replica = findObject(view, 'Assignment', name);
       const endpoint = endpointOf(view, replica);
       if (endpoint === undefined) {
         throw new OrionError(

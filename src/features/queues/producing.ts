@@ -5,41 +5,32 @@ import { OrionError } from '../../lib/errors.ts';
 import { hash128 } from '../../lib/hash.ts';
 import type { StepOutcome } from '../../model/jobs/queue-records.ts';
 import { sendJson } from '../../server/api/context.ts';
-import { handle, type Handler } from '../../server/api/handle.ts';
-import { queryOf } from '../../server/api/request.ts';
+import { type Handler, handleUnchecked } from '../../server/api/handle.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { Batcher } from './batcher.ts';
 import { queueLimits } from './limits.ts';
-import { guardQueue, type QueueCall, readQueueName } from './requests.ts';
+import { assertMayChange, type QueueCall, readQueueName } from './requests.ts';
 import type { ParsedPush } from './schema.ts';
 import { queueSpec } from './spec.ts';
 
 export const producerRoutes = (batcher: Batcher): readonly Handler[] => [
-  handle(
-    queueSpec.push,
-    guardQueue(async (call) => {
-      const [id] = await push(call, batcher, [await call.readBody()]);
-      return sendJson(call.reply, 201, { id });
-    }),
-  ),
+  handleUnchecked(queueSpec.push, async (call) => {
+    assertMayChange(call);
+    const [id] = await push(call, batcher, [await call.readBody()]);
+    return sendJson(call.reply, 201, { id });
+  }),
 
-  handle(
-    queueSpec.pushBatch,
-    guardQueue(async (call) => {
-      const { messages } = await call.readBody();
-      return sendJson(call.reply, 201, { ids: await push(call, batcher, messages) });
-    }),
-  ),
+  handleUnchecked(queueSpec.pushBatch, async (call) => {
+    assertMayChange(call);
+    const { messages } = await call.readBody();
+    return sendJson(call.reply, 201, { ids: await push(call, batcher, messages) });
+  }),
 ];
 
-async function push(
-  { request, params }: QueueCall,
-  batcher: Batcher,
-  pushed: readonly ParsedPush[],
-): Promise<string[]> {
-  queryOf(request, []);
-  const queue = readQueueName({ request, params });
-  const { operation } = originOf(request);
+async function push(call: QueueCall, batcher: Batcher, pushed: readonly ParsedPush[]): Promise<string[]> {
+  call.readQuery();
+  const queue = readQueueName(call);
+  const { operation } = originOf(call.request);
   const messages = pushed.map(({ data, priority, retries, delaySeconds }, at) => {
     const json = jsonOf(data, pushed.length === 1 ? 'The message' : `messages[${at}]`);
     return { id: hash128(`${operation}/${at}`).slice(0, idChars), json, priority, retries, delaySeconds };

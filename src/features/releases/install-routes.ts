@@ -8,7 +8,6 @@ import { version } from '../../model/version.ts';
 import { buildOf } from '../../platform/build.ts';
 import { clientAddressOf } from '../../server/api/client-address.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { queryOf } from '../../server/api/request.ts';
 import type { Spec } from '../../server/api/spec/route.ts';
 import type { Ports } from '../../server/ports.ts';
 import { sendArchive } from '../archives/send.ts';
@@ -44,18 +43,14 @@ export function installRoutes(ports: () => Pick<Ports, 'archives'>): readonly Ha
   /** The client address of each download. */
   const downloads: string[] = [];
   return [
-    handle(installSpec.script, async ({ context, request, reply }) => {
-      queryOf(request, []);
-      const text = installScript(buildOf(version), [
-        ...context.viewOf(request.raw).table('release').values(),
-      ]);
+    handle(installSpec.script, async ({ reply, view }) => {
+      const text = installScript(buildOf(version), [...view.table('release').values()]);
       return reply.header('content-type', `${script.type}; charset=utf-8`).send(text);
     }),
 
     handle(installSpec.download, async (call) => {
-      const { context, request, reply, params } = call;
-      queryOf(request, []);
-      const release = context.viewOf(request.raw).table('release').get(params.name); // I1
+      const { request, reply, params, view } = call;
+      const release = view.table('release').get(params.name); // I1
       if (release === undefined) throw new OrionError('NOT_FOUND', 'There is no such release.');
       const { socket } = request.raw;
       const client = clientAddressOf(socket);

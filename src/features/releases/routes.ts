@@ -2,13 +2,10 @@
 
 import { isOrionError, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
-import { sendWritten } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { queryOf } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
-import { deletion } from '../../server/api/spec/object-writes.ts';
-import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
-import { submit } from '../../server/api/submit.ts';
+import { deletion, writtenResponses } from '../../server/api/spec/object-writes.ts';
+import { idempotencyKey, type Spec, submitting } from '../../server/api/spec/route.ts';
 import type { Ports } from '../../server/ports.ts';
 
 export const releaseSpec = {
@@ -22,20 +19,16 @@ export const releaseSpec = {
       'Upload its tar.gz file as an archive first. It replaces a release of the same build and architecture, and can be downloaded without a token.',
     headers: [idempotencyKey],
     body: { schema: 'ReleaseSpec', required: true },
-    responses: {
-      200: objectResponse('Release', 'the object was updated'),
-      201: objectResponse('Release', 'the object was created'),
-    },
+    responses: writtenResponses('Release'),
     errors: ['INVALID', 'MISSING_ARCHIVE', ...submitting],
   },
-  delete: deletion('Release', { summary: 'Delete a release' }, { access: 'admin' }),
+  delete: deletion('Release', { access: 'admin', summary: 'Delete a release' }),
 } as const satisfies Spec;
 
 export const releaseRoutes = (ports: () => Pick<Ports, 'archives'>): readonly Handler[] => [
   handleDeletion(releaseSpec.delete, 'release.delete'),
 
-  handle(releaseSpec.add, async ({ context, request, reply, readBody }) => {
-    queryOf(request, []);
+  handle(releaseSpec.add, async ({ context, readBody, write }) => {
     const spec = await readBody();
     const { archives } = ports();
     await archives.ensure([spec], limits.requestMs - limits.commitReserveMs).catch((error: unknown) => {
@@ -43,6 +36,6 @@ export const releaseRoutes = (ports: () => Pick<Ports, 'archives'>): readonly Ha
       throw new OrionError('MISSING_ARCHIVE', `No peer has the archive ${spec.digest}: upload it first.`);
     });
     const running = context.controlPlane.cluster().peers.flatMap(({ version }) => version ?? []);
-    return sendWritten(reply, await submit(context, request, { kind: 'release.put', spec, running }));
+    return write({ kind: 'release.put', spec, running });
   }),
 ];

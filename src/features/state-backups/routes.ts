@@ -1,10 +1,7 @@
 // `POST /api/backups`.
 
-import { sendWritten } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { queryOf } from '../../server/api/request.ts';
 import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
-import { submit } from '../../server/api/submit.ts';
 import { beginCommand } from './schedule.ts';
 
 export const stateBackupSpec = {
@@ -22,11 +19,9 @@ export const stateBackupSpec = {
 } as const satisfies Spec;
 
 export const stateBackupRoutes: readonly Handler[] = [
-  handle(stateBackupSpec.begin, async ({ context, request, reply }) => {
-    queryOf(request, []);
+  handle(stateBackupSpec.begin, async ({ context, write }) => {
     const { controlPlane, unredactedView: view } = context;
     await controlPlane.readBarrier();
-    const command = beginCommand({ view, cluster: () => controlPlane.cluster() }, 'manual');
-    return sendWritten(reply, await submit(context, request, command));
+    return write(beginCommand({ view, cluster: () => controlPlane.cluster() }, 'manual'));
   }),
 ];

@@ -2,14 +2,13 @@
 
 import { limits } from '../../lib/limits.ts';
 import { upgradeName } from '../../model/level.ts';
-import { type ApiContext, sendWritten } from '../../server/api/context.ts';
+import type { ApiContext } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { passOn } from '../../server/api/pass-on.ts';
-import { invalid, queryOf, renewDeadline } from '../../server/api/request.ts';
+import { invalid, renewDeadline } from '../../server/api/request.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
 import { deletion } from '../../server/api/spec/object-writes.ts';
 import { idempotencyKey, objectResponse, type Spec, submitting } from '../../server/api/spec/route.ts';
-import { originOf, submit } from '../../server/api/submit.ts';
+import { originOf } from '../../server/api/submit.ts';
 import type { UpgradeCalls } from '../../server/dispatcher/upgrade-calls.ts';
 import type { View } from '../../server/state/view.ts';
 import { type RequestFacts, specOf } from './request.ts';
@@ -31,32 +30,28 @@ export const upgradeSpec = {
     },
     errors: ['INVALID', 'QUORUM_AT_RISK', ...submitting],
   },
-  delete: deletion(
-    'Upgrade',
-    { summary: 'Give up an upgrade, and its hold on the feature level' },
-    { access: 'admin' },
-  ),
+  delete: deletion('Upgrade', {
+    access: 'admin',
+    summary: 'Give up an upgrade, and its hold on the feature level',
+  }),
 } as const satisfies Spec;
 
-/** For a request that `submit` does not apply: a repeated one, or one below its level. */
+/** For a request that is not applied: a repeated one, or one below its level. */
 const unusedSpec: UpgradeRequest = { machines: [], level: 1, undo: false, force: false };
 
 export const upgradeRoutes = (agents: Pick<UpgradeCalls, 'ask'>): readonly Handler[] => [
   handleDeletion(upgradeSpec.delete, 'upgrade.delete'),
 
-  handle(upgradeSpec.start, async ({ context, request, reply, readBody }) => {
-    queryOf(request, []);
+  handle(upgradeSpec.start, async ({ context, request, view, readBody, isLeader, forward, write }) => {
     const body = await readBody();
     if ((body.undo === true) === (body.digests ?? []).length > 0)
       throw invalid([{ path: 'digests', message: 'give either the digests of releases, or undo' }]);
-    if (context.controlPlane.controlTerm() === undefined)
-      return passOn(context, request, reply, limits.upgradeRequestMs);
-    const view = context.viewOf(request.raw);
+    if (!isLeader()) return forward(limits.upgradeRequestMs);
     const isNew = view.operation(originOf(request).operation) === undefined;
     const isApplied = isNew && view.level >= upgradeModel.commands['upgrade.start'];
     const spec = isApplied ? specOf(body, await collectFacts(context, agents, view)) : unusedSpec;
     renewDeadline(request);
-    return sendWritten(reply, await submit(context, request, { kind: 'upgrade.start', spec }));
+    return write({ kind: 'upgrade.start', spec });
   }),
 ];
 

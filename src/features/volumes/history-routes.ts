@@ -1,7 +1,7 @@
 // The routes that list, restore and remove the entries of a volume's history, and that import data. All but the import need the
 // reports of agents, so the leader serves them.
 
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyRequest } from 'fastify';
 import type { Clock } from '../../lib/clock.ts';
 import { OrionError } from '../../lib/errors.ts';
 import { agentSupports } from '../../model/capabilities.ts';
@@ -10,15 +10,16 @@ import type { Volume } from '../../model/objects.ts';
 import { chooseEntry, inHistoryOrder } from '../../model/volumes/history.ts';
 import type { AgentDown } from '../../protocol/agent/agent.ts';
 import { callerOf, restrictedRoleOf } from '../../server/api/callers.ts';
-import { type ApiContext, sendJson } from '../../server/api/context.ts';
-import { type Call, handle, type Handler } from '../../server/api/handle.ts';
-import { passOn } from '../../server/api/pass-on.ts';
-import { queryOf, renewDeadline } from '../../server/api/request.ts';
+import { sendJson } from '../../server/api/context.ts';
+import { handle, type Handler } from '../../server/api/handle.ts';
+import { renewDeadline } from '../../server/api/request.ts';
+import { findObject } from '../../server/api/resources/reading.ts';
 import { originOf } from '../../server/api/submit.ts';
 import { restoreOf } from '../../server/control/volumes/failover-plan.ts';
 import type { VolumeStates } from '../../server/control/volumes/states.ts';
 import type { BackupLists } from '../../server/dispatcher/backup-lists.ts';
-import { assertUnprotected, volumeNamed } from './access.ts';
+import type { View } from '../../server/state/view.ts';
+import { assertUnprotected } from './access.ts';
 import { historySpec } from './history-spec.ts';
 import { entriesOnNodes, listBackups, type Restorable, withoutSource } from './history.ts';
 import { volumeLimits } from './limits.ts';
@@ -32,103 +33,88 @@ export interface HistoryParts {
   readonly clock: Clock;
 }
 
-/** Forwards the request to the leader, which calls `serve` with the volume that the path names. */
-function onLeader<Own extends Call<'/api/volumes/{name}'>>(
-  serve: (volume: Volume, call: Own) => Promise<FastifyReply>,
-): (call: Own) => Promise<FastifyReply> {
-  return async (call) => {
-    const { context, request, reply } = call;
-    const { controlPlane, viewOf } = context;
-    queryOf(request, []);
-    if (controlPlane.controlTerm() === undefined)
-      return passOn(context, request, reply, volumeLimits.historyMs);
-    await controlPlane.readBarrier();
-    return serve(volumeNamed(viewOf(request.raw), call.params.name), call);
-  };
-}
-
 export const historyRoutes = (parts: HistoryParts): readonly Handler[] => [
-  handle(
-    historySpec.history,
-    onLeader(async (volume, { context, request, reply }) => {
-      const view = context.viewOf(request.raw);
-      const backups = await listBackups(parts.backups, volume);
-      const entries = inHistoryOrder([...entriesOnNodes(parts.states, volume), ...backups.entries]).map(
-        withoutSource,
+  handle(historySpec.history, async ({ context, reply, params: { name }, view, isLeader, forward }) => {
+    if (!isLeader()) return forward(volumeLimits.historyMs);
+    await context.controlPlane.readBarrier();
+    const volume = findObject(view, 'Volume', name);
+    const backups = await listBackups(parts.backups, volume);
+    const entries = inHistoryOrder([...entriesOnNodes(parts.states, volume), ...backups.entries]).map(
+      withoutSource,
+    );
+    const silent = [...view.nodes.values()]
+      .filter(
+        (node) =>
+          !parts.states.current.has(node.metadata.name) &&
+          (node.status.state !== 'ready' || agentSupports(node, 'level3')),
+      )
+      .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
+    return sendJson(reply, 200, {
+      entries,
+      ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
+      warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent],
+    });
+  }),
+
+  handle(historySpec.forget, async (call) => {
+    const { context, request, reply, view } = call;
+    const { name, id } = call.params;
+    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    await context.controlPlane.readBarrier();
+    const volume = findObject(view, 'Volume', name);
+    assertUnprotected(context.unredactedView, request.raw, volume);
+    const entry = entriesOnNodes(parts.states, volume).find((one) => one.id === id);
+    if (entry?.kind !== 'kept')
+      throw new OrionError(
+        'NOT_FOUND',
+        `The volume "${name}" has no kept data "${id}": see \`orion volume history ${name}\`. Copies and backups expire on their own.`,
       );
-      const silent = [...view.nodes.values()]
-        .filter(
-          (node) =>
-            !parts.states.current.has(node.metadata.name) &&
-            (node.status.state !== 'ready' || agentSupports(node, 'level3')),
-        )
-        .map(({ metadata }) => `${metadata.name} is not connected: its entries may be missing or outdated`);
-      return sendJson(reply, 200, {
-        entries,
-        ...(view.level >= 4 && { asOf: new Date(parts.clock.wallMs()).toISOString() }),
-        warnings: [...(backups.error === undefined ? [] : [backups.error]), ...silent],
-      });
-    }),
-  ),
+    await forget(parts, { node: entry.node, name, id });
+    context.log({ caller: callerOf(request.raw).name, volume: name, id }, 'kept data removed');
+    return reply.code(204).send();
+  }),
 
-  handle(
-    historySpec.forget,
-    onLeader(
-      async (volume, { context, request, reply, params: { id } }: Call<typeof historySpec.forget.path>) => {
-        const { name } = volume.metadata;
-        assertUnprotected(context.unredactedView, request.raw, volume);
-        const entry = entriesOnNodes(parts.states, volume).find((one) => one.id === id);
-        if (entry?.kind !== 'kept')
-          throw new OrionError(
-            'NOT_FOUND',
-            `The volume "${name}" has no kept data "${id}": see \`orion volume history ${name}\`. Copies and backups expire on their own.`,
-          );
-        await forget(parts, { node: entry.node, name, id });
-        context.log({ caller: callerOf(request.raw).name, volume: name, id }, 'kept data removed');
-        return reply.code(204).send();
-      },
-    ),
-  ),
+  handle(historySpec.restore, async (call) => {
+    const { context, request, reply, params, view } = call;
+    if (!call.isLeader()) return call.forward(volumeLimits.historyMs);
+    await context.controlPlane.readBarrier();
+    const volume = findObject(view, 'Volume', params.name);
+    const { at, as } = await call.readBody();
+    assertUnprotected(context.unredactedView, request.raw, volume);
+    const entry = await entryAt(parts, volume, at);
+    // Nothing tells whether the services of that volume were privileged.
+    if (entry.uid !== volume.metadata.uid && restrictedRoleOf(request.raw) !== undefined)
+      throw new OrionError(
+        'FORBIDDEN',
+        `The entry ${entry.id} is of an earlier volume named "${volume.metadata.name}". This needs the role admin.`,
+      );
+    renewDeadline(request); // The list of backups may have used it up.
+    if (as !== undefined) assertFree(view, request, as);
+    const name = as ?? volume.metadata.name;
+    const site = restoreOf(volume, { view, states: parts.states });
+    const to = entry.kind === 'backup' ? site?.to : entry.node;
+    if (to === undefined)
+      throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
+    const id = await beginOperation(call, {
+      operation: 'restore',
+      name,
+      to,
+      sources: { [name]: entry.source },
+      ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
+    });
+    return sendJson(reply, 202, { id, volume: name, entry: withoutSource(entry) });
+  }),
 
-  handle(
-    historySpec.restore,
-    onLeader(async (volume, { context, request, reply, readBody }) => {
-      const { at, as } = await readBody();
-      assertUnprotected(context.unredactedView, request.raw, volume);
-      const entry = await entryAt(parts, volume, at);
-      // Nothing tells whether the services of that volume were privileged.
-      if (entry.uid !== volume.metadata.uid && restrictedRoleOf(request.raw) !== undefined)
-        throw new OrionError(
-          'FORBIDDEN',
-          `The entry ${entry.id} is of an earlier volume named "${volume.metadata.name}". This needs the role admin.`,
-        );
-      renewDeadline(request); // The list of backups may have used it up.
-      if (as !== undefined) assertFree(context, request, as);
-      const name = as ?? volume.metadata.name;
-      const site = restoreOf(volume, { view: context.viewOf(request.raw), states: parts.states });
-      const to = entry.kind === 'backup' ? site?.to : entry.node;
-      if (to === undefined)
-        throw new OrionError('CONFLICT', 'No node can take a volume now: see `orion get nodes`.');
-      const id = await beginOperation(context, request, {
-        operation: 'restore',
-        name,
-        to,
-        sources: { [name]: entry.source },
-        ...(site?.isOwnerOutdated && { isOwnerOutdated: true }),
-      });
-      return sendJson(reply, 202, { id, volume: name, entry: withoutSource(entry) });
-    }),
-  ),
-
-  handle(historySpec.import, async ({ context, request, reply, params: { name }, readBody }) => {
-    queryOf(request, []);
+  handle(historySpec.import, async (call) => {
+    const { reply } = call;
+    const { name } = call.params;
     if (!nameSchema.safeParse(name).success)
       throw new OrionError(
         'INVALID',
         `"${name}" cannot be the name of a volume: use lower-case letters, digits and hyphens.`,
       );
-    const { node: to, source } = await readBody();
-    const id = await beginOperation(context, request, {
+    const { node: to, source } = await call.readBody();
+    const id = await beginOperation(call, {
       operation: 'import',
       name,
       to,
@@ -154,8 +140,8 @@ async function entryAt(parts: HistoryParts, volume: Volume, at: string | undefin
 }
 
 /** The volume that a failed restore has left is free, and so is that of a repeated request. */
-function assertFree({ viewOf }: ApiContext, request: FastifyRequest, name: string): void {
-  const taken = viewOf(request.raw).table('volume').get(name);
+function assertFree(view: View, request: FastifyRequest, name: string): void {
+  const taken = view.table('volume').get(name);
   if (taken === undefined || (taken.status.phase === 'pending' && taken.metadata.owner === undefined)) return;
   const { operation: id } = originOf(request);
   if (taken.status.results?.some((one) => one.id === id) === true) return;

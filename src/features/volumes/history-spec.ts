@@ -1,12 +1,12 @@
 // The OpenAPI entries of the history, restores, imports and exports of volumes.
 
+import { action } from '../../server/api/spec/object-writes.ts';
 import {
-  idempotencyKey,
   jsonResponse,
   nothing,
   type Spec,
-  submitting,
   unavailable,
+  upgradeResponses,
 } from '../../server/api/spec/route.ts';
 import { operationBegun } from './operation-routes.ts';
 
@@ -32,33 +32,22 @@ export const historySpec = {
     responses: { 204: nothing('it is deleted') },
     errors: ['NOT_FOUND', 'CONFLICT', 'OUTCOME_UNKNOWN', ...unavailable],
   },
-  restore: {
-    method: 'post',
-    path: '/api/volumes/{name}/restore',
-    access: 'developer',
+  restore: action('Volume', 'restore', {
     linked: true,
-    tag: 'volumes',
     summary: 'Restore an entry of the history',
     description:
       'Its users stop only once the data is ready, and the data that it replaces is kept. A copy or kept data is restored on the node that has it, which then has the volume.',
-    headers: [idempotencyKey],
     body: { schema: 'RestoreVolumeBody', required: false },
     responses: { 202: jsonResponse('RestoreStarted', 'it has begun') },
-    errors: ['NOT_FOUND', 'INVALID', ...submitting],
-  },
-  import: {
-    method: 'post',
-    path: '/api/volumes/{name}/import',
+  }),
+  import: action('Volume', 'import', {
     access: 'admin',
-    tag: 'volumes',
     summary: 'Fill a volume from a directory or a Docker volume',
     description:
       'Creates the volume if needed. It then belongs to the first manifest that lists it or writes to it.',
-    headers: [idempotencyKey],
     body: { schema: 'ImportVolumeBody', required: true },
     responses: { 202: operationBegun },
-    errors: ['NOT_FOUND', 'INVALID', ...submitting],
-  },
+  }),
   export: {
     method: 'get',
     path: '/api/volumes/{name}/export',
@@ -67,12 +56,7 @@ export const historySpec = {
     summary: 'Export a volume as a tar file',
     description:
       'A WebSocket with binary messages from the node. Their first byte gives the type: 1 a part of the tar file, 2 progress as a line of JSON, and last 5 if the file is whole, or 6 why it is not.',
-    responses: {
-      200: {
-        description: 'never sent: a successful upgrade returns 101',
-        content: { type: 'text/plain', schema: { type: 'string' } },
-      },
-    },
+    responses: upgradeResponses,
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
 } as const satisfies Spec;

@@ -2,49 +2,38 @@
 
 import { OrionError } from '../../lib/errors.ts';
 import { callerOf } from '../../server/api/callers.ts';
-import { accepted, sendJson } from '../../server/api/context.ts';
+import { sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
 import { queryOf } from '../../server/api/request.ts';
+import { findObject } from '../../server/api/resources/reading.ts';
 import { handleTunnel } from '../../server/api/resources/tunnels.ts';
 import { handleDeletion } from '../../server/api/resources/writing.ts';
-import { deletion } from '../../server/api/spec/object-writes.ts';
-import { idempotencyKey, type Spec, submitting } from '../../server/api/spec/route.ts';
-import { originOf, submit } from '../../server/api/submit.ts';
+import { action, deletion } from '../../server/api/spec/object-writes.ts';
+import type { Spec } from '../../server/api/spec/route.ts';
+import { originOf } from '../../server/api/submit.ts';
 import type { Tunnels } from '../../server/dispatcher/tunnels.ts';
-import { assertUnprotected, volumeNamed } from './access.ts';
+import { assertUnprotected } from './access.ts';
 import { failoverRoutes, failoverSpec } from './failover-routes.ts';
 import { type HistoryParts, historyRoutes } from './history-routes.ts';
 import { historySpec } from './history-spec.ts';
 import { beginOperation, operationBegun } from './operation-routes.ts';
 
 export const volumeSpec = {
-  move: {
-    method: 'post',
-    path: '/api/volumes/{name}/move',
-    access: 'developer',
+  move: action('Volume', 'move', {
     linked: true,
-    tag: 'volumes',
     summary: 'Move a volume and its users to another node',
     description:
       'Copies the data while its users run, stops them, copies the rest, and starts them on the new node. Volumes that a service or an app ties to it move too. After a failure they run where they were.',
-    headers: [idempotencyKey],
     body: { schema: 'MoveVolumeBody', required: true },
     responses: { 202: operationBegun },
-    errors: ['NOT_FOUND', 'INVALID', ...submitting],
-  },
-  verify: {
-    method: 'post',
-    path: '/api/volumes/{name}/verify',
-    access: 'developer',
+  }),
+  verify: action('Volume', 'verify', {
     linked: true,
-    tag: 'volumes',
     summary: 'Read the files of a volume and of each copy, and compare them with their checksums',
     description:
       'Its services keep running. The result has an error that names the damaged files, if there are any. Damaged copies are repaired. Volumes that a service or an app ties to it are verified too.',
-    headers: [idempotencyKey],
     responses: { 202: operationBegun },
-    errors: ['NOT_FOUND', 'INVALID', ...submitting],
-  },
+  }),
   ...historySpec,
   ...failoverSpec,
   delete: deletion('Volume', {
@@ -62,24 +51,23 @@ interface VolumeParts extends HistoryParts {
 export const volumeRoutes = ({ tunnels, ...parts }: VolumeParts): readonly Handler[] => [
   handleDeletion(volumeSpec.delete, 'volume.delete'),
 
-  handle(volumeSpec.move, async ({ context, request, reply, params, readBody }) => {
-    queryOf(request, []);
-    const { to } = await readBody();
-    const id = await beginOperation(context, request, { operation: 'move', name: params.name, to });
+  handle(volumeSpec.move, async (call) => {
+    const { reply, params } = call;
+    const { to } = await call.readBody();
+    const id = await beginOperation(call, { operation: 'move', name: params.name, to });
     return sendJson(reply, 202, { id });
   }),
 
-  handle(volumeSpec.verify, async ({ context, request, reply, params, readFields }) => {
-    queryOf(request, []);
+  handle(volumeSpec.verify, async ({ request, reply, params, readFields, commit }) => {
     await readFields();
     const id = originOf(request).operation;
-    accepted((await submit(context, request, { kind: 'volume.verify', name: params.name, id })).result);
+    await commit({ kind: 'volume.verify', name: params.name, id });
     return sendJson(reply, 202, { id });
   }),
 
   ...handleTunnel(volumeSpec.export, ({ unredactedView: view }, request, name) => {
     queryOf(request, []);
-    const volume = volumeNamed(view, name);
+    const volume = findObject(view, 'Volume', name);
     assertUnprotected(view, request, volume);
     const { uid } = volume.metadata;
     const { phase, node = '' } = volume.status;

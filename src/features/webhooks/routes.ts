@@ -19,7 +19,6 @@ import { renderReason } from '../../model/refusals/reason.ts';
 import { webhookUse } from '../../model/security/secret-uses.ts';
 import { accepted, type ApiContext, sendJson } from '../../server/api/context.ts';
 import { handle, type Handler } from '../../server/api/handle.ts';
-import { queryOf } from '../../server/api/request.ts';
 import { originOf } from '../../server/api/submit.ts';
 import type { PeerHost } from '../../server/feature.ts';
 import { Privileges } from '../../server/state/privileged.ts';
@@ -40,15 +39,14 @@ export const webhookRoutes = ({
 }: Pick<PeerHost, 'openSecret' | 'clock'>): readonly Handler[] => [
   handle(
     webhookSpec.deliver,
-    async ({ context, request, reply, params }) => {
-      queryOf(request, []);
+    async ({ context, request, reply, params, view }) => {
       const { headers } = request;
       const hook = params.name;
       const body = Buffer.isBuffer(request.body) ? request.body : Buffer.alloc(0);
       const deadlineMs = clock.monotonicMs() + webhookLimits.deliveryMs; // W4
       const leftMs = (): number => deadlineMs - clock.monotonicMs();
       await context.controlPlane.readBarrier(leftMs());
-      const found = findHook(context.viewOf(request.raw).table('job').values(), hook);
+      const found = findHook(view.table('job').values(), hook);
       if (found === undefined)
         throw new OrionError('NOT_FOUND', `No job has a hook "${hook}" among its triggers.`);
       const { job, secret } = found;

@@ -295,13 +295,7 @@ function guardAccess(app: FastifyInstance, callers: Callers, plugins: PluginRequ
 }
 
 /** The name by which a request calls this peer: that of an absolute URL counts more than its Host (RFC 9112 §3.2.2). */
-function calledBy({
-  url = '',
-  headers,
-}: {
-  url?: string | undefined;
-  headers: { host?: string | undefined };
-}): string | undefined {
+function calledBy({ url = '', headers }: IncomingMessage): string | undefined {
   return /^[a-z][a-z0-9+.-]*:\/\/([^/?#]*)/i.exec(url)?.[1] ?? headers.host;
 }
 

@@ -50,7 +50,7 @@ export interface MetricSink {
 }
 
 export interface ApiContext {
-  /** Routes read the state through `viewOf`. */
+  /** Routes read the state through the `view` of their call, or `viewOf`. */
   readonly controlPlane: Omit<ControlPlane, 'view'>;
   /** The state, redacted for the caller of `request`. */
   readonly viewOf: (request: IncomingMessage) => View;

@@ -4,16 +4,9 @@
 //     peer.
 // D2. `begin` resolves when all earlier requests have finished, or after `servingLimits.drainMs`.
 
+import type { Server } from 'node:http';
 import type { OrionError } from '../../lib/errors.ts';
 import { servingLimits } from './limits.ts';
-
-/** As much of a server as is asked of it. */
-interface Requests {
-  on(
-    event: 'request',
-    listener: (request: unknown, response: { once(event: 'close', listener: () => void): unknown }) => void,
-  ): unknown;
-}
 
 export class Drain {
   /** Requests in flight. */
@@ -21,7 +14,7 @@ export class Drain {
   #refusal: OrionError | undefined;
   #onDone: (() => void) | undefined;
 
-  constructor(server: Requests) {
+  constructor(server: Server) {
     server.on('request', (_request, response) => {
       this.#open += 1;
       response.once('close', () => {

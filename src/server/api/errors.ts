@@ -1,6 +1,6 @@
 // Converts errors to problem documents. src/protocol/api/error-meanings.ts maps codes to statuses.
 
-import { OrionError, type ErrorCode } from '../../lib/errors.ts';
+import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import type { Problem } from '../../protocol/api/api.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
@@ -27,11 +27,6 @@ export function problemOf(error: OrionError, method: string, operation?: string)
 
 const readingMethods: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
-/** Fastify's own errors, by their status: they are all about what was sent. */
-const codeByStatus: Readonly<Record<number, ErrorCode>> = {
-  415: 'UNSUPPORTED_MEDIA_TYPE',
-};
-
 /** `contentLength`: as the request named it; one in chunks names none, and is not read to its end. */
 function bodyTooLarge(contentLength: string | undefined): OrionError {
   const size = contentLength === undefined ? 'more' : `${contentLength} bytes`;
@@ -48,7 +43,8 @@ export function asOrionError(error: unknown, contentLength?: string): OrionError
   const { statusCode } = error;
   if (typeof statusCode !== 'number' || statusCode < 400 || statusCode >= 500) return undefined;
   if (statusCode === 413) return bodyTooLarge(contentLength);
-  return new OrionError(codeByStatus[statusCode] ?? 'MALFORMED', error.message);
+  // Fastify's own errors are all about what was sent.
+  return new OrionError(statusCode === 415 ? 'UNSUPPORTED_MEDIA_TYPE' : 'MALFORMED', error.message);
 }
 
 /** To a request that calls the peer by another name, or comes from a foreign page. */

@@ -7,6 +7,8 @@
 // V4. Garbage after a complete request does not suppress that request's response, which may report an applied write.
 
 import type { FastifyHttpOptions, RawServerDefault } from 'fastify';
+import type { Server, ServerResponse } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
@@ -39,48 +41,16 @@ export function servingOptions(bounds: ServingLimits): FastifyHttpOptions<RawSer
       const refuse = (): void => {
         if (socket.writable) socket.end(rawProblem(refusalOf(error.code)));
       };
-      const last = exchanges.get(socket);
-      if (last?.request.complete === true && !last.response.writableEnded) {
-        last.response.once('close', refuse); // V4
+      const last = responses.get(socket);
+      if (last?.req.complete === true && !last.writableEnded) {
+        last.once('close', refuse); // V4
       } else refuse();
     },
   };
 }
 
-/** The latest request on a connection, and its response. */
-interface Exchange {
-  readonly request: { readonly complete: boolean };
-  readonly response: { readonly writableEnded: boolean; once(event: 'close', listener: () => void): unknown };
-}
-
-const exchanges = new WeakMap<object, Exchange>();
-
-interface Server {
-  maxConnections: number;
-  maxHeadersCount: number | null;
-  on(event: 'connection', listener: (socket: ClientSocket) => void): unknown;
-  on(
-    event: 'request',
-    listener: (
-      request: Exchange['request'] & { readonly socket: object },
-      response: Exchange['response'],
-    ) => void,
-  ): unknown;
-  on(event: 'timeout', listener: (socket: { destroy(): unknown }) => void): unknown;
-  on(event: 'connect', listener: (request: unknown, socket: Ending) => void): unknown;
-  on(event: 'checkContinue', listener: (request: unknown, response: unknown) => void): unknown;
-  emit(event: 'request', request: unknown, response: unknown): unknown;
-  on(event: 'checkExpectation', listener: (request: { readonly socket: Ending }) => void): unknown;
-}
-
-/** A connection that gets a final response before it is closed. */
-interface Ending {
-  readonly writable: boolean;
-  on(event: 'error', listener: () => void): unknown;
-  once(event: 'finish', listener: () => void): unknown;
-  end(text: string): unknown;
-  destroy(): unknown;
-}
+/** The response to the latest request on each connection. */
+const responses = new WeakMap<Duplex, ServerResponse>();
 
 /** The connection of this request stays open for `ms` without a response: a small board signs slowly. */
 export function allowResponse(
@@ -94,7 +64,7 @@ export function boundServer(server: Server, clients: Clients, bounds: ServingLim
   server.maxConnections = bounds.connectionsMax * 2;
   server.maxHeadersCount = servingLimits.headersMax + 1; // V2: one more than is taken is enough to see that there are too many
   server.on('connection', (socket) => clients.onConnection(socket));
-  server.on('request', (request, response) => exchanges.set(request.socket, { request, response }));
+  server.on('request', (request, response) => responses.set(request.socket, response));
   server.on('timeout', cut); // V1
   server.on('connect', (_request, socket) => {
     endWith(
@@ -111,7 +81,7 @@ export function boundServer(server: Server, clients: Clients, bounds: ServingLim
 }
 
 /** Whether or not its client closes its side, nothing is held of it. */
-export function endWith(socket: Ending, error: OrionError): void {
+export function endWith(socket: Duplex, error: OrionError): void {
   socket.on('error', () => {}); // it is on its way out
   socket.once('finish', () => socket.destroy());
   socket.end(rawProblem(error));

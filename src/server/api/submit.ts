@@ -93,7 +93,7 @@ function idempotencyKeyOf({ headers }: FastifyRequest): string | undefined {
   throw new OrionError('MALFORMED', 'Idempotency-Key must be 1 to 128 visible ASCII characters.');
 }
 
-/** Of what is no command, and so would be done again: it takes no key. Throws MALFORMED. */
+/** Throws MALFORMED for a request with an Idempotency-Key. */
 export function keylessOrigin(request: FastifyRequest): Origin {
   if (request.headers['idempotency-key'] !== undefined) {
     throw new OrionError('MALFORMED', 'This request does not support Idempotency-Key.');
@@ -101,11 +101,9 @@ export function keylessOrigin(request: FastifyRequest): Origin {
   return originOf(request);
 }
 
-/** The same for a change of members, which is remembered as an operation once it is committed. Throws MALFORMED. */
-export function memberOrigin(request: Submitted): Origin {
-  const origin = keylessOrigin(request);
-  request[operationKey] = origin.operation;
-  return origin;
+/** A change of members is remembered as an operation once it is committed, so an unknown outcome can name it. */
+export function noteOperation(request: Submitted, { operation }: Origin): void {
+  request[operationKey] = operation;
 }
 
 /** Header values are bytes; the state keeps text that every peer writes alike. */

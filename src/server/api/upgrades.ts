@@ -4,7 +4,8 @@
 // G2. Only WebSocket version 13 is accepted. A client that offers an upgrade to HTTP/2 gets an error that asks it not
 //     to.
 
-import type { WebSocketServer } from 'ws';
+import type { IncomingMessage } from 'node:http';
+import type { Duplex } from 'node:stream';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import type { Log } from '../../lib/log.ts';
 import type { Callers } from './callers.ts';
@@ -13,21 +14,15 @@ import { admitLinked } from './linked.ts';
 import { endWith } from './serving.ts';
 import type { Guard } from './spec/route.ts';
 
-type Arguments = Parameters<WebSocketServer['handleUpgrade']>;
-
 /** Takes over a connection. Its errors are sent to the client. */
-export type Upgrade = (
-  request: Arguments[0],
-  socket: Arguments[1],
-  head: Arguments[2],
-) => void | Promise<void>;
+export type Upgrade = (request: IncomingMessage, socket: Duplex, head: Buffer) => void | Promise<void>;
 
 export interface GuardedUpgrade extends Guard {
   readonly upgrade: Upgrade;
 }
 
 /** Throws MALFORMED unless the request asks for a WebSocket of version 13 (G2). */
-function assertWebSocket({ method, headers }: Arguments[0]): void {
+function assertWebSocket({ method, headers }: IncomingMessage): void {
   const protocol = headers.upgrade ?? '';
   if (protocol.toLowerCase() !== 'websocket') {
     throw new OrionError(
@@ -64,13 +59,13 @@ export function routeUpgrades(
     /** The keys are paths. */
     readonly routes: Readonly<Record<string, GuardedUpgrade>>;
     /** Throws if the request is not admitted. */
-    readonly admit: (request: Arguments[0]) => void;
+    readonly admit: (request: IncomingMessage) => void;
     readonly callers: Pick<Callers, 'isLocked' | 'admit'>;
     readonly log: Log;
   },
 ): void {
   const { routes, admit, callers, log } = options;
-  const refuse = (socket: Arguments[1], error: unknown): void => {
+  const refuse = (socket: Duplex, error: unknown): void => {
     const refusal = asOrionError(error);
     if (refusal === undefined) log({ error: messageOf(error) }, 'request failed');
     endWith(socket, refusal ?? new OrionError('INTERNAL', 'This peer has a bug; its log says more.')); // G1

@@ -11,7 +11,6 @@ import { isForwarded } from '../client-address.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { apiLimits } from '../limits.ts';
-import { queryOf } from '../request.ts';
 import { sessionSpec } from '../spec/sessions.ts';
 import { keylessOrigin } from '../submit.ts';
 import type { TokenSubject } from '../token-connections.ts';
@@ -25,7 +24,6 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
   };
   return [
     handle(sessionSpec.start, async ({ context, request, reply }) => {
-      queryOf(request, []);
       const { name, role } = callerOf(request.raw);
       const token = tokenOf(request);
       if (token === undefined) return sendJson(reply, 200, { name, role });
@@ -45,7 +43,6 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
     }),
 
     handle(sessionSpec.end, async ({ context, request, reply }) => {
-      queryOf(request, []);
       const token = tokenOf(request);
       if (token?.session !== undefined) {
         // The browser drops the cookie even if the cluster has no quorum to record the end.
@@ -56,7 +53,6 @@ export function sessionRoutes(credentials: SessionCredentials, clock: Clock): re
     }),
 
     handle(sessionSpec.createLink, async ({ request, reply }) => {
-      queryOf(request, []);
       const token = tokenOf(request);
       if (token === undefined) return sendJson(reply, 200, { path: '/' } satisfies LoginLink);
       if (token.session !== undefined) {

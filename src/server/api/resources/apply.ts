@@ -1,6 +1,6 @@
 // `POST /api/apply`: applies manifests atomically. `POST /api/deploy` does so together with secrets and settings.
 
-import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { FastifyReply } from 'fastify';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
@@ -14,9 +14,9 @@ import type { Applied } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';
 import { restrictedRoleOf } from '../callers.ts';
-import { type ApiContext, accepted, sendJson } from '../context.ts';
+import { accepted, sendJson } from '../context.ts';
 import { type Call, handle, type Handler } from '../handle.ts';
-import { type BodyText, bodyTextOf, flag, leftMs, preconditionsOf, queryOf } from '../request.ts';
+import { type BodyText, bodyTextOf, flag, leftMs } from '../request.ts';
 import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
@@ -32,15 +32,11 @@ export const applyRoutes: readonly Handler[] = [
   handle(manifestSpec.deploy, (call) => apply(call, () => readDeployment(call))),
 ];
 
-async function readDeployment({
-  context: { registrar },
-  request,
-  readBody,
-}: Call<string, 'DeployBody'>): Promise<Content> {
+async function readDeployment({ context, request, readBody }: Call<string, 'DeployBody'>): Promise<Content> {
   const { manifests, values, isNew } = await readBody();
   const secrets = values
     .filter(({ kind }) => kind === 'secret')
-    .map(({ name, data }) => registrar.sealSecret(name, Buffer.from(data)));
+    .map(({ name, data }) => context.registrar.sealSecret(name, Buffer.from(data)));
   const settings = values
     .filter(({ kind }) => kind === 'setting')
     .map(({ name, data, isGenerated = false }) => ({ name, data, isGenerated }));
@@ -51,24 +47,24 @@ async function readDeployment({
   };
 }
 
-async function apply({ context, request, reply }: Call, read: () => Promise<Content>): Promise<FastifyReply> {
-  const query = queryOf(request, ['dryRun', 'prune']);
+async function apply(call: Call, read: () => Promise<Content>): Promise<FastifyReply> {
+  const { context, request, reply, view } = call;
+  const query = call.readQuery();
   const dryRun = flag(query, 'dryRun');
   const prune = flag(query, 'prune');
-  const preconditions = preconditionsOf(request, { match: true, create: true });
+  const preconditions = call.readPreconditions();
   const { body, ...more } = await read();
   const parsed = await context.bodies.manifests(body);
-  const view = context.viewOf(request.raw);
   const manifests = view.level < 3 ? parsed.map(releasedManifest) : parsed;
   const command: ApplyCommand = {
     kind: 'manifest.apply',
     manifests,
     prune,
-    ...candidatesFor({ view, registrar: context.registrar }, manifests),
+    ...candidatesFor(view, context.registrar, manifests),
     ...preconditions,
     ...more,
   };
-  if (dryRun) return sendJson(reply, 200, await tried(context, request, command, body));
+  if (dryRun) return sendJson(reply, 200, await tried(call, command, body));
   await context.ports.archives.ensure(archivesIn(command), leftMs(body) - limits.commitReserveMs);
   const { index, result } = await submit(context, request, command);
   const located = await withLines(context.bodies, body, result);
@@ -106,13 +102,11 @@ async function withLines(bodies: Bodies, body: BodyText, result: CommandResult):
 }
 
 async function tried(
-  { controlPlane, viewOf, bodies, planner, turns }: ApiContext,
-  { raw }: FastifyRequest,
+  { context: { controlPlane, bodies, planner, turns }, request, view }: Call,
   command: ApplyCommand,
   body: BodyText,
 ): Promise<ApplyResponse> {
-  const view = viewOf(raw);
-  const { result, changes } = await controlPlane.dryRun(command, leftMs(body), restrictedRoleOf(raw));
+  const { result, changes } = await controlPlane.dryRun(command, leftMs(body), restrictedRoleOf(request.raw));
   const located = await withLines(bodies, body, result);
   const response = responseOf('dryRun', { index: view.appliedIndex, result: located });
   const { placement, warnings } = await turns.run(planner.dryRun(changes));

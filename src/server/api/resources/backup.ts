@@ -8,17 +8,16 @@ import { messageOf, OrionError } from '../../../lib/errors.ts';
 import type { ArchiveName, Archives } from '../../../protocol/api/archives.ts';
 import { type BackupHeader, writeBackup } from '../../../protocol/backup.ts';
 import type { BackupSource, ControlPlane } from '../../peer/control-plane.ts';
-import { handle, type Handler } from '../handle.ts';
+import { type Handler, handleUnchecked } from '../handle.ts';
 import { backupRoute } from '../spec/cluster.ts';
-import { viewFor } from './reading.ts';
 
 export function backupRoutes(): readonly Handler[] {
   let isTaken = false; // A1
   return [
-    handle(backupRoute, async ({ context, request, reply }) => {
+    handleUnchecked(backupRoute, async ({ context, request, reply, readView }) => {
       const { controlPlane, ports, clients, log } = context;
       if (request.method === 'HEAD') {
-        await viewFor(request, reply, context);
+        await readView();
         return reply.header('content-type', 'application/octet-stream').send();
       }
       if (isTaken) {
@@ -29,7 +28,7 @@ export function backupRoutes(): readonly Handler[] {
       }
       isTaken = true;
       try {
-        await viewFor(request, reply, context);
+        await readView();
         const { socket } = request.raw;
         clients.openStream({ socket, response: reply.raw, onStop: () => void reply.raw.destroy() });
         clients.onWaiting(socket, true); // A2: it is never silent by itself

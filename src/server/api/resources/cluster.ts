@@ -6,52 +6,47 @@ import { holdsLastAdminToken } from '../../../model/security/machine-tokens.ts';
 import type { ClusterView, MembersResponse, ReadyResponse } from '../../../protocol/api/api.ts';
 import type { View } from '../../state/view.ts';
 import { type ApiContext, sendJson } from '../context.ts';
-import { handle, type Handler } from '../handle.ts';
-import { bodyTextOf, invalid, queryOf } from '../request.ts';
+import { handle, handleKeyless, type Handler } from '../handle.ts';
+import { bodyTextOf, invalid } from '../request.ts';
 import { healthSpec, memberSpec } from '../spec/cluster.ts';
-import { keylessOrigin, memberOrigin } from '../submit.ts';
+import { noteOperation } from '../submit.ts';
 import { sparing } from '../token-connections.ts';
 
 export const clusterRoutes: readonly Handler[] = [
-  handle(memberSpec.view, async ({ context, request, reply }) => {
-    queryOf(request, []);
-    return sendJson(reply, 200, {
+  handle(memberSpec.view, async ({ context, reply, view }) =>
+    sendJson(reply, 200, {
       ...context.controlPlane.cluster(),
-      ...addressOf(context, context.viewOf(request.raw)),
-    });
-  }),
+      ...addressOf(context, view),
+    }),
+  ),
 
-  handle(memberSpec.stats, async ({ context, request, reply }) => {
-    queryOf(request, []);
-    return sendJson(reply, 200, await context.controlPlane.stats());
-  }),
+  handle(memberSpec.stats, async ({ context, reply }) =>
+    sendJson(reply, 200, await context.controlPlane.stats()),
+  ),
 
-  handle(memberSpec.add, async ({ context, request, reply }) => {
-    const origin = memberOrigin(request);
-    queryOf(request, []);
+  handleKeyless(memberSpec.add, async ({ context, request, reply }, origin) => {
+    noteOperation(request, origin);
     const asked = await context.bodies.newMember(bodyTextOf(request));
     return sendJson(reply, 202, await context.controlPlane.changeMembers(asked, origin));
   }),
 
-  handle(memberSpec.remove, async ({ context, request, reply, params: { id } }) => {
-    const origin = memberOrigin(request);
-    queryOf(request, []);
+  handleKeyless(memberSpec.remove, async ({ context, request, reply, params: { id } }, origin) => {
+    noteOperation(request, origin);
     await assertAdminRemains(context, id);
     const remove = (): Promise<MembersResponse> =>
       context.controlPlane.changeMembers({ kind: 'remove', id }, origin);
     return sendJson(reply, 200, await sparing(request.raw.socket, remove));
   }),
 
-  handle(memberSpec.promote, async ({ context, request, reply, params: { id }, readFields }) => {
-    const origin = memberOrigin(request);
-    queryOf(request, []);
-    await readFields();
+  handleKeyless(memberSpec.promote, async (call, origin) => {
+    const { context, request, reply } = call;
+    const { id } = call.params;
+    noteOperation(request, origin);
+    await call.readFields();
     return sendJson(reply, 200, await context.controlPlane.changeMembers({ kind: 'promote', id }, origin));
   }),
 
-  handle(memberSpec.transfer, async ({ context, request, reply, readFields }) => {
-    const origin = keylessOrigin(request);
-    queryOf(request, []);
+  handleKeyless(memberSpec.transfer, async ({ context, reply, readFields }, origin) => {
     const to = parseTarget((await readFields()).to);
     return sendJson(reply, 200, await context.controlPlane.transferLeadership(to, origin));
   }),

@@ -2,7 +2,6 @@
 
 import type { ApiContext } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
-import { queryOf } from '../request.ts';
 import { documentSpec } from '../spec/cluster.ts';
 import type { Route } from '../spec/route.ts';
 
@@ -28,15 +27,13 @@ export function documentRoutes(): readonly Handler[] {
   let made: Promise<Documents> | undefined;
   const documents = ({ routeTable }: ApiContext): Promise<Documents> => (made ??= makeDocuments(routeTable));
   return [
-    handle(documentSpec.openApi, async ({ context, request, reply }) => {
-      queryOf(request, []);
+    handle(documentSpec.openApi, async ({ context, reply }) => {
       return reply
         .header('content-type', 'application/json; charset=utf-8')
         .send((await documents(context)).json);
     }),
 
-    handle(documentSpec.page, async ({ context, request, reply }) => {
-      queryOf(request, []);
+    handle(documentSpec.page, async ({ context, reply }) => {
       return reply
         .header('content-type', 'text/html; charset=utf-8')
         .header('content-security-policy', pagePolicy)

@@ -11,8 +11,6 @@ import type { Query } from '../request.ts';
 import { fellBehind } from '../watch/watcher.ts';
 import { fieldSelector, labelSelector, type Selector } from './selectors.ts';
 
-export const listKeys = ['consistency', 'limit', 'continue', 'labelSelector', 'fieldSelector', 'at'] as const;
-
 export interface ListRequest {
   /** Undefined: as of now. */
   readonly at: number | undefined;
@@ -27,7 +25,7 @@ export interface ListRequest {
 }
 
 /** Throws MALFORMED. */
-export function listRequestOf(collection: Collection, query: Query<(typeof listKeys)[number]>): ListRequest {
+export function listRequestOf(collection: Collection, query: Query<string>): ListRequest {
   const { labelSelector: labels, fieldSelector: fields } = query;
   const selectors: Selector[] = [];
   if (labels !== undefined) selectors.push(labelSelector(labels));

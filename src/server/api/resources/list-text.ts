@@ -7,6 +7,7 @@ import { firstWhere } from '../../../lib/first-where.ts';
 import { hash128 } from '../../../lib/hash.ts';
 import type { OrionObject } from '../../../model/objects.ts';
 import { isKnown, sendNotModified } from '../entity-tag.ts';
+import type { Call } from '../handle.ts';
 import { servingLimits } from '../limits.ts';
 import type { Turns } from '../turns.ts';
 import { itemBytes, ListItems } from './list-items.ts';
@@ -34,9 +35,9 @@ export async function sendList(
 
 /** A list of few that may be large: `{items, ...rest}`. */
 export async function sendItems(
-  reply: FastifyReply,
+  { context: { turns }, reply }: Pick<Call, 'context' | 'reply'>,
   items: readonly unknown[],
-  { rest, turns }: { readonly rest: object; readonly turns: Turns },
+  rest: object,
 ): Promise<FastifyReply> {
   await turns.take();
   return sendPieces(reply, listPieces(items, itemBytes, JSON.stringify(rest).slice(1)), turns);
@@ -89,7 +90,7 @@ function* selectPage(
   let end = '';
   let versions = '';
   let looked = 0;
-  for (let at = firstBehind(rows, after); at < rows.length; at += 1) {
+  for (let at = firstWhere(rows, ({ metadata }) => metadata.name > after); at < rows.length; at += 1) {
     const row = redact(viewer, rows[at] as OrionObject);
     if (row !== undefined && (selects === undefined || selects(row))) {
       const last = objects.at(-1)?.metadata.name;
@@ -129,9 +130,4 @@ function* listPieces<T>(
     size = 0;
   }
   yield Buffer.concat([...parts, Buffer.from(`],${rest}`)]);
-}
-
-/** Position of the first whose name is above `name`. */
-function firstBehind(rows: readonly OrionObject[], name: string): number {
-  return firstWhere(rows, ({ metadata }) => metadata.name > name);
 }

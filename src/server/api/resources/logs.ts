@@ -5,7 +5,6 @@ import type { FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { parseMoment } from '../../../lib/moment.ts';
-import { kinds } from '../../../model/kinds.ts';
 import { askedOf } from '../../../model/scheduling/every-node.ts';
 import { includes } from '../../../model/security/roles.ts';
 import { secretsOf } from '../../../model/security/secret-references.ts';
@@ -15,13 +14,12 @@ import type { LogSelection } from '../../../protocol/agent/log-selection.ts';
 import { type LogLine, type LogRequest, logSubjectOf } from '../../../protocol/agent/logs.ts';
 import type { View } from '../../state/view.ts';
 import { handle, type Handler } from '../handle.ts';
-import { passOn } from '../pass-on.ts';
 import { ReplyStream } from '../reply-stream.ts';
-import { count, flag, type Query, queryOf } from '../request.ts';
+import { count, flag, type Query } from '../request.ts';
 import { jobSpec } from '../spec/jobs.ts';
 import { serviceSpec } from '../spec/objects.ts';
 import type { NamedRoute } from '../spec/route.ts';
-import { absent } from './reading.ts';
+import { findObject } from './reading.ts';
 import { viewerOf } from './visible.ts';
 
 const ndjson = 'application/x-ndjson';
@@ -34,20 +32,18 @@ export const logRoutes: readonly Handler[] = [
 ];
 
 function handleLogs(route: NamedRoute, prefix: string): Handler {
-  return handle(route, async ({ context, request, reply, params }) => {
-    const { controlPlane, viewOf, logs } = context;
-    const logRequest = logRequestOf(request, `${prefix}${params.name}`);
+  return handle(route, async ({ context, request, reply, params, view, readQuery, isLeader, forward }) => {
+    const logRequest = parseLogRequest(request, readQuery(), `${prefix}${params.name}`);
     const isHead = request.method === 'HEAD'; // Whether there would be lines any peer knows.
-    if (!isHead && controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
-    await controlPlane.readBarrier();
-    const view = viewOf(request.raw);
+    if (!isHead && !isLeader()) return forward();
+    await context.controlPlane.readBarrier();
     assertExists(view, logRequest);
     if (!logRequest.maySeeSecrets && usesSecretsNow(view, logRequest)) throw hidden();
     const asJson = wantsJson(request.headers.accept);
     const type = asJson ? ndjson : plain;
     if (isHead) return reply.header('content-type', type).send();
     const stream = new ReplyStream(request, reply, context.clients);
-    const close = logs.open(logRequest, {
+    const close = context.logs.open(logRequest, {
       onLines: (lines) => stream.write(lines.map(asJson ? jsonLine : textLine).join('')),
       onEnd: (error) => stream.end(error),
     });
@@ -58,10 +54,7 @@ function handleLogs(route: NamedRoute, prefix: string): Handler {
 
 const selecting = ['since', 'until', 'grep', 'ignoreCase', 'level'] as const;
 
-function logRequestOf(request: FastifyRequest, service: string): LogRequest {
-  const ofServices =
-    logSubjectOf(service).kind === 'Service' ? (['previous', 'access', 'revision'] as const) : [];
-  const query = queryOf(request, ['follow', 'tail', 'replica', ...ofServices, ...selecting]);
+function parseLogRequest(request: FastifyRequest, query: Query<string>, service: string): LogRequest {
   const previous = flag(query, 'previous');
   if (previous && flag(query, 'follow')) {
     throw new OrionError('MALFORMED', '"previous" cannot be combined with "follow".');
@@ -125,12 +118,8 @@ function levelNamed(text: string): LogLevel {
 function assertExists(view: View, { service, replica, previous }: LogRequest): void {
   if (previous === true) return; // Nodes keep logs of what was deleted, too.
   const { kind, name } = logSubjectOf(service);
-  if (kind !== 'Service') {
-    if (view.table(kinds[kind].table).get(name) === undefined) throw absent(kinds[kind].plural, name);
-    return;
-  }
-  const row = view.services.get(service);
-  if (row === undefined) throw absent('services', service);
+  if (kind !== 'Service') return void findObject(view, kind, name);
+  const row = findObject(view, 'Service', service);
   if (replica === undefined || askedOf(row).has(replica)) return;
   if (view.assignmentsOfService(service).some(({ spec }) => spec.index === replica)) return;
   const message = `Service ${service} has no replica ${replica}: it has ${row.status.desired}, counted from 0.`;

@@ -3,15 +3,12 @@
 import type { FastifyInstance } from 'fastify';
 import type { ApiContext } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
-import { queryOf } from '../request.ts';
 import { healthSpec } from '../spec/cluster.ts';
 
 export const metricRoutes: readonly Handler[] = [
-  handle(healthSpec.metrics, async ({ context, request, reply }) => {
-    const { metrics } = context;
-    queryOf(request, []);
-    return reply.header('content-type', metrics.contentType).send(await metrics.text());
-  }),
+  handle(healthSpec.metrics, async ({ context, reply }) =>
+    reply.header('content-type', context.metrics.contentType).send(await context.metrics.text()),
+  ),
 ];
 
 /** Has every request counted once it has ended; those that match no route under one name. */

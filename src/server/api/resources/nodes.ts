@@ -1,36 +1,23 @@
 // Node maintenance: cordon, drain, labels, trust, and the plans for the loss of a node and for rebalancing.
 
-import type { FastifyRequest } from 'fastify';
 import type { ClusterView, LossResponse } from '../../../protocol/api/api.ts';
 import type { RebalanceResponse } from '../../../protocol/api/rebalance.ts';
 import { addressWithout, quorumWithout, servicesWithout } from '../../control/machine-loss.ts';
-import { type ApiContext, sendJson, sendWritten } from '../context.ts';
+import { type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
-import { passOn } from '../pass-on.ts';
-import { preconditionsOf, queryOf } from '../request.ts';
 import { nodeSpec } from '../spec/objects.ts';
 import type { NamedRoute } from '../spec/route.ts';
-import { submit } from '../submit.ts';
 import { needsLeader } from './live-status.ts';
-import { absent, viewFor } from './reading.ts';
-
-/** Undefined for a stale read on a follower, which must work without a leader. */
-async function leaderView(
-  { controlPlane }: ApiContext,
-  request: FastifyRequest,
-): Promise<ClusterView | undefined> {
-  if (controlPlane.controlTerm() !== undefined) return controlPlane.cluster();
-  const { consistency } = request.query as { readonly consistency?: string };
-  return consistency === 'stale' ? undefined : (await controlPlane.stats()).cluster;
-}
+import { findObject } from './reading.ts';
 
 export const nodeRoutes: readonly Handler[] = [
-  handle(nodeSpec.loss, async ({ context, request, reply, params: { name } }) => {
-    const view = await viewFor(request, reply, context);
-    const node = view.nodes.get(name);
-    if (node === undefined) throw absent('nodes', name);
-    if (needsLeader(context, request, 'volume')) return passOn(context, request, reply);
-    const cluster = await leaderView(context, request);
+  handle(nodeSpec.loss, async (call) => {
+    const { context, request, reply } = call;
+    const { name } = call.params;
+    const view = await call.readView();
+    const node = findObject(view, 'Node', name);
+    if (needsLeader(context, request, 'volume')) return call.forward();
+    const cluster = await readLeaderView(context, call.readQuery().consistency);
     const quorum = cluster && quorumWithout(node, [...view.nodes.values()], cluster);
     const { volumes, failovers } = context.ports.planVolumeLoss(name);
     const placement = await context.turns.run(context.planner.loss(name, failovers));
@@ -49,20 +36,19 @@ export const nodeRoutes: readonly Handler[] = [
   handleMark(nodeSpec.trust, { kind: 'node.trust', trusted: true }),
   handleMark(nodeSpec.untrust, { kind: 'node.trust', trusted: false }),
 
-  handle(nodeSpec.drain, async ({ context, request, reply, params, readBody }) => {
-    const target = readTarget(request, params.name);
-    const asked = await readBody();
-    return sendWritten(reply, await submit(context, request, { kind: 'node.drain', ...asked, ...target }));
+  handle(nodeSpec.drain, async ({ params, readPreconditions, readBody, write }) => {
+    const target = { name: params.name, ...readPreconditions() };
+    return write({ kind: 'node.drain', ...(await readBody()), ...target });
   }),
 
-  handle(nodeSpec.labels, async ({ context, request, reply, params, readBody }) => {
-    const target = readTarget(request, params.name);
+  handle(nodeSpec.labels, async ({ params, readPreconditions, readBody, write }) => {
+    const target = { name: params.name, ...readPreconditions() };
     const { labels } = await readBody();
-    return sendWritten(reply, await submit(context, request, { kind: 'node.label', labels, ...target }));
+    return write({ kind: 'node.label', labels, ...target });
   }),
 
-  handle(nodeSpec.rebalance, async ({ context, request, reply }) => {
-    await viewFor(request, reply, context);
+  handle(nodeSpec.rebalance, async ({ context, reply, readView }) => {
+    await readView();
     const response: RebalanceResponse = { moves: await context.turns.run(context.planner.rebalance()) };
     return sendJson(reply, 200, response);
   }),
@@ -73,19 +59,18 @@ type Mark =
   | { readonly kind: 'node.trust'; readonly trusted: boolean };
 
 function handleMark(route: NamedRoute<'CordonBody'>, mark: Mark): Handler {
-  return handle(route, async ({ context, request, reply, params, readFields }) => {
-    const target = readTarget(request, params.name);
+  return handle(route, async ({ params, readPreconditions, readFields, write }) => {
+    const target = { name: params.name, ...readPreconditions() };
     await readFields();
-    return sendWritten(reply, await submit(context, request, { ...mark, ...target }));
+    return write({ ...mark, ...target });
   });
 }
 
-/** Returns the node that a write is for, and its preconditions. Throws MALFORMED for a query. */
-function readTarget(
-  request: FastifyRequest,
-  name: string,
-): { readonly name: string; readonly ifMatch?: string } {
-  queryOf(request, []);
-  const { ifMatch } = preconditionsOf(request, { match: true, create: false });
-  return { name, ...(ifMatch !== undefined && { ifMatch }) };
+/** Returns undefined for a stale read on a follower, which must work without a leader. */
+async function readLeaderView(
+  { controlPlane }: ApiContext,
+  consistency: string | undefined,
+): Promise<ClusterView | undefined> {
+  if (controlPlane.controlTerm() !== undefined) return controlPlane.cluster();
+  return consistency === 'stale' ? undefined : (await controlPlane.stats()).cluster;
 }

@@ -9,14 +9,13 @@ import type { AuditResponse, OperationView } from '../../../protocol/api/operati
 import { sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { apiLimits } from '../limits.ts';
-import { count, queryOf } from '../request.ts';
+import { count } from '../request.ts';
 import { operationSpec } from '../spec/objects.ts';
 import { sendItems } from './list-text.ts';
-import { viewAs, viewFor } from './reading.ts';
 
 export const operationRoutes: readonly Handler[] = [
-  handle(operationSpec.get, async ({ context, request, reply, params }) => {
-    const view = await viewFor(request, reply, context);
+  handle(operationSpec.get, async ({ reply, params, readView }) => {
+    const view = await readView();
     const row = view.operation(params.id);
     if (row === undefined) {
       const known = `the last ${limits.operationsMax} writes are remembered`;
@@ -28,11 +27,11 @@ export const operationRoutes: readonly Handler[] = [
     return sendJson(reply, 200, operationView(row));
   }),
 
-  handle(operationSpec.audit, async ({ context, request, reply }) => {
-    const query = queryOf(request, ['consistency', 'limit', 'continue']);
+  handle(operationSpec.audit, async ({ context, reply, readView, readQuery }) => {
+    const query = readQuery();
     const limit = count(query, 'limit', apiLimits.auditPageMax, apiLimits.auditPage, 1);
     const below = query.continue === undefined ? Number.POSITIVE_INFINITY : indexOf(query.continue);
-    const view = await viewAs(query.consistency, reply, context);
+    const view = await readView();
     const items = view.operationsBefore(below, limit).map(operationView);
     const last = items.at(-1);
     const remaining = last === undefined ? 0 : view.operationCountBefore(last.index);
@@ -40,7 +39,7 @@ export const operationRoutes: readonly Handler[] = [
       resourceVersion: String(view.appliedIndex),
       ...(last !== undefined && remaining > 0 && { continue: String(last.index), remaining }),
     };
-    return sendItems(reply, items, { rest: page, turns: context.turns });
+    return sendItems({ context, reply }, items, page);
   }),
 ];
 

@@ -7,18 +7,15 @@ import { limits } from '../../../lib/limits.ts';
 import type { PauseResponse } from '../../../protocol/api/api.ts';
 import { requireSpareVoter } from '../../../protocol/api/rehearsal.ts';
 import { sendJson } from '../context.ts';
-import { handle, type Handler } from '../handle.ts';
-import { invalid, optionalBodyOf, queryOf } from '../request.ts';
+import { handleKeyless, type Handler } from '../handle.ts';
+import { invalid, optionalBodyOf } from '../request.ts';
 import { memberSpec } from '../spec/cluster.ts';
-import { keylessOrigin } from '../submit.ts';
 
 export function pauseRoutes(): readonly Handler[] {
   let isPausing = false;
   return [
-    handle(memberSpec.pause, async ({ context, request, reply }) => {
+    handleKeyless(memberSpec.pause, async ({ context, request, reply, isLeader }, { actor, from }) => {
       const { controlPlane, bodies, log } = context;
-      const { actor, from } = keylessOrigin(request);
-      queryOf(request, []);
       const { seconds } = await bodies.fields(optionalBodyOf(request), {
         required: ['seconds'],
         optional: [],
@@ -33,14 +30,14 @@ export function pauseRoutes(): readonly Handler[] {
           { path: 'seconds', message: `must be a whole number from 1 to ${limits.pauseSecondsMax}` },
         ]);
       }
-      const view = controlPlane.cluster();
-      if (isPausing || controlPlane.controlTerm() === undefined) {
+      const cluster = controlPlane.cluster();
+      if (isPausing || !isLeader()) {
         throw new OrionError(
           'NO_LEADER',
-          `Only the leader can be paused, and ${view.self} is not the leader.`,
+          `Only the leader can be paused, and ${cluster.self} is not the leader.`,
         );
       }
-      requireSpareVoter(view);
+      requireSpareVoter(cluster);
       log({ seconds, actor, from }, 'pausing for a rehearsal');
       isPausing = true;
       // Send the response first.
@@ -48,7 +45,7 @@ export function pauseRoutes(): readonly Handler[] {
         Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, seconds * 1_000);
         isPausing = false;
       });
-      return sendJson(reply, 202, { peer: view.self, seconds } satisfies PauseResponse);
+      return sendJson(reply, 202, { peer: cluster.self, seconds } satisfies PauseResponse);
     }),
   ];
 }

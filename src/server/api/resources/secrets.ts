@@ -9,25 +9,20 @@ import { namePattern, nameRule } from '../../../model/names.ts';
 import type { SealedSecret } from '../../../model/security/security.ts';
 import { type SecretBody, secretBodySchema, secretBytesOf } from '../../../protocol/api/secrets.ts';
 import type { View } from '../../state/view.ts';
-import { type Registrar, sendWritten } from '../context.ts';
+import type { Registrar } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
-import { invalid, preconditionsOf, queryOf } from '../request.ts';
+import { invalid } from '../request.ts';
 import { secretSpec } from '../spec/secrets.ts';
-import { submit } from '../submit.ts';
 
 export const secretRoutes: readonly Handler[] = [
-  handle(secretSpec.put, async ({ context, request, reply, params: { name }, readFields }) => {
-    queryOf(request, []);
+  handle(secretSpec.put, async ({ context, params: { name }, readPreconditions, readFields, write }) => {
     const fields = await readFields();
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     const body = parseFields(secretBodySchema, fields);
-    const preconditions = preconditionsOf(request, { match: true, create: true });
+    const preconditions = readPreconditions();
     const sealed = sealedIn(name, body, context.registrar);
     const bytes = secretBytesOf(sealed.data);
-    return sendWritten(
-      reply,
-      await submit(context, request, { kind: 'secret.put', sealed, bytes, ...preconditions }),
-    );
+    return write({ kind: 'secret.put', sealed, bytes, ...preconditions });
   }),
 ];
 
@@ -36,13 +31,8 @@ export const secretRoutes: readonly Handler[] = [
  * an insecure cluster.
  */
 export function candidatesFor(
-  {
-    view,
-    registrar,
-  }: {
-    readonly view: Pick<View, 'security'>;
-    readonly registrar: Pick<Registrar, 'sealSecret'>;
-  },
+  view: Pick<View, 'security'>,
+  registrar: Pick<Registrar, 'sealSecret'>,
   manifests: readonly Manifest[],
 ): { readonly candidates?: readonly SealedSecret[] } {
   const listed = manifests.flatMap(({ sections }) => sections?.secrets ?? []);

@@ -8,18 +8,15 @@ import { handle, type Handler } from '../handle.ts';
 import { invalid } from '../request.ts';
 import { serviceSpec } from '../spec/objects.ts';
 import { sendItems } from './list-text.ts';
-import { absent, viewFor } from './reading.ts';
+import { findObject } from './reading.ts';
 import { handleUpdate } from './writing.ts';
 
 export const serviceRoutes: readonly Handler[] = [
-  handle(serviceSpec.revisions, async ({ context, request, reply, params: { name } }) => {
-    const view = await viewFor(request, reply, context);
-    if (view.services.get(name) === undefined) throw absent('services', name);
+  handle(serviceSpec.revisions, async ({ context, reply, params: { name }, readView }) => {
+    const view = await readView();
+    findObject(view, 'Service', name);
     const items = view.revisionsOf(name).map(revisionView).toReversed();
-    return sendItems(reply, items, {
-      rest: { resourceVersion: String(view.appliedIndex) },
-      turns: context.turns,
-    });
+    return sendItems({ context, reply }, items, { resourceVersion: String(view.appliedIndex) });
   }),
 
   handleUpdate(serviceSpec.undo, async ({ params: { name }, readFields }) => {

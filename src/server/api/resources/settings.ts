@@ -4,23 +4,17 @@ import { OrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
 import { namePattern, nameRule } from '../../../model/names.ts';
 import { checkSetting } from '../../../model/reserved-settings.ts';
-import { sendWritten } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
-import { invalid, preconditionsOf, queryOf } from '../request.ts';
+import { invalid } from '../request.ts';
 import { settingSpec } from '../spec/objects.ts';
-import { submit } from '../submit.ts';
 
 export const settingRoutes: readonly Handler[] = [
-  handle(settingSpec.put, async ({ context, request, reply, params: { name }, readFields }) => {
-    queryOf(request, []);
+  handle(settingSpec.put, async ({ params: { name }, readPreconditions, readFields, write }) => {
     const data = parseData((await readFields()).data);
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);
     checkSetting(name, data);
-    const preconditions = preconditionsOf(request, { match: true, create: true });
-    return sendWritten(
-      reply,
-      await submit(context, request, { data, ...preconditions, kind: 'setting.put', name }),
-    );
+    const preconditions = readPreconditions();
+    return write({ data, ...preconditions, kind: 'setting.put', name });
   }),
 ];
 

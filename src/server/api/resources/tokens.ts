@@ -7,29 +7,26 @@ import type { Token } from '../../../model/objects.ts';
 import { type KeyLimits, keyLimitsSchema } from '../../../model/security/key-limits.ts';
 import { type TokenRole, tokenRoles } from '../../../model/security/roles.ts';
 import { callerOf } from '../callers.ts';
-import { accepted, sendJson } from '../context.ts';
+import { sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
-import { invalid, queryOf } from '../request.ts';
+import { invalid } from '../request.ts';
 import { tokenSpec } from '../spec/tokens.ts';
-import { submit } from '../submit.ts';
 
 /** 100 years. */
 const ttlSecondsMax = 3_153_600_000;
 
 export const tokenRoutes: readonly Handler[] = [
   handle(tokenSpec.whoami, async ({ request, reply }) => {
-    queryOf(request, []);
     const { name, role } = callerOf(request.raw);
     return sendJson(reply, 200, { name, role });
   }),
 
-  handle(tokenSpec.create, async ({ context, request, reply, readFields }) => {
-    queryOf(request, []);
+  handle(tokenSpec.create, async ({ context, request, reply, view, readFields, commit }) => {
     const asked = parseToken(await readFields());
     // A peer that has just restarted may not have applied the locking of its cluster yet.
     if (context.access.tokenSigner() === undefined) await context.controlPlane.readBarrier();
     const sign = context.access.tokenSigner();
-    if (sign === undefined && context.viewOf(request.raw).security.cluster !== undefined) {
+    if (sign === undefined && view.security.cluster !== undefined) {
       throw new OrionError('BUSY', 'This peer does not have the keys of the cluster yet; try another peer.');
     }
     if (sign === undefined) {
@@ -38,12 +35,11 @@ export const tokenRoutes: readonly Handler[] = [
     }
     const machine = context.access.machineOf(request.raw.socket);
     const isForMachine = machine?.role === 'peer' && request.headers.authorization === undefined;
-    const { result } = await submit(context, request, {
+    const applied = await commit({
       kind: 'token.create',
       ...asked,
       ...(isForMachine && { machine: machine.name }),
     });
-    const applied = accepted(result);
     if (applied.kind !== 'object') throw new Error(`a token was made, and the answer is ${applied.kind}`);
     const object = applied.object as Token;
     return sendJson(reply, 201, { token: await sign(object), object });

@@ -1,6 +1,7 @@
 // Tunnels: WebSockets to a replica, for `orion exec`, `cp` and `forward` (src/protocol/agent/tunnel.ts), or to a node, such as the one that
 // takes a named file. Agents are connected to the leader, so other peers forward the connection, at most once.
 
+import type { IncomingMessage } from 'node:http';
 import type { WebSocket } from 'ws';
 import { OrionError } from '../../../lib/errors.ts';
 import { textOf } from '../../../lib/http.ts';
@@ -12,24 +13,20 @@ import { problemSchema } from '../../../protocol/api/problem-schema.ts';
 import { protectionOf } from '../../state/authorization.ts';
 import { callerHeaders, callerOf, restrictedRoleOf } from '../callers.ts';
 import type { ApiContext } from '../context.ts';
-import { handle, type Handler, handleUpgrade, type UpgradeHandler } from '../handle.ts';
+import { type Handler, handleUnchecked, handleUpgrade, type UpgradeHandler } from '../handle.ts';
 import { forwardedHeader } from '../pass-on.ts';
 import { count, queryOf } from '../request.ts';
 import { tunnelSpec } from '../spec/objects.ts';
 import type { NamedRoute } from '../spec/route.ts';
-import type { Upgrade } from '../upgrades.ts';
-import { absent } from './reading.ts';
-
-type Request = Parameters<Upgrade>[0];
+import { findObject } from './reading.ts';
 
 /** Validates a request on the leader, and returns what takes its connection. `name` is the parameter of the path. */
-type Admit = (context: ApiContext, request: Request, name: string) => (client: WebSocket) => void;
+type Admit = (context: ApiContext, request: IncomingMessage, name: string) => (client: WebSocket) => void;
 
 export const tunnelRoutes: readonly Handler[] = [
   ...handleTunnel(tunnelSpec.replica, ({ unredactedView: view, tunnels }, request, service) => {
     const replica = count(queryOf(request, ['replica']), 'replica', limits.replicasMax, undefined);
-    const found = view.services.get(service);
-    if (found === undefined) throw absent('services', service);
+    const found = findObject(view, 'Service', service);
     const protection = restrictedRoleOf(request) && protectionOf(view, found);
     if (protection !== undefined) throw new OrionError('FORBIDDEN', protection);
     const target = tunnels.find(service, replica);
@@ -50,7 +47,7 @@ export const tunnelRoutes: readonly Handler[] = [
 /** Serves a route that takes only WebSockets. */
 export function handleTunnel(route: NamedRoute, admit: Admit): readonly Handler[] {
   return [
-    handle(route, () => {
+    handleUnchecked(route, () => {
       throw new OrionError('MALFORMED', 'This is a WebSocket endpoint: send "Upgrade: websocket".');
     }),
     handleUpgrade(route, upgradeOnLeader(admit)),
@@ -89,7 +86,7 @@ function upgradeOnLeader(admit: Admit): UpgradeHandler['upgrade'] {
 }
 
 /** The object that the path names. */
-function nameIn({ url = '' }: Request): string {
+function nameIn({ url = '' }: IncomingMessage): string {
   const [, , , name = ''] = url.split('/');
   try {
     return decodeURIComponent(name);
@@ -101,7 +98,7 @@ function nameIn({ url = '' }: Request): string {
 /** Rejects with the leader's error, or NO_LEADER. */
 async function openAtLeader(
   { controlPlane, securityToPeers }: ApiContext,
-  request: Request,
+  request: IncomingMessage,
 ): Promise<WebSocket> {
   const target = controlPlane.leaderApi();
   if (target === undefined || request.headers[forwardedHeader] !== undefined) {

@@ -1,54 +1,41 @@
 // Resource usage of replicas and nodes, served by the leader, to which the agents report.
 
-import type { FastifyReply, FastifyRequest } from 'fastify';
 import { OrionError } from '../../../lib/errors.ts';
-import { type UsageRange, usageRangeSchema, type UsageSource } from '../../../protocol/agent/usage.ts';
-import type { View } from '../../state/view.ts';
+import { type UsageRange, usageRangeSchema } from '../../../protocol/agent/usage.ts';
 import { sendJson } from '../context.ts';
-import { type Call, handle, type Handler } from '../handle.ts';
-import { passOn } from '../pass-on.ts';
-import { queryOf } from '../request.ts';
+import { handle, type Handler } from '../handle.ts';
+import type { Query } from '../request.ts';
 import { usageSpec } from '../spec/usage.ts';
-import { absent } from './reading.ts';
+import { findObject } from './reading.ts';
 
 export const usageRoutes: readonly Handler[] = [
-  handle(usageSpec.now, (call) => {
-    queryOf(call.request, []);
-    return serveOnLeader(call, (usage) => usage.now());
+  handle(usageSpec.now, async ({ context, reply, isLeader, forward }) =>
+    isLeader() ? sendJson(reply, 200, context.usage.now()) : forward(),
+  ),
+
+  handle(usageSpec.ofService, async (call) => {
+    const { context, reply, params, view } = call;
+    const range = parseRange(call.readQuery());
+    if (!call.isLeader()) return call.forward();
+    findObject(view, 'Service', params.name);
+    return sendJson(reply, 200, await context.usage.ofService(params.name, range));
   }),
 
-  handle(usageSpec.ofService, (call) => {
-    const range = parseRange(call.request);
-    return serveOnLeader(call, (usage, view) => {
-      const { name } = call.params;
-      if (view.services.get(name) === undefined) throw absent('services', name);
-      return usage.ofService(name, range);
-    });
-  }),
-
-  handle(usageSpec.ofNode, (call) => {
-    const range = parseRange(call.request);
-    return serveOnLeader(call, async (usage, view) => {
-      const { name } = call.params;
-      if (view.nodes.get(name) === undefined) throw absent('nodes', name);
-      const history = await usage.ofNode(name, range);
-      if (history !== undefined) return history;
-      const message = `Node ${name} has no usage history: it is not connected, or its agent is too old.`;
-      throw new OrionError('NOT_FOUND', message);
-    });
+  handle(usageSpec.ofNode, async (call) => {
+    const { context, reply, view } = call;
+    const { name } = call.params;
+    const range = parseRange(call.readQuery());
+    if (!call.isLeader()) return call.forward();
+    findObject(view, 'Node', name);
+    const history = await context.usage.ofNode(name, range);
+    if (history !== undefined) return sendJson(reply, 200, history);
+    const message = `Node ${name} has no usage history: it is not connected, or its agent is too old.`;
+    throw new OrionError('NOT_FOUND', message);
   }),
 ];
 
-async function serveOnLeader(
-  { context, request, reply }: Call,
-  read: (usage: UsageSource, view: View) => unknown,
-): Promise<FastifyReply> {
-  if (context.controlPlane.controlTerm() === undefined) return passOn(context, request, reply);
-  return sendJson(reply, 200, await read(context.usage, context.viewOf(request.raw)));
-}
-
-function parseRange(request: FastifyRequest): UsageRange {
-  const { data } = usageRangeSchema.safeParse(queryOf(request, ['range']).range ?? '15m');
+function parseRange({ range = '15m' }: Query<string>): UsageRange {
+  const { data } = usageRangeSchema.safeParse(range);
   if (data !== undefined) return data;
   throw new OrionError('MALFORMED', `range must be ${usageRangeSchema.options.join(' or ')}.`);
 }

@@ -1,44 +1,30 @@
 // Handlers for the writes that most kinds share: a deletion, and a command that responds with its object.
 
-import type { FastifyRequest } from 'fastify';
 import type { CommandBody } from '../../../model/command.ts';
-import type { Preconditions } from '../../../model/preconditions.ts';
 import type { BodyName } from '../../../protocol/api/request-bodies.ts';
-import { accepted, sendWritten } from '../context.ts';
 import { type Call, handle, type Handler } from '../handle.ts';
-import { flag, preconditionsOf, queryOf } from '../request.ts';
+import { flag } from '../request.ts';
 import { jobSpec } from '../spec/jobs.ts';
 import { nodeSpec, routeSpec, serviceSpec, settingSpec } from '../spec/objects.ts';
-import { ifMatch, ifNoneMatch, type NamedRoute, type Route } from '../spec/route.ts';
+import type { NamedRoute, Route } from '../spec/route.ts';
 import { secretSpec } from '../spec/secrets.ts';
 import { tokenSpec } from '../spec/tokens.ts';
-import { submit } from '../submit.ts';
 
-const readPreconditions = (request: FastifyRequest, { headers = [] }: Route): Preconditions =>
-  preconditionsOf(request, { match: headers.includes(ifMatch), create: headers.includes(ifNoneMatch) });
-
-/** Submits the command that `build` returns, with the preconditions that the entry lists. The route takes no query. */
+/** Submits the command that `build` returns, with the preconditions that the entry lists. */
 export function handleUpdate<Path extends string, Body extends BodyName = never>(
   route: Route<Path, Body>,
   build: (call: Call<Path, Body>) => CommandBody | Promise<CommandBody>,
 ): Handler {
-  return handle(route, async (call) => {
-    const { context, request, reply } = call;
-    queryOf(request, []);
-    const command = { ...(await build(call)), ...readPreconditions(request, route) };
-    return sendWritten(reply, await submit(context, request, command));
-  });
+  return handle(route, async (call) => call.write({ ...(await build(call)), ...call.readPreconditions() }));
 }
 
 export function handleDeletion(
   route: NamedRoute,
   kind: Extract<CommandBody['kind'], `${string}.delete`>,
 ): Handler {
-  const keys = route.query?.map(({ name }) => name) ?? [];
-  return handle(route, async ({ context, request, reply, params: { name } }) => {
-    const force = flag(queryOf(request, keys), 'force') && { force: true as const };
-    const preconditions = readPreconditions(request, route);
-    accepted((await submit(context, request, { kind, name, ...force, ...preconditions })).result);
+  return handle(route, async ({ reply, params: { name }, readQuery, readPreconditions, commit }) => {
+    const force = flag(readQuery(), 'force') && { force: true as const };
+    await commit({ kind, name, ...force, ...readPreconditions() });
     return reply.code(204).send();
   });
 }

@@ -1,6 +1,15 @@
 // The routes of the cluster itself: members, health, metrics, backups, and the API reference.
 
-import { consistency, fresh, jsonResponse, type Route, type Spec, unavailable, writing } from './route.ts';
+import {
+  consistency,
+  fresh,
+  jsonResponse,
+  type Route,
+  type Spec,
+  textResponse,
+  unavailable,
+  writing,
+} from './route.ts';
 
 export const memberSpec = {
   view: {
@@ -115,12 +124,7 @@ export const healthSpec = {
     access: 'readonly',
     tag: 'health',
     summary: "This peer's figures, for Prometheus",
-    responses: {
-      200: {
-        description: 'in the text format of Prometheus',
-        content: { type: 'text/plain', schema: { type: 'string' } },
-      },
-    },
+    responses: { 200: textResponse('in the text format of Prometheus') },
     errors: [],
   },
 } as const satisfies Spec;

@@ -1,7 +1,7 @@
 // The routes of jobs and runs, beside the reads that every kind has.
 
 import { limits } from '../../../lib/limits.ts';
-import { deletion } from './object-writes.ts';
+import { deletion, update } from './object-writes.ts';
 import { logResponses, selectingLines } from './objects.ts';
 import {
   countParameter,
@@ -43,32 +43,20 @@ export const jobSpec = {
     summary: 'Delete a job',
     description: 'Its runs are stopped, and deleted with their logs.',
   }),
-  run: {
-    method: 'post',
-    path: '/api/jobs/{name}/run',
-    access: 'developer',
+  run: update('Job', 'run', {
     linked: true,
-    tag: 'jobs',
     summary: 'Start a run of a job',
     description: "The run is pending until a node has capacity, and the job's overlap permits it.",
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'RunBody', required: false },
     responses: { 201: objectResponse('Run', 'the new run') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
-  unbind: {
-    method: 'post',
-    path: '/api/jobs/{name}/unbind',
-    access: 'developer',
+  }),
+  unbind: update('Job', 'unbind', {
     linked: true,
-    tag: 'jobs',
     summary: 'Unbind a job from the node that has its data',
     description: 'No data is copied or deleted.',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'UnbindBody', required: false },
     responses: { 200: objectResponse('Job', 'the job, with its bindings') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
+  }),
   logs: logs('jobs', 'Read the output of the retained runs of a job', 'stream new lines and new runs'),
   cancelRun: {
     method: 'delete',

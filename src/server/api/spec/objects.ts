@@ -3,10 +3,9 @@
 import { limits } from '../../../lib/limits.ts';
 import { collectionOf, objectKinds, type ObjectKind } from '../../../model/kinds.ts';
 import { logLevels } from '../../../protocol/agent/log-level.ts';
-import type { BodyName } from '../../../protocol/api/request-bodies.ts';
 import { apiLimits } from '../limits.ts';
 import { isLinkedKind, readerOf } from '../resources/visible.ts';
-import { deletion } from './object-writes.ts';
+import { deletion, replacement, update } from './object-writes.ts';
 import {
   at,
   consistency,
@@ -22,22 +21,20 @@ import {
   labelSelector,
   listResponse,
   type NamedRoute,
+  nothing,
   objectResponse,
   paging,
   type Parameter,
   type Route,
   type Spec,
   submitting,
+  textResponse,
   unavailable,
   unchangedResponse,
+  upgradeResponses,
 } from './route.ts';
 
-export const logResponses: Route['responses'] = {
-  200: {
-    description: 'a stream of lines',
-    content: { type: 'text/plain', schema: { type: 'string' } },
-  },
-};
+export const logResponses: Route['responses'] = { 200: textResponse('a stream of lines') };
 
 export const selectingLines: readonly Parameter[] = [
   {
@@ -111,44 +108,25 @@ export const serviceSpec = {
     summary: 'Delete a service',
     description: 'Its replicas are asked to stop in the same step.',
   }),
-  scale: {
-    method: 'post',
-    path: '/api/services/{name}/scale',
-    access: 'developer',
+  scale: update('Service', 'scale', {
     linked: true,
-    tag: 'services',
     summary: 'Set the number of replicas',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'ScaleBody', required: true },
-    responses: { 200: objectResponse('Service', 'the updated service') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
-  move: {
-    method: 'post',
-    path: '/api/services/{name}/move',
-    access: 'developer',
+  }),
+  move: update('Service', 'move', {
     linked: true,
-    tag: 'services',
     summary: 'Move a replica to another node',
     description: 'Its replacement starts first. The replica stops once that is healthy.',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'MoveBody', required: true },
     responses: { 200: objectResponse('Service', 'the service') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
-  unbind: {
-    method: 'post',
-    path: '/api/services/{name}/unbind',
-    access: 'developer',
+  }),
+  unbind: update('Service', 'unbind', {
     linked: true,
-    tag: 'services',
     summary: 'Unbind a service from the node that has its data',
     description: 'No data is copied or deleted.',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'UnbindBody', required: false },
     responses: { 200: objectResponse('Service', 'the service, with its bindings') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
+  }),
   revisions: {
     method: 'get',
     path: '/api/services/{name}/revisions',
@@ -161,71 +139,36 @@ export const serviceSpec = {
     responses: { 200: fresh(jsonResponse('RevisionList', 'the spec and the outcome of each revision')) },
     errors: ['NOT_FOUND', ...unavailable],
   },
-  undo: {
-    method: 'post',
-    path: '/api/services/{name}/undo',
-    access: 'developer',
+  undo: update('Service', 'undo', {
     linked: true,
-    tag: 'services',
     summary: 'Roll back to an earlier revision',
     description: 'Its spec is rolled out as a new revision. The replica count is unchanged.',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'UndoBody', required: false },
-    responses: { 200: objectResponse('Service', 'the updated service') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
-  restart: {
-    method: 'post',
-    path: '/api/services/{name}/restart',
-    access: 'developer',
+  }),
+  restart: update('Service', 'restart', {
     linked: true,
-    tag: 'services',
     summary: 'Restart every replica',
     description: 'Rolls out the same spec as a new revision.',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'RestartBody', required: false },
-    responses: { 200: objectResponse('Service', 'the updated service') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
-  stop: {
-    method: 'post',
-    path: '/api/services/{name}/stop',
-    access: 'developer',
+  }),
+  stop: update('Service', 'stop', {
     linked: true,
-    tag: 'services',
     summary: 'Stop every replica',
     description:
       'The replica count is kept. The service stays stopped, even after an apply, until it is started.',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'StopBody', required: false },
-    responses: { 200: objectResponse('Service', 'the updated service') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
-  start: {
-    method: 'post',
-    path: '/api/services/{name}/start',
-    access: 'developer',
+  }),
+  start: update('Service', 'start', {
     linked: true,
-    tag: 'services',
     summary: 'Start a stopped service',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'StartBody', required: false },
-    responses: { 200: objectResponse('Service', 'the updated service') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
-  rollout: {
-    method: 'post',
-    path: '/api/services/{name}/rollout',
-    access: 'developer',
+  }),
+  rollout: update('Service', 'rollout', {
     linked: true,
-    tag: 'services',
     summary: 'Promote, abort, pause or resume a rollout',
     description: 'Fails with CONFLICT if no rollout is in progress.',
-    headers: [ifMatch, idempotencyKey],
     body: { schema: 'RolloutBody', required: true },
-    responses: { 200: objectResponse('Service', 'the updated service') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
+  }),
   logs: {
     method: 'get',
     path: '/api/services/{name}/logs',
@@ -267,12 +210,7 @@ export const tunnelSpec = {
     description:
       'A WebSocket; `name` is the SHA-256 of the file. The first byte of each binary message gives its type. The node sends 1 with the number of bytes that it has, as text, and an empty 1. The client sends the rest as 0, and an empty 0. Last comes 5 if a node has the file, which may be at once, or 6 with the reason.',
     query: [countParameter('bytes', 'the size of the file; required', Number.MAX_SAFE_INTEGER)],
-    responses: {
-      200: {
-        description: 'never sent: a successful upgrade returns 101',
-        content: { type: 'text/plain', schema: { type: 'string' } },
-      },
-    },
+    responses: upgradeResponses,
     errors: ['LEVEL_TOO_LOW', ...unavailable],
   },
   replica: {
@@ -291,50 +229,37 @@ export const tunnelSpec = {
     query: [
       countParameter('replica', 'the index of the replica; default: any ready replica', limits.replicasMax),
     ],
-    responses: {
-      200: {
-        description: 'never sent: a successful upgrade returns 101',
-        content: { type: 'text/plain', schema: { type: 'string' } },
-      },
-    },
+    responses: upgradeResponses,
     errors: ['NOT_FOUND', 'CONFLICT', ...unavailable],
   },
 } as const satisfies Spec;
 
 export const settingSpec = {
-  put: {
-    method: 'put',
-    path: '/api/settings/{name}',
-    access: 'developer',
+  put: replacement('Setting', 'SettingBody', {
     linked: true,
-    tag: 'settings',
     summary: 'Write a setting',
-    headers: [ifMatch, ifNoneMatch, idempotencyKey],
-    body: { schema: 'SettingBody', required: true },
     responses: {
       200: objectResponse('Setting', 'the setting, changed'),
       201: objectResponse('Setting', 'the setting, made'),
     },
     // NOT_FOUND: a repeat of a request whose setting is gone since.
     errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  },
+  }),
   delete: deletion('Setting', { linked: true, summary: 'Delete a setting' }),
 } as const satisfies Spec;
 
 export const nodeSpec = {
-  delete: {
-    ...deletion(
-      'Node',
-      { summary: 'Delete a node, and revoke the credentials of its agent' },
-      { access: 'admin', outcome: 'the node was deleted' },
-    ),
+  delete: deletion('Node', {
+    access: 'admin',
+    summary: 'Delete a node, and revoke the credentials of its agent',
     query: [
       flagParameter(
         'force',
         'delete it even if it has volumes or is not down; one that has replicas or volumes stays with `status.removing` until it is down',
       ),
     ],
-  },
+    responses: { 204: nothing('the node was deleted') },
+  }),
   loss: {
     method: 'get',
     path: '/api/nodes/{name}/loss',
@@ -361,56 +286,46 @@ export const nodeSpec = {
     responses: { 200: fresh(jsonResponse('RebalanceAnswer', 'the moves, in order')) },
     errors: unavailable,
   },
-  cordon: maintaining('cordon', {
+  cordon: update('Node', 'cordon', {
+    access: 'admin',
     summary: 'Cordon a node',
     description: 'No new replicas are placed on it. Its current replicas stay.',
     body: { schema: 'CordonBody', required: false },
   }),
-  uncordon: maintaining('uncordon', {
+  uncordon: update('Node', 'uncordon', {
+    access: 'admin',
     summary: 'Uncordon a node',
     description: 'It accepts new replicas again, and any drain stops.',
     body: { schema: 'CordonBody', required: false },
   }),
-  drain: maintaining('drain', {
+  drain: update('Node', 'drain', {
+    access: 'admin',
     summary: 'Move the replicas of a node to other nodes',
     description:
       'It accepts no new replicas until it is uncordoned. Its Drained condition shows the progress.',
     body: { schema: 'DrainBody', required: false },
   }),
-  trust: maintaining('trust', {
+  trust: update('Node', 'trust', {
+    access: 'admin',
     summary: 'Trust a node',
     description:
       'It may then fetch and plan followed repositories that have credentials or the role admin, and build images of privileged services.',
     body: { schema: 'CordonBody', required: false },
   }),
-  untrust: maintaining('untrust', {
+  untrust: update('Node', 'untrust', {
+    access: 'admin',
     summary: 'Stop trusting a node',
     description: 'This also overrides the default for a voter.',
     body: { schema: 'CordonBody', required: false },
   }),
-  labels: maintaining('labels', {
+  labels: update('Node', 'labels', {
+    access: 'admin',
     summary: 'Set and remove labels of a node',
     description:
       'They stay when its agent registers again, and take precedence over the labels of the agent.',
     body: { schema: 'LabelsBody', required: true },
   }),
 } as const satisfies Spec;
-
-function maintaining<Body extends BodyName>(
-  verb: string,
-  about: Pick<NamedRoute<Body>, 'summary' | 'description' | 'body'>,
-): NamedRoute<Body> {
-  return {
-    method: 'post',
-    path: `/api/nodes/{name}/${verb}`,
-    access: 'admin',
-    tag: 'nodes',
-    ...about,
-    headers: [ifMatch, idempotencyKey],
-    responses: { 200: objectResponse('Node', 'the updated node') },
-    errors: ['NOT_FOUND', 'PRECONDITION_FAILED', 'INVALID', ...submitting],
-  };
-}
 
 const apply = {
   method: 'post',

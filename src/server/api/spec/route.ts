@@ -101,6 +101,14 @@ export const unchangedResponse: ResponseSpec = {
 
 export const nothing = (description: string): ResponseSpec => ({ description });
 
+export const textResponse = (description: string): ResponseSpec => ({
+  description,
+  content: { type: 'text/plain', schema: { type: 'string' } },
+});
+
+/** The responses of a route that takes only WebSockets. */
+export const upgradeResponses = { 200: textResponse('never sent: a successful upgrade returns 101') };
+
 /** `response`, with the freshness headers. */
 export const fresh = (response: ResponseSpec): ResponseSpec => ({
   ...response,

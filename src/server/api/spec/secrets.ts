@@ -1,10 +1,10 @@
 // The routes that write secrets.
 
-import { deletion, sealedWrite } from './object-writes.ts';
+import { deletion, replacement } from './object-writes.ts';
 import type { Spec } from './route.ts';
 
 export const secretSpec = {
-  put: sealedWrite('Secret', 'SecretBody', {
+  put: replacement('Secret', 'SecretBody', {
     linked: true,
     summary: 'Set a secret',
     description: 'The value cannot be read back. The replicas of services that use it are replaced.',

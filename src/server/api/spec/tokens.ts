@@ -1,7 +1,7 @@
 // The routes of access tokens.
 
 import { deletion } from './object-writes.ts';
-import { idempotencyKey, jsonResponse, type Spec, submitting } from './route.ts';
+import { idempotencyKey, jsonResponse, nothing, type Spec, submitting } from './route.ts';
 
 export const tokenSpec = {
   create: {
@@ -16,11 +16,11 @@ export const tokenSpec = {
     responses: { 201: jsonResponse('NewToken', 'the token') },
     errors: ['INVALID', ...submitting],
   },
-  delete: deletion(
-    'Token',
-    { summary: 'Revoke an access token' },
-    { access: 'admin', outcome: 'no connected peer accepts it any more' },
-  ),
+  delete: deletion('Token', {
+    access: 'admin',
+    summary: 'Revoke an access token',
+    responses: { 204: nothing('no connected peer accepts it any more') },
+  }),
   whoami: {
     method: 'get',
     path: '/api/whoami',

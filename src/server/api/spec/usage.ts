@@ -3,8 +3,13 @@
 import { usageRangeSchema } from '../../../protocol/agent/usage.ts';
 import { jsonResponse, type Parameter, type Spec, unavailable } from './route.ts';
 
-/** NOT_FOUND also where the leader is of an earlier version. */
-const errors = ['NOT_FOUND', ...unavailable] as const;
+/** A leader of an earlier version also responds with NOT_FOUND. */
+const common = {
+  method: 'get',
+  access: 'readonly',
+  tag: 'usage',
+  errors: ['NOT_FOUND', ...unavailable],
+} as const;
 
 const range: Parameter = {
   name: 'range',
@@ -14,36 +19,27 @@ const range: Parameter = {
 
 export const usageSpec = {
   now: {
-    method: 'get',
+    ...common,
     path: '/api/usage',
-    access: 'readonly',
     linked: true,
-    tag: 'usage',
     summary: 'Get the current resource usage of replicas and nodes',
     description: 'Agents report it every 5 seconds.',
     responses: { 200: jsonResponse('Usage', 'the latest reports that the leader has received') },
-    errors,
   },
   ofService: {
-    method: 'get',
+    ...common,
     path: '/api/services/{name}/usage',
-    access: 'readonly',
     linked: true,
-    tag: 'usage',
     summary: 'Get the resource usage of a service over time',
     query: [range],
     responses: { 200: jsonResponse('ServiceUsage', 'the history that the agents keep') },
-    errors,
   },
   ofNode: {
-    method: 'get',
+    ...common,
     path: '/api/nodes/{name}/usage',
-    access: 'readonly',
     linked: true,
-    tag: 'usage',
     summary: 'Get the resource usage of a node over time',
     query: [range],
     responses: { 200: jsonResponse('NodeHistory', 'the history that its agent keeps') },
-    errors,
   },
 } as const satisfies Spec;
