@@ -16,8 +16,8 @@ import { join, relative } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { hash128, randomHex } from '../../src/lib/hash.ts';
 import type { Log } from '../../src/lib/log.ts';
-import { pathWithin } from '../../src/model/manifest/workload-rules.ts';
 import { releaseInfoFile } from '../../src/model/release.ts';
+import { normalPath } from '../../src/model/services/binding.ts';
 import type { Source } from '../../src/model/services/source-schema.ts';
 import { builtPath } from '../../src/platform/helper-programs.ts';
 import { bulkTool, run } from '../../src/platform/process/run.ts';
@@ -62,7 +62,7 @@ const directoryOf = (agentDirectory: string): string => join(agentDirectory, 'so
 export function placed(agentDirectory: string, assigned: Assigned): Assigned {
   const { workload } = assigned;
   if (workload.source === undefined || workload.dockerfile !== undefined) return assigned;
-  const path = join(directoryOf(agentDirectory), keyOf(assigned, workload.source), pathWithin(workload.path));
+  const path = join(directoryOf(agentDirectory), keyOf(assigned, workload.source), normalPath(workload.path));
   return { ...assigned, workload: { ...workload, path } };
 }
 

@@ -15,7 +15,7 @@ export const labelsSchema = z.record(
   z.string().regex(/^([A-Za-z0-9]([-A-Za-z0-9_.]{0,61}[A-Za-z0-9])?)?$/, 'not a label value'),
 );
 
-export const metadataSchema = z.strictObject({
+const metadataSchema = z.strictObject({
   name: z.string().describe('Unique among objects of its kind.'),
   uid: z.string().describe('Never reused: an object that is recreated under the same name gets a new one.'),
   labels: z.record(z.string(), z.string()).describe('For selectors.'),
@@ -27,6 +27,15 @@ export const metadataSchema = z.strictObject({
   createdAt: timestampSchema.describe('Creation time, by the clock of the leader.'),
   updatedAt: timestampSchema.describe('Time of the last change.'),
   owner: z.string().optional().describe('`metadata.name` of the manifest that applied it.'),
+});
+
+/** The fields with which the schema of each kind begins. */
+export const objectHead = <Kind extends string>(
+  kind: Kind,
+  aboutMetadata = 'Name, labels, versions and timestamps.',
+): { kind: z.ZodLiteral<Kind>; metadata: typeof metadataSchema } => ({
+  kind: z.literal(kind).describe('The kind of the object.'),
+  metadata: metadataSchema.describe(aboutMetadata),
 });
 
 export const conditionSchema = z.strictObject({

@@ -12,10 +12,10 @@ import {
   runStatusSchema,
   workloadRunSchema,
 } from './jobs/job-schema.ts';
-import { conditionSchema, metadataSchema, timestampSchema } from './metadata.ts';
+import { conditionSchema, objectHead, timestampSchema } from './metadata.ts';
 import { nameSchema } from './name-schema.ts';
 import { nodeProxySchema } from './network/network-rows.ts';
-import { publishedPortSchema } from './network/published-port-schema.ts';
+import { portSchema, publishedPortSchema } from './network/published-port-schema.ts';
 import { routeSpecSchema } from './network/route-schema.ts';
 import { appNodeSchema } from './scheduling/app-schema.ts';
 import { diskFactsSchema, gpuSchema, runtimeVersionSchema } from './scheduling/machine-facts.ts';
@@ -76,16 +76,10 @@ const workloadShape = {
     .array(
       z.strictObject({
         name: nameSchema.describe('The variable PORT_<NAME> contains its number.'),
-        port: z
-          .int()
-          .min(1)
-          .max(65_535)
+        port: portSchema
           .optional()
           .describe('A fixed port on the node. Default: the agent chooses a free one for each replica.'),
-        target: z
-          .int()
-          .min(1)
-          .max(65_535)
+        target: portSchema
           .optional()
           .describe('Port on which the program in a container listens. Absent: the one in PORT.'),
         proxyProtocol: z
@@ -272,8 +266,7 @@ export const serviceSpecSchema = z.strictObject({
 });
 
 export const serviceSchema = z.strictObject({
-  kind: z.literal('Service').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  ...objectHead('Service'),
   spec: serviceSpecSchema.describe('The desired state.'),
   status: z
     .strictObject({
@@ -335,8 +328,7 @@ export const resourcesSchema = z.strictObject({
 });
 
 const nodeSchema = z.strictObject({
-  kind: z.literal('Node').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  ...objectHead('Node'),
   spec: z
     .strictObject({
       // At feature level 1 it is empty.
@@ -489,8 +481,7 @@ export const replicaReportShape = {
 };
 
 const assignmentSchema = z.strictObject({
-  kind: z.literal('Assignment').describe('The kind of the object.'),
-  metadata: metadataSchema.describe("`name` is the assignment's id."),
+  ...objectHead('Assignment', "`name` is the assignment's id."),
   spec: z
     .strictObject({
       service: z
@@ -580,15 +571,14 @@ const assignmentSchema = z.strictObject({
 });
 
 const settingSchema = z.strictObject({
-  kind: z.literal('Setting').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  ...objectHead('Setting'),
   spec: z.strictObject({ data: z.string().describe('The value.') }).describe('The desired state.'),
   status: z.strictObject({}).describe('Always empty.'),
 });
 
 const eventSchema = z.strictObject({
-  kind: z.literal('Event').describe('The kind of the object.'),
-  metadata: metadataSchema.describe(
+  ...objectHead(
+    'Event',
     '`name` is derived from the object, reason and message, so a repetition updates the same event.',
   ),
   spec: z
@@ -618,8 +608,7 @@ const eventSchema = z.strictObject({
 });
 
 const tokenSchema = z.strictObject({
-  kind: z.literal('Token').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  ...objectHead('Token'),
   spec: z
     .strictObject({
       role: z.enum(tokenRoles).describe('The role that it grants.'),
@@ -631,8 +620,7 @@ const tokenSchema = z.strictObject({
 });
 
 const secretSchema = z.strictObject({
-  kind: z.literal('Secret').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  ...objectHead('Secret'),
   spec: z
     .strictObject({
       version: z.string().describe('Changes each time the secret is set.'),
@@ -646,8 +634,7 @@ const secretSchema = z.strictObject({
 });
 
 const routeSchema = z.strictObject({
-  kind: z.literal('Route').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  ...objectHead('Route'),
   spec: routeSpecSchema.describe('The desired state.'),
   status: z.strictObject({}).describe('Always empty.'),
 });
@@ -677,8 +664,7 @@ export const sharedWithJobs = {
 } as const;
 
 const jobSchema = z.strictObject({
-  kind: z.literal('Job').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Its name, labels and versions.'),
+  ...objectHead('Job', 'Its name, labels and versions.'),
   spec: serviceSpecSchema
     .pick({ ...sharedWithJobs, secrets: true, volumes: true, app: true })
     .extend(jobShape)
@@ -687,8 +673,7 @@ const jobSchema = z.strictObject({
 });
 
 const runSchema = z.strictObject({
-  kind: z.literal('Run').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is JOB-NUMBER; the labels are those of the job.'),
+  ...objectHead('Run', '`name` is JOB-NUMBER; the labels are those of the job.'),
   spec: runSpecSchema.describe('Its job, cause and input.'),
   status: runStatusSchema.describe('Its progress and result.'),
 });

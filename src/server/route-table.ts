@@ -1,14 +1,14 @@
 // Every route of the HTTP API, of the core and of the features, in the order in which it is documented.
 
+import { sessionSpec } from './api/dashboard/sessions.ts';
+import { secretSpec } from './api/resources/secrets.ts';
+import { securitySpec } from './api/resources/security.ts';
+import { tokenSpec } from './api/resources/tokens.ts';
+import { usageSpec } from './api/resources/usage.ts';
 import { backupRoute, documentSpec, healthSpec, memberSpec } from './api/spec/cluster.ts';
 import { jobSpec } from './api/spec/jobs.ts';
 import { objectSpecs } from './api/spec/objects.ts';
 import type { Route, Spec } from './api/spec/route.ts';
-import { secretSpec } from './api/spec/secrets.ts';
-import { securitySpec } from './api/spec/security.ts';
-import { sessionSpec } from './api/spec/sessions.ts';
-import { tokenSpec } from './api/spec/tokens.ts';
-import { usageSpec } from './api/spec/usage.ts';
 import { watchRoute } from './api/spec/watch.ts';
 import type { Feature } from './feature.ts';
 import * as features from './features.ts';

@@ -9,7 +9,7 @@ import { parseManifests } from '../../src/model/manifest/manifest.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { type Role, roles } from '../../src/model/security/roles.ts';
 import { clusterKeysOf } from '../../src/platform/pki/cluster-keys.ts';
-import { type CallerFacts, everyone } from '../../src/server/api/callers.ts';
+import type { CallerFacts } from '../../src/server/api/callers.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 import { routeTable } from '../../src/server/route-table.ts';
 import { AccessTokens } from '../../src/server/security/tokens.ts';
@@ -17,7 +17,7 @@ import { assignment, setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { secure } from '../state/roles.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { buildTestApi } from './rig.ts';
+import { buildTestApi, everyone } from './rig.ts';
 
 const machines = { '10.0.0.7': 'agent', '10.0.0.8': 'peer' } as const;
 const keys = [{ ...clusterKeysOf(randomBytes(32)).token, generation: 1 }];

@@ -11,7 +11,6 @@ import { limits } from '../../src/lib/limits.ts';
 import type { Token } from '../../src/model/objects.ts';
 import { loginFragment } from '../../src/model/security/sessions.ts';
 import type { LoginLink, SessionResponse } from '../../src/protocol/api/tokens.ts';
-import { everyone } from '../../src/server/api/callers.ts';
 import { httpsLocationOf } from '../../src/server/api/dashboard/https-redirect.ts';
 import { apiLimits } from '../../src/server/api/limits.ts';
 import { SessionSeal } from '../../src/server/security/session-seal.ts';
@@ -19,7 +18,7 @@ import { setting } from '../cli/objects.ts';
 import { FakeClock } from '../lib/fake-clock.ts';
 import { tempDirectory } from '../storage/temp-directory.ts';
 import { FakeControlPlane } from './fake-control-plane.ts';
-import { buildTestApi } from './rig.ts';
+import { buildTestApi, everyone } from './rig.ts';
 
 type Headers = Record<string, string>;
 

@@ -26,6 +26,7 @@ import { systemClock } from '../../src/lib/clock.ts';
 import type { Archives } from '../../src/protocol/api/archives.ts';
 import { type Api, type ApiOptions, buildApi } from '../../src/server/api/api.ts';
 import { createBodies } from '../../src/server/api/bodies.ts';
+import type { CallerFacts } from '../../src/server/api/callers.ts';
 import { VolumeStates } from '../../src/server/control/volumes/states.ts';
 import { routeTable } from '../../src/server/route-table.ts';
 import { noArchives } from './no-archives.ts';
@@ -38,6 +39,14 @@ export interface TestApiOptions extends Partial<ApiOptions>, Partial<Omit<Histor
   readonly archives?: Archives;
   readonly federation?: Omit<FederationParts, 'clock'>;
 }
+
+/** The access of an insecure cluster. */
+export const everyone: CallerFacts = {
+  isLocked: () => false,
+  verifyToken: () => Promise.resolve(undefined),
+  machineOf: () => undefined,
+  tokenSigner: () => undefined,
+};
 
 const unused = (): never => {
   throw new Error('this test has no such part');
@@ -62,6 +71,7 @@ export function buildTestApi(options: TestApiOptions): Api {
   };
   return buildApi({
     routeTable,
+    access: everyone,
     ports,
     tunnels,
     bodies: createBodies(),

@@ -4,9 +4,8 @@ import { expect, test } from 'vitest';
 import { present } from '../../src/lib/assert.ts';
 import { OrionError } from '../../src/lib/errors.ts';
 import type { RestoreStarted, VolumeHistory } from '../../src/model/volumes/history-schema.ts';
-import { everyone } from '../../src/server/api/callers.ts';
 import { CopyWorld, mounting } from '../control/copy-world.ts';
-import type { TestApiOptions } from './rig.ts';
+import { everyone, type TestApiOptions } from './rig.ts';
 import { followerOf } from './volume-follower.ts';
 
 const history = 'get /api/volumes/{name}/history';

@@ -7,11 +7,10 @@ import { expect, onTestFinished, test } from 'vitest';
 import { assertTarget, linkedCallerOf } from '../../src/features/federation/policy.ts';
 import type { Cluster, Hub } from '../../src/features/federation/schema.ts';
 import type { Role } from '../../src/model/security/roles.ts';
-import { everyone } from '../../src/server/api/callers.ts';
 import { handleUpgrade } from '../../src/server/api/handle.ts';
 import { routeTable } from '../../src/server/route-table.ts';
 import { FakeControlPlane } from '../api/fake-control-plane.ts';
-import { buildTestApi } from '../api/rig.ts';
+import { buildTestApi, everyone } from '../api/rig.ts';
 import { setting } from '../cli/objects.ts';
 import { linkTo } from './ends.ts';
 

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import {
   type AddressSpec,
   addressSpecSchema,
@@ -12,8 +12,7 @@ import {
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 
 const addressSchema = z.strictObject({
-  kind: z.literal('Address').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is always `shared`.'),
+  ...objectHead('Address', '`name` is always `shared`.'),
   spec: addressSpecSchema.describe('The address, and how machines add it.'),
   status: addressStatusSchema.describe('Where it is, and where it can go.'),
 });

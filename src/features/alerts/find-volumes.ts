@@ -1,12 +1,12 @@
-// Finds volumes whose copies or backups are too old.
+// Finds volumes whose copies or backups are too old, or that have fewer holders than copies.
 
 import type { Volume } from '../../model/objects.ts';
 import { secondsSince, secondsText } from '../../model/volumes/ages.ts';
 import { overdueWarning, scheduledKinds } from '../../model/volumes/backups.ts';
+import { policyOf } from '../../model/volumes/policy.ts';
 import { isCopied } from '../../server/control/volumes/copies.ts';
 import { overdueSecondsOf } from '../../server/control/volumes/live-status.ts';
 import { copyIn } from '../../server/control/volumes/states.ts';
-import { unheldVolume } from './find-unheld.ts';
 import { type Facts, type Finding, isNodeReady, withoutOutput } from './finding.ts';
 import { builtInDelayMs } from './limits.ts';
 
@@ -39,6 +39,26 @@ function oldCopy(facts: Facts, volume: Volume): Finding | undefined {
     };
   }
   return holders.every((one) => states.current.has(one)) ? undefined : { kind: 'unknown', ...about };
+}
+
+/** On a single machine the default of one copy cannot be met. That is no news, unless the volume has had a holder. */
+function unheldVolume({ view }: Facts, { metadata: { name }, spec, status }: Volume): Finding | undefined {
+  const { node = '', holders = [], hadHolder = false } = status;
+  const { copies } = policyOf(spec);
+  const isExpected = view.nodes.size > 1 || hadHolder || spec.copies !== undefined;
+  const count = holders.filter((holder) => view.nodes.get(holder) !== undefined).length;
+  if (view.level < 4 || !isExpected || count >= copies) return undefined;
+  const about = { alert: 'volume-no-holder', subject: name };
+  if (!isNodeReady(view, node)) return { kind: 'unknown', ...about };
+  const state =
+    count === 0 ? `no copy: its data is only on ${node}` : `only ${count} of its ${copies} copies`;
+  return {
+    kind: 'problem',
+    ...about,
+    severity: 'warning',
+    summary: `Volume ${name} has ${state}. Add a node, free disk space on one, or lower \`copies\`.`,
+    forMs: builtInDelayMs.volume,
+  };
 }
 
 function oldBackup(facts: Facts, { metadata: { name }, spec, status }: Volume): Finding | undefined {

@@ -7,7 +7,7 @@ import { z } from 'zod';
 import { ruleSchema, rulesSchema, severitySchema } from '../../model/alerts/rule-schema.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { textSchema } from '../../model/manifest/values.ts';
-import { metadataSchema, timestampSchema } from '../../model/metadata.ts';
+import { objectHead, timestampSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { alertLimits } from './limits.ts';
@@ -38,8 +38,7 @@ const incidentSchema = z.strictObject({
 });
 
 const alertSchema = z.strictObject({
-  kind: z.literal('Alert').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`owner` is the manifest with its rule.'),
+  ...objectHead('Alert', '`owner` is the manifest with its rule.'),
   spec: ruleSchema.describe('Its rule. Empty for a built-in alert, and after the rule was deleted.'),
   status: z
     .strictObject({
@@ -68,8 +67,7 @@ const silenceBodySchema = z.strictObject({
 });
 
 const silenceSchema = z.strictObject({
-  kind: z.literal('Silence').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is ALERT or ALERT.SUBJECT.'),
+  ...objectHead('Silence', '`name` is ALERT or ALERT.SUBJECT.'),
   spec: z
     .strictObject({
       ...silenceShape,

@@ -14,36 +14,33 @@ const content = {
   schema: { type: 'string', format: 'binary' },
 } as const;
 
+const common = { access: 'developerOrAgent', tag: 'archives', errors: [] } as const;
+
 export const archiveSpec = {
   list: {
+    ...common,
     method: 'get',
     path: '/api/archives',
-    access: 'developerOrAgent',
     linked: true,
-    tag: 'archives',
     summary: 'List the archives on this peer',
     description: 'An agent gets only those that its node needs.',
     responses: { 200: jsonResponse('ArchiveList', 'complete and partial archives') },
-    errors: [],
   },
   status: {
+    ...common,
     method: 'get',
     path: '/api/archives/{digest}',
-    access: 'developerOrAgent',
     linked: true,
-    tag: 'archives',
     summary: 'Get the status of an archive on this peer',
     responses: {
       200: jsonResponse('ArchiveStatus', 'whether it is complete, and the offset at which an upload resumes'),
     },
-    errors: [],
   },
   download: {
+    ...common,
     method: 'get',
     path: '/api/archives/{digest}/content',
-    access: 'developerOrAgent',
     linked: true,
-    tag: 'archives',
     summary: 'Download an archive',
     description:
       'A tar file. Returns 503 while this peer is copying it from another peer. An agent gets only one that its node needs.',
@@ -52,11 +49,10 @@ export const archiveSpec = {
     errors: ['NOT_FOUND'],
   },
   upload: {
+    ...common,
     method: 'put',
     path: '/api/archives/{digest}/content',
-    access: 'developerOrAgent',
     linked: true,
-    tag: 'archives',
     summary: 'Upload an archive, or a part of it',
     description: [
       'A tar file as application/octet-stream, also with Content-Encoding: gzip.',
@@ -72,26 +68,23 @@ export const archiveSpec = {
     errors: ['CONFLICT', 'INVALID', 'STORE_FULL'],
   },
   replicate: {
+    ...common,
     method: 'post',
     path: '/api/archives/{digest}/copies',
-    access: 'developerOrAgent',
     linked: true,
-    tag: 'archives',
     summary: 'Replicate an archive to a majority of the peers',
     description:
       'A manifest may refer to it once `copies` is at least `needed`. Repeat the request until then.',
     query: [total],
     responses: { 200: jsonResponse('ArchiveCopies', 'the progress after at most 2 s') },
-    errors: [],
   },
   fetch: {
+    ...common,
     method: 'post',
     path: '/api/archives/{digest}/fetch',
     access: 'peer',
-    tag: 'archives',
     summary: 'Make this peer copy an archive from another peer',
     query: [total],
     responses: { 200: jsonResponse('ArchiveStatus', 'the current status') },
-    errors: [],
   },
 } as const satisfies Spec;

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { type Condition, conditionSchema, metadataSchema } from '../../model/metadata.ts';
+import { type Condition, conditionSchema, objectHead } from '../../model/metadata.ts';
 import { networkRowSchemas } from '../../model/network/network-rows.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
@@ -52,8 +52,7 @@ export const certificateBodySchema = z.strictObject({
 export type CertificateBody = z.infer<typeof certificateBodySchema>;
 
 const certificateSchema = z.strictObject({
-  kind: z.literal('Certificate').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('Name, labels, versions and timestamps.'),
+  ...objectHead('Certificate'),
   spec: certificateSpecSchema.describe('The desired state.'),
   status: z
     .strictObject({

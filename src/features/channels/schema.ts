@@ -8,7 +8,7 @@ import { severitySchema } from '../../model/alerts/rule-schema.ts';
 import { channelTypes, isWebUrl, secretsIn } from '../../model/channels.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
-import { metadataSchema, timestampSchema } from '../../model/metadata.ts';
+import { objectHead, timestampSchema } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { malformedReference, partsOf } from '../../model/services/reference-parts.ts';
@@ -97,8 +97,7 @@ const entrySchema = z
   });
 
 const channelSchema = z.strictObject({
-  kind: z.literal('Channel').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`owner` is the manifest that created it.'),
+  ...objectHead('Channel', '`owner` is the manifest that created it.'),
   spec: specSchema.describe('The destination. References to secrets are not filled in.'),
   status: z
     .strictObject({

@@ -6,11 +6,10 @@ import { z } from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { dnsRecordLimits } from './limits.ts';
 import type { LinkRequest, ProviderLink } from './provider-link.ts';
-import { ProviderError, type RecordSet } from './provider.ts';
+import { ProviderError, type RecordSet, tooMany } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
 import { RowProvider } from './row-provider.ts';
 import { quoted, unquoted } from './text-values.ts';
-import { tooMany } from './too-many.ts';
 
 export const cloudflareUrl = 'https://api.cloudflare.com/client/v4';
 

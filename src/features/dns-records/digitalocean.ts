@@ -7,10 +7,9 @@ import { z } from 'zod';
 import { parseJson } from '../../lib/json.ts';
 import { dnsRecordLimits } from './limits.ts';
 import type { LinkRequest, ProviderLink } from './provider-link.ts';
-import type { RecordSet } from './provider.ts';
+import { type RecordSet, tooMany } from './provider.ts';
 import type { RecordRow, RowChanges } from './record-rows.ts';
 import { RowProvider } from './row-provider.ts';
-import { tooMany } from './too-many.ts';
 
 export const digitaloceanUrl = 'https://api.digitalocean.com';
 

@@ -3,6 +3,7 @@
 // P1. A record set changes as a whole, by compare-and-swap: a set that another client changed meanwhile is left alone.
 
 import { type ErrorCode, OrionError } from '../../lib/errors.ts';
+import { dnsRecordLimits } from './limits.ts';
 
 export const recordTypes = ['A', 'AAAA', 'CNAME', 'TXT'] as const;
 export type RecordType = (typeof recordTypes)[number];
@@ -55,3 +56,10 @@ export function isSameSet(a: RecordSet | undefined, b: RecordSet | undefined): b
     a.values.every((value) => values.has(value))
   );
 }
+
+/** The error for a zone that is too large to scan repeatedly. */
+export const tooMany = (zone: string): ProviderError =>
+  new ProviderError(
+    'TOO_LARGE',
+    `the zone ${zone} has more than ${dnsRecordLimits.dnsZoneRecordsMax} records: delegate a smaller one to the cluster`,
+  );

@@ -7,9 +7,15 @@ import type { BufferedResponse } from '../../platform/net/request.ts';
 import { type AwsCredentials, signedHeaders } from './aws-signature.ts';
 import { dnsRecordLimits } from './limits.ts';
 import type { LinkRequest, ProviderLink } from './provider-link.ts';
-import { type DnsProvider, isSameSet, ProviderError, type RecordSet, type RecordType } from './provider.ts';
+import {
+  type DnsProvider,
+  isSameSet,
+  ProviderError,
+  type RecordSet,
+  type RecordType,
+  tooMany,
+} from './provider.ts';
 import { changeBatch, elementsOf, recordSetOf, textOf } from './route53-xml.ts';
-import { tooMany } from './too-many.ts';
 
 export const route53Url = 'https://route53.amazonaws.com';
 

@@ -3,7 +3,7 @@
 import { z } from 'zod';
 import { limits } from '../../lib/limits.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { SealedSecret } from '../../model/security/security.ts';
@@ -31,8 +31,7 @@ const expiresSchema = z.string().describe('When the invitation expires (RFC 3339
 const keyHashSchema = sha256Schema.describe('SHA-256 of the key with which the member opens the link.');
 
 const clusterSchema = z.strictObject({
-  kind: z.literal('Cluster').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is the name of the member at this hub.'),
+  ...objectHead('Cluster', '`name` is the name of the member at this hub.'),
   spec: z
     .strictObject({ addresses: addressesSchema.optional() })
     .describe('Without `addresses`, the member dials those of the peers.'),
@@ -65,8 +64,7 @@ export const contactSchema = z.object({
 });
 
 const hubSchema = z.strictObject({
-  kind: z.literal('Hub').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is the cluster name of the hub.'),
+  ...objectHead('Hub', '`name` is the cluster name of the hub.'),
   spec: z
     .strictObject({ member: nameSchema.describe('The name of this cluster at the hub.'), allow: allowSchema })
     .describe('The terms on which this cluster joined.'),

@@ -12,7 +12,7 @@ import { commitIdSchema, commitSchema } from '../../model/commit.ts';
 import { composeVariablesSchema } from '../../model/compose-variables.ts';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { gitRemoteSchema } from '../../model/git-remote.ts';
-import { metadataSchema, timestampSchema } from '../../model/metadata.ts';
+import { objectHead, timestampSchema } from '../../model/metadata.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { toNoun } from '../../model/refusals/template.ts';
 import { gitLimits } from './limits.ts';
@@ -123,8 +123,7 @@ const pollSchema = z.strictObject({
 });
 
 const repositorySchema = z.strictObject({
-  kind: z.literal('Repository').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is also the owner of what the followed branch deploys.'),
+  ...objectHead('Repository', '`name` is also the owner of what the followed branch deploys.'),
   spec: repositoryBodySchema
     .extend({
       role: z

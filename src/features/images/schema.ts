@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import type { Preconditions } from '../../model/preconditions.ts';
 import {
   type ImageVariant,
@@ -25,8 +25,7 @@ export const imagePushSchema = z.strictObject({
 });
 
 const imageSchema = z.strictObject({
-  kind: z.literal('Image').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` follows from the reference, or from the inputs of the build.'),
+  ...objectHead('Image', '`name` follows from the reference, or from the inputs of the build.'),
   spec: z
     .strictObject({
       reference: z

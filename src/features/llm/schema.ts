@@ -3,7 +3,7 @@
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import type { Fenced } from '../../model/preconditions.ts';
 import { modelNameSchema } from '../../model/services/model-schema.ts';
 import { modelUsageLimits } from './limits.ts';
@@ -35,8 +35,7 @@ export const usageReportSchema = reportIdSchema.extend({
 });
 
 const modelUsageSchema = z.strictObject({
-  kind: z.literal('ModelUsage').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` follows from the key and the model.'),
+  ...objectHead('ModelUsage', '`name` follows from the key and the model.'),
   spec: specSchema.describe('The key and the model.'),
   status: z
     .strictObject({

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { roles } from '../../model/security/roles.ts';
 
@@ -21,8 +21,7 @@ const pluginStatusSchema = z.strictObject({
 });
 
 const pluginSchema = z.strictObject({
-  kind: z.literal('Plugin').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is that of its [[plugin]] in cluster.toml.'),
+  ...objectHead('Plugin', '`name` is that of its [[plugin]] in cluster.toml.'),
   spec: pluginSpecSchema.describe('Its permissions, from the cluster.toml of the leader.'),
   status: pluginStatusSchema.describe('Its state on the leader.'),
 });

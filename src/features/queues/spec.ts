@@ -34,11 +34,12 @@ const list = {
   ...read,
   query: [
     consistency,
-    {
-      name: 'limit',
-      description: `maximum number of messages; default: ${queueLimits.listed}`,
-      schema: { type: 'integer', minimum: 1, maximum: queueLimits.listedMax },
-    },
+    countParameter(
+      'limit',
+      `maximum number of messages; default: ${queueLimits.listed}`,
+      queueLimits.listedMax,
+      1,
+    ),
     countParameter('offset', 'number of messages to skip', queueLimits.queueMax.messages),
   ],
   responses: { 200: fresh(jsonResponse('MessageList', 'the messages')) },
@@ -90,11 +91,12 @@ export const queueSpec = {
     description: 'The message is delivered again unless the consumer deletes it within `hideSeconds`.',
     query: [
       countParameter('waitSeconds', 'how long to wait for a message; default: 0', queueLimits.waitSecondsMax),
-      {
-        name: 'hideSeconds',
-        description: `the visibility timeout; default: ${queueLimits.hideSeconds}`,
-        schema: { type: 'integer', minimum: 1, maximum: queueLimits.timerSecondsMax },
-      },
+      countParameter(
+        'hideSeconds',
+        `the visibility timeout; default: ${queueLimits.hideSeconds}`,
+        queueLimits.timerSecondsMax,
+        1,
+      ),
     ],
     responses: {
       200: jsonResponse('Delivery', 'the oldest ready message of the highest priority'),

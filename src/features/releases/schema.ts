@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import type { Preconditions } from '../../model/preconditions.ts';
 import { releaseInfoSchema } from '../../model/release.ts';
 import { archiveDigestSchema } from '../../model/services/source-schema.ts';
@@ -21,8 +21,7 @@ const releaseSpecSchema = z.strictObject({
 export type ReleaseSpec = Readonly<z.infer<typeof releaseSpecSchema>>;
 
 const releaseSchema = z.strictObject({
-  kind: z.literal('Release').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` follows from the build and the architecture.'),
+  ...objectHead('Release', '`name` follows from the build and the architecture.'),
   spec: releaseSpecSchema.describe('What the tarball contains, and its digest.'),
   status: z.strictObject({}).describe('Empty.'),
 });

@@ -7,7 +7,7 @@
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 
 const copySchema = z.strictObject({
   kind: z.enum(['peer', 'target']).describe('The disk of a voter, or a backup target.'),
@@ -26,8 +26,7 @@ const specSchema = z.strictObject({
 });
 
 const backupSchema = z.strictObject({
-  kind: z.literal('Backup').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is REASON-DATE-INDEX.'),
+  ...objectHead('Backup', '`name` is REASON-DATE-INDEX.'),
   spec: specSchema.describe('What it holds.'),
   status: z
     .strictObject({

@@ -2,7 +2,7 @@
 
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import { archiveDigestSchema } from '../../model/services/source-schema.ts';
@@ -51,8 +51,7 @@ const statusSchema = z.strictObject({
 });
 
 const upgradeSchema = z.strictObject({
-  kind: z.literal('Upgrade').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`name` is always `cluster`.'),
+  ...objectHead('Upgrade', '`name` is always `cluster`.'),
   spec: specSchema.describe('What each machine should run.'),
   status: statusSchema.describe('The progress.'),
 });

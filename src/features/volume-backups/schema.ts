@@ -9,7 +9,7 @@
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import { nameSchema } from '../../model/name-schema.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { VolumeId } from '../../model/services/volume-schema.ts';
@@ -92,8 +92,7 @@ const acceptTargetBodySchema = z.strictObject({
 });
 
 const targetSchema = z.strictObject({
-  kind: z.literal('BackupTarget').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`owner` is the manifest that created it.'),
+  ...objectHead('BackupTarget', '`owner` is the manifest that created it.'),
   spec: z.strictObject(targetShape).describe('Where it is, and how it is opened.'),
   status: statusSchema.describe('Its identity and checks. Each volume has the state of its backups.'),
 });

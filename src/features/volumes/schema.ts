@@ -18,7 +18,7 @@
 import { z } from 'zod';
 import { commandSet, type FeatureModel } from '../../model/feature.ts';
 import { namedList } from '../../model/manifest/values.ts';
-import { metadataSchema } from '../../model/metadata.ts';
+import { objectHead } from '../../model/metadata.ts';
 import type { Fenced, Preconditions } from '../../model/preconditions.ts';
 import type { Phrase } from '../../model/refusals/template.ts';
 import type { VolumeEpoch, VolumeId } from '../../model/services/volume-schema.ts';
@@ -44,8 +44,7 @@ import { liveStatusShape, storedStatusShape } from '../../model/volumes/status-s
 import { volumeLimits } from './limits.ts';
 
 const volumeSchema = z.strictObject({
-  kind: z.literal('Volume').describe('The kind of the object.'),
-  metadata: metadataSchema.describe('`owner` is the manifest that created it.'),
+  ...objectHead('Volume', '`owner` is the manifest that created it.'),
   spec: volumeSpecSchema.describe('How it is copied, failed over and backed up.'),
   status: z
     .strictObject({

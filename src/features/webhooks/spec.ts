@@ -2,17 +2,11 @@
 
 import {
   idempotencyKey,
-  type Parameter,
   type ResponseSpec,
   type Spec,
+  textParameter,
   writing,
 } from '../../server/api/spec/route.ts';
-
-const header = (name: string, description: string): Parameter => ({
-  name,
-  description,
-  schema: { type: 'string' },
-});
 
 const names = (description: string, required: readonly string[]): ResponseSpec => ({
   description,
@@ -36,11 +30,11 @@ export const webhookSpec = {
     description:
       'The caller authenticates with the secret of the webhook. The body becomes the standard input of the run. A replay returns 409, or 200 to GitLab.',
     headers: [
-      header('X-Orion-Secret', 'the secret; `Authorization: Bearer SECRET` works too'),
-      header('X-Hub-Signature-256', 'GitHub: `sha256=` and the HMAC of the body, in hex'),
-      header('X-Gitea-Signature', 'Gitea: the HMAC of the body, in hex'),
-      header('X-Gitlab-Token', 'GitLab: the secret'),
-      header('Webhook-Signature', 'Standard Webhooks, with Webhook-Id and Webhook-Timestamp'),
+      textParameter('X-Orion-Secret', 'the secret; `Authorization: Bearer SECRET` works too'),
+      textParameter('X-Hub-Signature-256', 'GitHub: `sha256=` and the HMAC of the body, in hex'),
+      textParameter('X-Gitea-Signature', 'Gitea: the HMAC of the body, in hex'),
+      textParameter('X-Gitlab-Token', 'GitLab: the secret'),
+      textParameter('Webhook-Signature', 'Standard Webhooks, with Webhook-Id and Webhook-Timestamp'),
       { ...idempotencyKey, description: 'identifies a delivery that has no signature' },
     ],
     anyHost: true,

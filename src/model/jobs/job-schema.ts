@@ -8,7 +8,23 @@ import { appNodeSchema } from '../scheduling/app-schema.ts';
 import { bindingsSchema } from '../services/data-schema.ts';
 import { pushedImageSchema } from '../services/stored-image.ts';
 import { placedVolumesSchema } from '../services/volume-schema.ts';
-import { triggerSchema } from './trigger-schema.ts';
+
+/** An entry of a job's `triggers`. */
+const triggerSchema = z
+  .strictObject({
+    hook: nameSchema.optional().describe('`POST /hooks/NAME` starts a run, with the payload as its input.'),
+    secret: nameSchema
+      .optional()
+      .describe('The secret that authenticates callers of the webhook; in an insecure cluster, a setting.'),
+    queue: nameSchema.optional().describe('Each message of this queue starts a run, as its input.'),
+  })
+  .refine(
+    ({ hook, secret, queue }) =>
+      queue === undefined
+        ? hook !== undefined && secret !== undefined
+        : hook === undefined && secret === undefined,
+    'a trigger is either { hook: NAME, secret: NAME } or { queue: NAME }',
+  );
 
 const timestamp = z.iso.datetime();
 const seconds = z.int().min(1).max(jobLimits.secondsMax);

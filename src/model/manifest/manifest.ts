@@ -20,6 +20,7 @@ import { storedPorts, writtenPorts } from '../network/published-ports.ts';
 import { type JobSpec, type ServiceSpec, sharedWithJobs } from '../objects.ts';
 import { storedPlacement } from '../scheduling/placement.ts';
 import { storedFields, writtenFields } from '../security/secret-references.ts';
+import { normalPath } from '../services/binding.ts';
 import { type Check, checkDefaults, type Health, startSecondsDefault } from '../services/health.ts';
 import { isExternalModel } from '../services/models.ts';
 import { rolloutDefaults } from '../services/rollout-policy.ts';
@@ -37,7 +38,7 @@ import { resolveRouteFiles, storedRoute, writtenRoute } from './routes.ts';
 import { issueAt, programsOf, ruleIssues } from './rules.ts';
 import { manifestJobSchema, manifestSchema, manifestServiceSchema } from './schema.ts';
 import { sectionsIn } from './sections.ts';
-import { hasOwnFiles, pathWithin } from './workload-rules.ts';
+import { hasOwnFiles } from './workload-rules.ts';
 
 /** Leaves room for the command around it. */
 const manifestBytesMax = (limits.commandBytesMax / 4) * 3;
@@ -246,7 +247,7 @@ function resolvePaths(value: unknown, resolvePath: (path: string | undefined) =>
     const path = service['path'];
     if (path !== undefined && typeof path !== 'string') continue;
     Object.assign(service, {
-      path: hasOwnFiles(service) ? pathWithin(path) : resolvePath(path),
+      path: hasOwnFiles(service) ? normalPath(path) : resolvePath(path),
     });
   }
 }

@@ -111,13 +111,6 @@ function componentIssues({ ports, args, wasm }: Raw): readonly RuleIssue[] {
 export const hasOwnFiles = ({ source, image, dockerfile }: Raw): boolean =>
   [source, image, dockerfile].some((one) => one !== undefined);
 
-/** `path` as seen from the root of these files. */
-export const pathWithin = (path = ''): string =>
-  `/${path
-    .split('/')
-    .filter((part) => part !== '' && part !== '.')
-    .join('/')}`;
-
 /**
  * Fills in what can be inferred: the runtime if the other fields allow only one, the path if only the root
  * makes sense, and the port of a static site.

@@ -1,13 +1,14 @@
 // A probe of whether a node's machine is on the network. Peers and agents run it (src/platform/net/machine-probe.ts).
 
 import { z } from 'zod';
+import { portSchema } from './published-port-schema.ts';
 
 /** Between two attempts, and after the last one. */
 export const probeIntervalMs = 100;
 
 export const machineProbeSchema = z.strictObject({
   address: z.string().min(1).max(253),
-  port: z.int().min(1).max(65_535),
+  port: portSchema,
   attempts: z.int().min(1).max(50),
 });
 

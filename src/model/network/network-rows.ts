@@ -10,6 +10,7 @@ import { limits } from '../../lib/limits.ts';
 import { keyLimitsSchema } from '../security/key-limits.ts';
 import { modelSchema } from '../services/model-schema.ts';
 import { addressSpecSchema, addressStatusSchema } from './address-schema.ts';
+import { portSchema } from './published-port-schema.ts';
 import { routeSpecSchema } from './route-schema.ts';
 
 /** UDP only for ports that specify it in `publish`. */
@@ -136,10 +137,7 @@ export const networkRowsSchema = z.custom<NetworkRows>(
 
 /** The address and problems of a node's proxy. */
 export const nodeProxySchema = z.strictObject({
-  port: z
-    .int()
-    .min(1)
-    .max(65_535)
+  port: portSchema
     .optional()
     .describe('Address at which it accepts connections from other proxies. Absent: none.'),
   dns: z

@@ -1,14 +1,13 @@
-// The schema of a published port in a stored service (published-ports.ts).
+// The schemas of a port number, and of a published port in a stored service (published-ports.ts).
 
 import { z } from 'zod';
 import { canonicalAddress } from './listening-address.ts';
 
+export const portSchema = z.int().min(1).max(65_535);
+
 /** One row of `publish` in a stored service. At least one field is set. */
 export const publishedPortSchema = z.strictObject({
-  port: z
-    .int()
-    .min(1)
-    .max(65_535)
+  port: portSchema
     .optional()
     .describe('Port of every node that is forwarded to ready replicas. Absent: none.'),
   protocol: z.literal('udp').optional().describe('Protocol of this port. Absent: TCP.'),

@@ -304,18 +304,9 @@ const fitFilters: readonly FitFilter[] = [
 /** Whether a filter checks capacity that other replicas could release. */
 export const isCapacityFilter = (filter: object): boolean => capacityShortages.has(filter);
 
-const capacityShortages: ReadonlySet<object> = new Set([
-  isApart,
-  hasCpu,
-  hasMemory,
-  hasPorts,
-  hasGpus,
-  hasGpuMemory,
-  canBeTold,
-]);
-
 /** Filters that a held replica has to pass only once its predecessor has exited. */
 const capacityFilters: readonly FitFilter[] = [isApart, hasCpu, hasMemory, hasPorts, hasGpus, hasGpuMemory];
+const capacityShortages: ReadonlySet<object> = new Set([...capacityFilters, canBeTold]);
 const heldFilters = fitFilters.filter((filter) => !capacityFilters.includes(filter));
 
 export const misfitWhileHeld = (service: Asking, node: Node, free: FreeCapacity): FitFilter | undefined =>

@@ -25,8 +25,8 @@ const specialPath = /^\/(dev|proc|sys)(\/|$)|\.sock(et)?$/;
 export const isDataMount = ({ source, readOnly, shared }: Mount): boolean =>
   readOnly !== true && shared !== true && !specialPath.test(source);
 
-/** Without repeated slashes, `/./` and a slash at the end. */
-export const normalPath = (path: string): string =>
+/** Returns `path` as seen from the root, without repeated slashes, `/./` and a slash at the end. */
+export const normalPath = (path = ''): string =>
   `/${path
     .split('/')
     .filter((part) => part !== '' && part !== '.')

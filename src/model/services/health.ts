@@ -4,6 +4,7 @@
 
 import { z } from 'zod';
 import { nameSchema } from '../name-schema.ts';
+import { portSchema } from '../network/published-port-schema.ts';
 
 const seconds = z.number().min(0.1).max(3_600);
 
@@ -26,7 +27,7 @@ const checkShape = {
     .optional()
     .describe('Text that a Node program sends to its parent process once it is ready.'),
   port: z
-    .union([nameSchema, z.int().min(1).max(65_535)])
+    .union([nameSchema, portSchema])
     .optional()
     .describe('Name of a port of the service, or a number. For `http`; absent, the first port.'),
   headers: z

@@ -1,6 +1,7 @@
 // An image that the cluster stores: its config and its uncompressed layers, each an archive on a majority of the peers.
 
 import { z } from 'zod';
+import { portSchema } from '../network/published-port-schema.ts';
 import { archiveDigestSchema } from './source-schema.ts';
 
 /** The limit of Docker's overlay driver. */
@@ -21,7 +22,7 @@ export const storedImageSchema = z.strictObject({
     .extend({ bytes: z.int().min(1).max(imageConfigBytesMax).describe('Its size.') })
     .describe('The configuration. Its digest is the id of the image.'),
   layers: z.array(blobSchema).max(layersMax).describe('The layers, from the bottom up.'),
-  port: z.int().min(1).max(65_535).optional().describe('The lowest TCP port that it exposes.'),
+  port: portSchema.optional().describe('The lowest TCP port that it exposes.'),
 });
 
 export type StoredImage = z.infer<typeof storedImageSchema>;

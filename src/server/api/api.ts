@@ -18,7 +18,7 @@ import { sharedApiOf } from '../../model/network/shared-address.ts';
 import { errorMeanings } from '../../protocol/api/error-meanings.ts';
 import { hostGuard } from '../../protocol/api/hosts.ts';
 import type { ControlPlane } from '../peer/control-plane.ts';
-import { type CallerFacts, Callers, everyone } from './callers.ts';
+import { Callers } from './callers.ts';
 import { noteForwarding } from './client-address.ts';
 import { Clients, type ClientSocket } from './clients.ts';
 import type { ApiContext } from './context.ts';
@@ -66,20 +66,11 @@ import { watchMessageBytesMax, watchRoutes } from './watch/watch.ts';
 
 export interface ApiOptions extends Omit<
   ApiContext,
-  | 'controlPlane'
-  | 'viewOf'
-  | 'unredactedView'
-  | 'clients'
-  | 'turns'
-  | 'largeWrites'
-  | 'access'
-  | 'tunnelServer'
+  'controlPlane' | 'viewOf' | 'unredactedView' | 'clients' | 'turns' | 'largeWrites' | 'tunnelServer'
 > {
   readonly controlPlane: ControlPlane;
   /** Serve the entries of `routeTable` that do not belong to the core, and further WebSocket endpoints. */
   readonly handlers: readonly Handler[];
-  /** Default: everyone may do everything. */
-  readonly access?: CallerFacts;
   /** Host names, or URLs that hold them, by which this peer may be called beside the loopback ones. */
   readonly allowedHosts: readonly string[];
   /** URL of this API. Default: one of those. */
@@ -120,7 +111,7 @@ export function buildApi(options: ApiOptions): Api {
     (plugins.isPlugin(socket) || isLinked(socket) ? undefined : options.refusalOf?.(socket));
   acceptBodies(app);
   app.setErrorHandler((error, _request, reply) => sendProblem(reply, error, log));
-  const { access = everyone, controlPlane, dashboardDirectory } = options;
+  const { access, controlPlane, dashboardDirectory } = options;
   const origins = new PageOrigins(
     () => [controlPlane.peerApis(), sharedApiOf(controlPlane) ?? []].flat(),
     access.isLocked,
@@ -138,7 +129,6 @@ export function buildApi(options: ApiOptions): Api {
     ...options,
     viewOf: (request) => redactedView(controlPlane.view, viewerOf(request)),
     unredactedView: controlPlane.view,
-    access,
     clients,
     turns: new Turns(),
     largeWrites: new LargeWrites(),
@@ -230,7 +220,7 @@ const createCoreRoutes = (): readonly Handler[] => [
 
 /** H2. Foreign pages have no credentials for a locked cluster: people may call its peers by any name. */
 function originGuard(
-  { access = everyone, allowedHosts, ownApi, controlPlane }: ApiOptions,
+  { access, allowedHosts, ownApi, controlPlane }: ApiOptions,
   origins: PageOrigins,
 ): (request: IncomingMessage) => boolean {
   const isKnown = hostGuard(allowedHosts, ownApi, () => sharedApiOf(controlPlane));

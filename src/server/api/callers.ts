@@ -52,14 +52,6 @@ export interface CallerFacts {
   readonly sessionSeal?: Seal;
 }
 
-/** Of an open cluster (L1). */
-export const everyone: CallerFacts = {
-  isLocked: () => false,
-  verifyToken: () => Promise.resolve(undefined),
-  machineOf: () => undefined,
-  tokenSigner: () => undefined,
-};
-
 const anonymous: Caller = { kind: 'person', name: 'anonymous', role: 'admin' };
 /** The caller of a public route in a secure cluster. */
 const stranger: Caller = { kind: 'person', name: 'anonymous', role: 'readonly' };

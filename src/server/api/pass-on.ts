@@ -2,6 +2,7 @@
 // once.
 
 import type { FastifyReply, FastifyRequest } from 'fastify';
+import type { IncomingMessage } from 'node:http';
 import type { ApiEndpoint } from '../../lib/endpoint.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
 import { limits } from '../../lib/limits.ts';
@@ -29,29 +30,32 @@ const responseHeaders = [
   'x-orion-last-contact-ms',
 ];
 
+/** Throws NO_LEADER if there is none, or if the request was forwarded already. */
+export function findLeader(
+  { controlPlane, securityToPeers }: ApiContext,
+  { headers }: IncomingMessage,
+): ApiEndpoint {
+  const target = controlPlane.leaderApi();
+  if (target === undefined || headers[forwardedHeader] !== undefined)
+    throw new OrionError('NO_LEADER', 'No leader is available to reach the agents; retry.');
+  return { target, security: securityToPeers() };
+}
+
 /** Relays the leader's response, which must begin within `timeoutMs`. */
 export async function passOn(
-  { controlPlane, clients, log, securityToPeers }: ApiContext,
+  context: ApiContext,
   request: FastifyRequest,
   reply: FastifyReply,
   timeoutMs: number = limits.requestMs,
 ): Promise<FastifyReply> {
-  const leader = controlPlane.leaderApi();
-  if (leader === undefined || request.headers[forwardedHeader] !== undefined) {
-    throw new OrionError('NO_LEADER', 'No leader is available to reach the agents; retry.');
-  }
+  const leader = findLeader(context, request.raw);
   const gone = new AbortController();
-  const stream = new ReplyStream(request, reply, clients);
-  const response = await leaderResponse(
-    { target: leader, security: securityToPeers() },
-    request,
-    gone,
-    timeoutMs,
-  );
+  const stream = new ReplyStream(request, reply, context.clients);
+  const response = await leaderResponse(leader, request, gone, timeoutMs);
   stream.start(response.status, pickHeaders(response.headers, responseHeaders), () => gone.abort());
   copyBody(response, stream).catch((error: unknown) => {
     if (gone.signal.aborted) return; // its reader has left
-    log({ error: messageOf(error) }, 'stream from the leader failed');
+    context.log({ error: messageOf(error) }, 'stream from the leader failed');
     stream.end(new OrionError('NO_LEADER', 'Lost the connection to the leader.', { cause: error }));
   });
   return reply;

@@ -223,6 +223,12 @@ export function fieldsOf(
   return value as Readonly<Record<string, unknown>>;
 }
 
+/** Returns the field `path` of a body. Throws INVALID unless it is a whole number in `[min, max]`. */
+export function parseWholeNumber(path: string, value: unknown, min: number, max: number): number {
+  if (typeof value === 'number' && Number.isInteger(value) && value >= min && value <= max) return value;
+  throw invalid([{ path, message: `must be a whole number from ${min} to ${max}` }]);
+}
+
 export function invalid(issues: readonly Issue[]): OrionError {
   return new OrionError('INVALID', 'The request is invalid.', { issues });
 }

@@ -17,6 +17,7 @@ import { membersOf } from '../../../raft/membership.ts';
 import { Raft } from '../../../raft/raft.ts';
 import { asIndex, type Genesis, type Member, type PeerId, type StoreId } from '../../../raft/types.ts';
 import { present, unreachable } from '../../lib/assert.ts';
+import { limits } from '../../lib/limits.ts';
 import type { State } from '../state/state.ts';
 import { Alarms } from './alarms.ts';
 import { Core, type CoreOptions } from './core.ts';
@@ -37,8 +38,23 @@ import { identityOf } from './membership/identity.ts';
 import { Readdressing } from './membership/readdressing.ts';
 import { Roster } from './membership/roster.ts';
 import type { PeerOptions } from './peer-options.ts';
-import { catchUp, type Phase, type Running } from './phase.ts';
 import type { PeerIdentity, PeerMessage, PeerRun, RestoredLog } from './ports.ts';
+
+type Phase =
+  | { readonly kind: 'founding'; readonly reason: string }
+  | { readonly kind: 'foreign'; readonly reason: string }
+  | Running
+  /** The cluster has moved on: to a higher epoch, or beyond this old copy of the disk. */
+  | { readonly kind: 'superseded'; readonly reason: string }
+  | { readonly kind: 'stopped' };
+
+interface Running {
+  readonly kind: 'running';
+  readonly genesis: Genesis;
+  readonly core: Core;
+  /** A read barrier has passed: everything committed at the first contact with a leader is applied. */
+  caughtUp: boolean;
+}
 
 /** Events for the peer around this lifecycle. */
 type LifecycleEvents = Pick<CoreOptions, 'onChanges' | 'onReset' | 'onCall'>;
@@ -365,5 +381,17 @@ export class Lifecycle {
     if (genesis === undefined || theirs?.clusterId !== genesis.clusterId) return; // E1
     this.links.heard(from, this.#options.clock.monotonicMs());
     this.core?.onMessage(from, message);
+  }
+}
+
+/** Resolves once the peer has caught up, or `isCurrent` returns false. */
+async function catchUp(
+  phase: Running,
+  leadership: LeadershipTracker,
+  isCurrent: () => boolean,
+): Promise<void> {
+  while (isCurrent() && !phase.caughtUp) {
+    phase.caughtUp = (await phase.core.barriers.pass(limits.requestMs)) === 'passed';
+    if (!phase.caughtUp) await leadership.changed(limits.leaderRetryMs);
   }
 }

@@ -5,6 +5,7 @@
 // E4. A write that is refused with NO_LEADER, NO_QUORUM or BUSY was certainly not applied.
 
 import { membersOf } from '../../../raft/membership.ts';
+import type { RaftStatus } from '../../../raft/status.ts';
 import { asStoreId, type Member } from '../../../raft/types.ts';
 import { assert, unreachable } from '../../lib/assert.ts';
 import { messageOf, OrionError } from '../../lib/errors.ts';
@@ -24,7 +25,6 @@ import type { Core } from './core.ts';
 import { jobAlarms } from './job-alarms.ts';
 import { LeaderCalls } from './leader-calls.ts';
 import { Lifecycle } from './lifecycle.ts';
-import { type Measures, measuresOf } from './measures.ts';
 import { assertOwnDisk } from './membership/identity.ts';
 import { changeMembers } from './membership/members.ts';
 import type { PeerOptions } from './peer-options.ts';
@@ -41,6 +41,21 @@ import {
 } from './refusals.ts';
 import { transferLeadership } from './transfer-request.ts';
 import { busy, outcomeUnknown, type Route, Writer } from './writer.ts';
+
+/** The counters and gauges of a peer in one run, for metrics and the event recorder. */
+export interface Measures {
+  /** Absent before genesis. */
+  readonly status: RaftStatus | undefined;
+  /** Changes of leader that it saw. */
+  readonly leaderChanges: number;
+  /** Bytes of the commands that it applied. */
+  readonly appliedBytes: number;
+  readonly unflushedRows: number;
+  /** Commands that wait for their commit. */
+  readonly waitingProposals: number;
+  /** Peers that are connected. */
+  readonly links: number;
+}
 
 type ChangeListener = (index: number, changes: readonly RowChange[]) => void;
 type ResetListener = (index: number) => void;
@@ -233,7 +248,15 @@ export class Peer implements ControlPlane {
   }
 
   measures(): Measures {
-    return measuresOf(this.#life, this.#state);
+    const { core, leadership, links } = this.#life;
+    return {
+      status: core?.status,
+      leaderChanges: leadership.changes,
+      appliedBytes: core?.applier.appliedBytes ?? 0,
+      unflushedRows: this.#state.dirtyCount,
+      waitingProposals: core?.proposals.pendingCount ?? 0,
+      links: links.identities().length,
+    };
   }
 
   freshness(): Freshness {

@@ -37,10 +37,10 @@ import {
   inviteIdOf,
   newInvitation,
 } from '../../platform/pki/invitation.ts';
-import { crossCertificate, type Issue, newCa } from '../../platform/pki/issuing.ts';
+import { crossCertificate, type Issue, issueProxyLeaf, newCa } from '../../platform/pki/issuing.ts';
 import { presentedBy } from '../../platform/pki/presented.ts';
 import { provedKey } from '../../platform/pki/proved-machine.ts';
-import { keyHashOf } from '../../platform/pki/public-key.ts';
+import { keyHashOf, parsePublicKey } from '../../platform/pki/public-key.ts';
 import { passOnKey, sealSecretFor } from '../../platform/pki/secrets.ts';
 import type {
   AgentRenewalBody,
@@ -56,7 +56,6 @@ import type { ControlPlane } from '../peer/control-plane.ts';
 import type { ClusterSecurity } from './cluster-security.ts';
 import { plainMachines } from './plain-machines.ts';
 import { proposeSecurity } from './proposal.ts';
-import { certifyProxy } from './proxy-certificates.ts';
 import { isGood } from './validity.ts';
 
 export interface RegistrarOptions {
@@ -356,3 +355,27 @@ const inviteOf = (invitation: Invitation): NewInvite => ({
   role: invitation.role,
   seconds: limits.inviteSeconds,
 });
+
+/**
+ * Returns undefined if the proxy's certificate is still good. The state has no record of these: each names the key of its node's
+ * agent, so it ends with that key, or with its CA. Throws INVALID.
+ */
+async function certifyProxy(
+  signer: Signer,
+  agent: CredentialRow,
+  { proxyKey, proxyCertificate }: AgentRenewalBody,
+  { nowMs, issue }: { readonly nowMs: number; readonly issue: Issue | undefined },
+): Promise<string | undefined> {
+  const leaf = parseLeaf(proxyCertificate ?? '');
+  if (leaf !== undefined && isGood(leaf, { signer, addresses: [], nowMs })) return undefined;
+  const publicKey = parsePublicKey(proxyKey).export({ type: 'spki', format: 'pem' }).toString();
+  return issueProxyLeaf(signer, { node: agent.name, agentKey: agent.key, publicKey }, nowMs, issue);
+}
+
+function parseLeaf(pem: string): X509Certificate | undefined {
+  try {
+    return new X509Certificate(pem);
+  } catch {
+    return undefined;
+  }
+}

@@ -11,11 +11,43 @@ import { isForwarded } from '../client-address.ts';
 import { accepted, type ApiContext, sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { apiLimits } from '../limits.ts';
-import { sessionSpec } from '../spec/sessions.ts';
+import { jsonResponse, nothing, type Spec, writing } from '../spec/route.ts';
 import { keylessOrigin } from '../submit.ts';
 import type { TokenSubject } from '../token-connections.ts';
 import type { SessionCredentials } from './credentials.ts';
 import { isCrossOrigin } from './origins.ts';
+
+const common = { access: 'readonly', tag: 'tokens' } as const;
+
+export const sessionSpec = {
+  start: {
+    ...common,
+    method: 'post',
+    path: '/api/session',
+    summary: 'Start or renew a session of the dashboard',
+    description:
+      'A token or `Authorization: Link CODE` starts a session; its cookie or ticket renews it. The response sets the cookie. ' +
+      'A cookie that was requested with the header `Orion-Cookie-Key` is valid only with the same value.',
+    responses: { 200: jsonResponse('SessionAnswer', 'the session') },
+    errors: writing,
+  },
+  end: {
+    ...common,
+    method: 'delete',
+    path: '/api/session',
+    summary: 'Log out',
+    responses: { 204: nothing('no connected peer accepts the session any more') },
+    errors: writing,
+  },
+  createLink: {
+    ...common,
+    method: 'post',
+    path: '/api/session/links',
+    summary: 'Make a single-use login link for the token of the caller',
+    responses: { 200: jsonResponse('LoginLink', 'the link') },
+    errors: [],
+  },
+} as const satisfies Spec;
 
 export function sessionRoutes(credentials: SessionCredentials, clock: Clock): readonly Handler[] {
   const start = (lifeMs: number): Session => {

@@ -4,12 +4,15 @@ import type { FastifyReply } from 'fastify';
 import { assert } from '../../../lib/assert.ts';
 import { isOrionError } from '../../../lib/errors.ts';
 import { limits } from '../../../lib/limits.ts';
-import type { CommandBody, CommandResult } from '../../../model/command.ts';
+import type { CommandBody, CommandResult, Manifest } from '../../../model/command.ts';
 import { programsIn } from '../../../model/jobs/jobs.ts';
 import { mistakesIn, mistakeText } from '../../../model/manifest/mistakes.ts';
 import { releasedManifest } from '../../../model/manifest/released-form.ts';
+import { volumeNamesOf } from '../../../model/services/volumes.ts';
+import { sharedDirectoryOf, writersWarningsOf } from '../../../model/volumes/writers.ts';
 import type { ApplyResponse } from '../../../protocol/api/api.ts';
 import type { ArchiveName } from '../../../protocol/api/archives.ts';
+import { rowsOf } from '../../control/volumes/operation-rows.ts';
 import type { Applied } from '../../peer/control-plane.ts';
 import type { View } from '../../state/view.ts';
 import type { Bodies } from '../bodies.ts';
@@ -21,7 +24,6 @@ import { manifestSpec } from '../spec/objects.ts';
 import { submit } from '../submit.ts';
 import { diffOf } from './diff.ts';
 import { candidatesFor } from './secrets.ts';
-import { directoryWriterWarnings, volumeWriterWarnings } from './writer-warnings.ts';
 
 type ApplyCommand = Extract<CommandBody, { readonly kind: 'manifest.apply' }>;
 /** `body` has the manifests. */
@@ -154,6 +156,25 @@ const plainModelRoutes = ({ manifests }: ApplyCommand): readonly string[] =>
       ({ name }) =>
         `route "${name}" serves models without TLS, so keys and prompts are not encrypted: add tls: auto`,
     );
+
+/** Warns of several writers on one volume. `view` is the state after the apply. */
+function volumeWriterWarnings(view: View, manifests: readonly Manifest[]): readonly string[] {
+  const names = new Set(manifests.flatMap(programsIn).flatMap(({ spec }) => volumeNamesOf(spec)));
+  return [...names].flatMap((name) => {
+    const volume = view.table('volume').get(name);
+    return volume === undefined ? [] : writersWarningsOf(volume, rowsOf(view));
+  });
+}
+
+const directoryWriterWarnings = (manifests: readonly Manifest[]): readonly string[] =>
+  manifests
+    .flatMap(({ services }) => services)
+    .flatMap(({ name, spec }) => {
+      const directory = (spec.scale?.max ?? spec.replicas) > 1 ? sharedDirectoryOf(spec) : undefined;
+      return directory === undefined
+        ? []
+        : `replicas of service "${name}" that run on one node all write to ${directory}, which corrupts the data of most programs: set placement.apart, or mark the mount as shared if that is intended`;
+    });
 
 const mistakesOf = ({ manifests }: ApplyCommand): readonly string[] =>
   manifests.flatMap(mistakesIn).slice(0, limits.issuesMax).map(mistakeText);

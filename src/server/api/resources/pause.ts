@@ -8,7 +8,7 @@ import type { PauseResponse } from '../../../protocol/api/api.ts';
 import { requireSpareVoter } from '../../../protocol/api/rehearsal.ts';
 import { sendJson } from '../context.ts';
 import { handleKeyless, type Handler } from '../handle.ts';
-import { invalid, optionalBodyOf } from '../request.ts';
+import { optionalBodyOf, parseWholeNumber } from '../request.ts';
 import { memberSpec } from '../spec/cluster.ts';
 
 export function pauseRoutes(): readonly Handler[] {
@@ -16,20 +16,8 @@ export function pauseRoutes(): readonly Handler[] {
   return [
     handleKeyless(memberSpec.pause, async ({ context, request, reply, isLeader }, { actor, from }) => {
       const { controlPlane, bodies, log } = context;
-      const { seconds } = await bodies.fields(optionalBodyOf(request), {
-        required: ['seconds'],
-        optional: [],
-      });
-      if (
-        typeof seconds !== 'number' ||
-        !Number.isInteger(seconds) ||
-        seconds < 1 ||
-        seconds > limits.pauseSecondsMax
-      ) {
-        throw invalid([
-          { path: 'seconds', message: `must be a whole number from 1 to ${limits.pauseSecondsMax}` },
-        ]);
-      }
+      const fields = await bodies.fields(optionalBodyOf(request), { required: ['seconds'], optional: [] });
+      const seconds = parseWholeNumber('seconds', fields.seconds, 1, limits.pauseSecondsMax);
       const cluster = controlPlane.cluster();
       if (isPausing || !isLeader()) {
         throw new OrionError(

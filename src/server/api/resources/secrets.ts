@@ -12,9 +12,22 @@ import type { View } from '../../state/view.ts';
 import type { Registrar } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
 import { invalid } from '../request.ts';
-import { secretSpec } from '../spec/secrets.ts';
+import { deletion, replacement } from '../spec/object-writes.ts';
+import type { Spec } from '../spec/route.ts';
+import { handleDeletion } from './writing.ts';
+
+export const secretSpec = {
+  put: replacement('Secret', 'SecretBody', {
+    linked: true,
+    summary: 'Set a secret',
+    description: 'The value cannot be read back. The replicas of services that use it are replaced.',
+  }),
+  delete: deletion('Secret', { linked: true, summary: 'Delete a secret that no service uses' }),
+} as const satisfies Spec;
 
 export const secretRoutes: readonly Handler[] = [
+  handleDeletion(secretSpec.delete, 'secret.delete'),
+
   handle(secretSpec.put, async ({ context, params: { name }, readPreconditions, readFields, write }) => {
     const fields = await readFields();
     if (!namePattern.test(name)) throw invalid([{ path: 'metadata.name', message: nameRule }]);

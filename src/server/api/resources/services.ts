@@ -5,7 +5,7 @@ import { type RolloutAction, rolloutActions } from '../../../model/command.ts';
 import type { RevisionRow } from '../../../model/records.ts';
 import type { RevisionView } from '../../../protocol/api/api.ts';
 import { handle, type Handler } from '../handle.ts';
-import { invalid } from '../request.ts';
+import { invalid, parseWholeNumber } from '../request.ts';
 import { serviceSpec } from '../spec/objects.ts';
 import { sendItems } from './list-text.ts';
 import { findObject } from './reading.ts';
@@ -43,8 +43,8 @@ export const serviceRoutes: readonly Handler[] = [
   }),
 
   handleUpdate(serviceSpec.scale, async ({ params: { name }, readFields }) => {
-    const { replicas } = await readFields();
-    return { kind: 'service.scale', name, replicas: parseReplicas(replicas) };
+    const replicas = parseWholeNumber('replicas', (await readFields()).replicas, 0, limits.replicasMax);
+    return { kind: 'service.scale', name, replicas };
   }),
 
   handleUpdate(serviceSpec.unbind, async ({ params, readBody }) => ({
@@ -87,11 +87,4 @@ function parseRevision(value: unknown): { readonly revision?: number } {
   if (value === undefined) return {};
   if (typeof value === 'number' && Number.isSafeInteger(value) && value >= 1) return { revision: value };
   throw invalid([{ path: 'revision', message: 'must be a whole number from 1' }]);
-}
-
-function parseReplicas(value: unknown): number {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= limits.replicasMax) {
-    return value;
-  }
-  throw invalid([{ path: 'replicas', message: `must be a whole number from 0 to ${limits.replicasMax}` }]);
 }

@@ -9,13 +9,47 @@ import { type TokenRole, tokenRoles } from '../../../model/security/roles.ts';
 import { callerOf } from '../callers.ts';
 import { sendJson } from '../context.ts';
 import { handle, type Handler } from '../handle.ts';
-import { invalid } from '../request.ts';
-import { tokenSpec } from '../spec/tokens.ts';
+import { invalid, parseWholeNumber } from '../request.ts';
+import { deletion } from '../spec/object-writes.ts';
+import { idempotencyKey, jsonResponse, nothing, type Spec, submitting } from '../spec/route.ts';
+import { handleDeletion } from './writing.ts';
+
+export const tokenSpec = {
+  create: {
+    method: 'post',
+    path: '/api/tokens',
+    access: 'admin',
+    tag: 'tokens',
+    summary: 'Create an access token',
+    description: 'The token itself is returned only in this response.',
+    headers: [idempotencyKey],
+    body: { schema: 'TokenBody', required: true },
+    responses: { 201: jsonResponse('NewToken', 'the token') },
+    errors: ['INVALID', ...submitting],
+  },
+  delete: deletion('Token', {
+    access: 'admin',
+    summary: 'Revoke an access token',
+    responses: { 204: nothing('no connected peer accepts it any more') },
+  }),
+  whoami: {
+    method: 'get',
+    path: '/api/whoami',
+    access: 'readonly',
+    linked: true,
+    tag: 'tokens',
+    summary: 'Get the name and role of the caller',
+    responses: { 200: jsonResponse('WhoAmI', 'the caller; `anonymous` in an insecure cluster') },
+    errors: [],
+  },
+} as const satisfies Spec;
 
 /** 100 years. */
 const ttlSecondsMax = 3_153_600_000;
 
 export const tokenRoutes: readonly Handler[] = [
+  handleDeletion(tokenSpec.delete, 'token.delete'),
+
   handle(tokenSpec.whoami, async ({ request, reply }) => {
     const { name, role } = callerOf(request.raw);
     return sendJson(reply, 200, { name, role });
@@ -68,9 +102,5 @@ function parseToken({ name, role, ttlSeconds, ...limits }: Readonly<Record<strin
     ...(limit !== undefined && { limits: parseFields(keyLimitsSchema, limits) }),
   };
   if (ttlSeconds === undefined) return asked;
-  const isTime =
-    Number.isSafeInteger(ttlSeconds) && Number(ttlSeconds) >= 1 && Number(ttlSeconds) <= ttlSecondsMax;
-  if (!isTime)
-    throw invalid([{ path: 'ttlSeconds', message: `must be a whole number from 1 to ${ttlSecondsMax}` }]);
-  return { ...asked, ttlSeconds: Number(ttlSeconds) };
+  return { ...asked, ttlSeconds: parseWholeNumber('ttlSeconds', ttlSeconds, 1, ttlSecondsMax) };
 }

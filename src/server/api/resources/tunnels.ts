@@ -14,7 +14,7 @@ import { protectionOf } from '../../state/authorization.ts';
 import { callerHeaders, callerOf, restrictedRoleOf } from '../callers.ts';
 import type { ApiContext } from '../context.ts';
 import { type Handler, handleUnchecked, handleUpgrade, type UpgradeHandler } from '../handle.ts';
-import { forwardedHeader } from '../pass-on.ts';
+import { findLeader, forwardedHeader } from '../pass-on.ts';
 import { count, queryOf } from '../request.ts';
 import { tunnelSpec } from '../spec/objects.ts';
 import type { NamedRoute } from '../spec/route.ts';
@@ -96,15 +96,8 @@ function nameIn({ url = '' }: IncomingMessage): string {
 }
 
 /** Rejects with the leader's error, or NO_LEADER. */
-async function openAtLeader(
-  { controlPlane, securityToPeers }: ApiContext,
-  request: IncomingMessage,
-): Promise<WebSocket> {
-  const target = controlPlane.leaderApi();
-  if (target === undefined || request.headers[forwardedHeader] !== undefined) {
-    throw new OrionError('NO_LEADER', 'No leader is available to reach the agents; retry.');
-  }
-  const leader = openWebSocket({ target, security: securityToPeers() }, request.url ?? '', {
+async function openAtLeader(context: ApiContext, request: IncomingMessage): Promise<WebSocket> {
+  const leader = openWebSocket(findLeader(context, request), request.url ?? '', {
     handshakeTimeout: limits.requestMs,
     maxPayload: limits.tunnelFrameBytesMax,
     perMessageDeflate: false,

@@ -7,8 +7,6 @@ import { flag } from '../request.ts';
 import { jobSpec } from '../spec/jobs.ts';
 import { nodeSpec, routeSpec, serviceSpec, settingSpec } from '../spec/objects.ts';
 import type { NamedRoute, Route } from '../spec/route.ts';
-import { secretSpec } from '../spec/secrets.ts';
-import { tokenSpec } from '../spec/tokens.ts';
 
 /** Submits the command that `build` returns, with the preconditions that the entry lists. */
 export function handleUpdate<Path extends string, Body extends BodyName = never>(
@@ -35,6 +33,4 @@ export const deleteRoutes: readonly Handler[] = [
   handleDeletion(nodeSpec.delete, 'node.delete'),
   handleDeletion(routeSpec.delete, 'route.delete'),
   handleDeletion(settingSpec.delete, 'setting.delete'),
-  handleDeletion(secretSpec.delete, 'secret.delete'),
-  handleDeletion(tokenSpec.delete, 'token.delete'),
 ];

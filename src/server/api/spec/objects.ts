@@ -28,21 +28,19 @@ import {
   type Route,
   type Spec,
   submitting,
+  textParameter,
   textResponse,
   unavailable,
   unchangedResponse,
   upgradeResponses,
+  versionParameter,
 } from './route.ts';
 
 export const logResponses: Route['responses'] = { 200: textResponse('a stream of lines') };
 
 export const selectingLines: readonly Parameter[] = [
-  {
-    name: 'since',
-    description: 'only lines since this time: a duration such as 10m, or a timestamp (RFC 3339)',
-    schema: { type: 'string' },
-  },
-  { name: 'until', description: 'only lines up to this time; not with "follow"', schema: { type: 'string' } },
+  textParameter('since', 'only lines since this time: a duration such as 10m, or a timestamp (RFC 3339)'),
+  textParameter('until', 'only lines up to this time; not with "follow"'),
   {
     name: 'grep',
     description: 'lines with this text, or that match an expression between slashes',
@@ -384,11 +382,7 @@ export const operationSpec = {
     query: [
       consistency,
       countParameter('limit', `page size; default: ${apiLimits.auditPage}`, apiLimits.auditPageMax),
-      {
-        name: 'continue',
-        description: 'the continue value of the previous page',
-        schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
-      },
+      versionParameter('continue', 'the continue value of the previous page'),
     ],
     responses: { 200: fresh(jsonResponse('AuditAnswer', 'one page of operations')) },
     errors: unavailable,

@@ -83,20 +83,18 @@ export const jsonResponse = (schema: SchemaName, description: string): ResponseS
 
 export const objectResponse = (schema: SchemaName, description: string): ResponseSpec => ({
   ...jsonResponse(schema, description),
-  headers: [{ name: 'ETag', description: 'the resourceVersion, in quotes', schema: { type: 'string' } }],
+  headers: [textParameter('ETag', 'the resourceVersion, in quotes')],
 });
 
 export const listResponse = (schema: SchemaName, description: string): ResponseSpec => ({
   ...jsonResponse(schema, description),
-  headers: [
-    { name: 'ETag', description: 'a weak ETag of the objects on this page', schema: { type: 'string' } },
-  ],
+  headers: [textParameter('ETag', 'a weak ETag of the objects on this page')],
 });
 
 /** The response to a read whose If-None-Match names the current version. */
 export const unchangedResponse: ResponseSpec = {
   description: 'not modified: the ETag in If-None-Match still matches',
-  headers: [{ name: 'ETag', description: 'the same', schema: { type: 'string' } }],
+  headers: [textParameter('ETag', 'the same')],
 };
 
 export const nothing = (description: string): ResponseSpec => ({ description });
@@ -119,11 +117,7 @@ export const fresh = (response: ResponseSpec): ResponseSpec => ({
       description: 'the last log index that this peer had applied',
       schema: { type: 'integer' },
     },
-    {
-      name: 'X-Orion-Leader',
-      description: 'id of the leader; empty when none is known',
-      schema: { type: 'string' },
-    },
+    textParameter('X-Orion-Leader', 'id of the leader; empty when none is known'),
     {
       name: 'X-Orion-Last-Contact-Ms',
       description: 'milliseconds since this peer last heard from a leader; 0 on the leader, absent if never',
@@ -140,10 +134,25 @@ export const flagParameter = (name: string, description: string): Parameter => (
   schema: { type: 'boolean' },
 });
 
-export const countParameter = (name: string, description: string, maximum: number): Parameter => ({
+export const countParameter = (
+  name: string,
+  description: string,
+  maximum: number,
+  minimum = 0,
+): Parameter => ({
   name,
   description,
-  schema: { type: 'integer', minimum: 0, maximum },
+  schema: { type: 'integer', minimum, maximum },
+});
+
+export function textParameter(name: string, description: string): Parameter {
+  return { name, description, schema: { type: 'string' } };
+}
+
+export const versionParameter = (name: string, description: string): Parameter => ({
+  name,
+  description,
+  schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
 });
 
 export const consistency: Parameter = {
@@ -153,37 +162,28 @@ export const consistency: Parameter = {
   schema: { type: 'string', enum: ['stale'] },
 };
 
-export const at: Parameter = {
-  name: 'at',
-  description: 'read the state at this resourceVersion; 410 if it is no longer available',
-  schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
-};
+export const at = versionParameter(
+  'at',
+  'read the state at this resourceVersion; 410 if it is no longer available',
+);
 
 export const paging: readonly Parameter[] = [
-  {
-    name: 'limit',
-    description: 'maximum number of items; default: all',
-    schema: { type: 'integer', minimum: 1, maximum: servingLimits.listLimitMax },
-  },
-  {
-    name: 'continue',
-    description: 'the continue value of the previous page; returns the next page at the same version',
-    schema: { type: 'string' },
-  },
+  countParameter('limit', 'maximum number of items; default: all', servingLimits.listLimitMax, 1),
+  textParameter(
+    'continue',
+    'the continue value of the previous page; returns the next page at the same version',
+  ),
 ];
 
-export const labelSelector: Parameter = {
-  name: 'labelSelector',
-  description: 'comma-separated terms that must all match: a=b, a!=b, a in (b,c), a notin (b,c), a, !a',
-  schema: { type: 'string' },
-};
+export const labelSelector = textParameter(
+  'labelSelector',
+  'comma-separated terms that must all match: a=b, a!=b, a in (b,c), a notin (b,c), a, !a',
+);
 
-export const fieldSelector: Parameter = {
-  name: 'fieldSelector',
-  description:
-    'comma-separated terms that must all match: spec.node=x, status.state!=x, with any path of the object',
-  schema: { type: 'string' },
-};
+export const fieldSelector = textParameter(
+  'fieldSelector',
+  'comma-separated terms that must all match: spec.node=x, status.state!=x, with any path of the object',
+);
 
 export const ifMatch: Parameter = {
   name: 'If-Match',
@@ -197,11 +197,10 @@ export const ifNoneMatch: Parameter = {
   schema: { type: 'string', enum: ['*'] },
 };
 
-export const knownTag: Parameter = {
-  name: 'If-None-Match',
-  description: 'comma-separated ETags of earlier responses, or *; 304 if one still matches',
-  schema: { type: 'string' },
-};
+export const knownTag = textParameter(
+  'If-None-Match',
+  'comma-separated ETags of earlier responses, or *; 304 if one still matches',
+);
 
 export const idempotencyKey: Parameter = {
   name: 'Idempotency-Key',

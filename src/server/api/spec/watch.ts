@@ -1,13 +1,14 @@
 // The route of watches.
 
 import { firstKinds } from '../../../model/kinds.ts';
-import { type Parameter, type Route, fieldSelector, labelSelector, unavailable } from './route.ts';
-
-const text = (name: string, description: string): Parameter => ({
-  name,
-  description,
-  schema: { type: 'string' },
-});
+import {
+  fieldSelector,
+  labelSelector,
+  type Route,
+  textParameter,
+  unavailable,
+  versionParameter,
+} from './route.ts';
 
 export const watchRoute = {
   method: 'get',
@@ -23,13 +24,9 @@ export const watchRoute = {
     "stats, each second: the leader's view of the cluster, disks and nodes. error, the last message: a problem document.",
   ].join(' '),
   query: [
-    text('kind', `comma-separated kinds; *: all; default: ${firstKinds.join(', ')}`),
-    {
-      name: 'from',
-      description: 'send changes after this resourceVersion; default: changes from now on',
-      schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
-    },
-    text('cluster', 'id of the cluster that "from" refers to; any other cluster returns 410'),
+    textParameter('kind', `comma-separated kinds; *: all; default: ${firstKinds.join(', ')}`),
+    versionParameter('from', 'send changes after this resourceVersion; default: changes from now on'),
+    textParameter('cluster', 'id of the cluster that "from" refers to; any other cluster returns 410'),
     labelSelector,
     fieldSelector,
     {
@@ -38,13 +35,7 @@ export const watchRoute = {
       schema: { type: 'boolean' },
     },
   ],
-  headers: [
-    {
-      name: 'Last-Event-ID',
-      description: 'the id of the last message received; overrides "from"',
-      schema: { type: 'string', pattern: '^[0-9]{1,15}$' },
-    },
-  ],
+  headers: [versionParameter('Last-Event-ID', 'the id of the last message received; overrides "from"')],
   responses: {
     200: {
       description: 'a stream of messages',

@@ -7,9 +7,8 @@
 // W4. A new service or job waits for the replicas of a deleted one that write to the same data.
 // W5. Nothing starts while an operation of its volume suspends it.
 
-import { jobNameOf } from '../../../model/jobs/jobs.ts';
 import type { Service } from '../../../model/objects.ts';
-import { pinsOf } from '../../../model/scheduling/app.ts';
+import { isJobMember, pinsOf } from '../../../model/scheduling/app.ts';
 import { indexesOf } from '../../../model/scheduling/every-node.ts';
 import {
   dependenciesOf,
@@ -47,12 +46,10 @@ export function awaited(service: Service, view: View): Wait | undefined {
   return waits.find(({ failure }) => failure !== undefined) ?? waits[0] ?? waitForData(service, view);
 }
 
-const isJob = ({ metadata }: Service): boolean => jobNameOf(metadata.name) !== undefined;
-
 /** Whether the service is past its first replicas, which alone wait for dependencies (W1). */
 function hasStarted(service: Service, view: View): boolean {
   const { name, uid } = service.metadata;
-  if (isJob(service)) return false;
+  if (isJobMember(service)) return false;
   if (view.assignmentsOfService(name).some(({ spec }) => spec.serviceUid === uid)) return true;
   // A stopped service starts like a new one, so it waits again.
   const { reason } = service.status.conditions.find(({ type }) => type === progressingType) ?? {};
@@ -62,7 +59,7 @@ function hasStarted(service: Service, view: View): boolean {
 
 /** W2. Also true if it asks for none. A held replica that a move has left alone on its target does not count. */
 function hasCurrentReplica(service: Service, view: View): boolean {
-  if (isJob(service)) return false;
+  if (isJobMember(service)) return false;
   const replicas = view.assignmentsOfService(service.metadata.name);
   const slots = slotsOf(service, replicas);
   return slots.length === 0 || (currentOf(slots).length > 0 && !replicas.every(isHeld));
