@@ -1,11 +1,13 @@
 // These tests start the helper programs of the build.
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, test } from 'vitest';
+import { callWithSecrets } from '../../agent/runtimes/containers/secret-call.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { callHelper, streamHelper } from '../../src/platform/process/call-helper.ts';
 import { readLine } from '../../src/platform/process/read-line.ts';
@@ -39,6 +41,22 @@ test('a call fails with the reason of the helper, and without its request', asyn
   const reason = /^(?!.*hunter2)ENOENT.*nowhere/s;
   await expect(callHelper('containerSecrets', request, quickTool)).rejects.toThrow(reason);
   await expect(text(streamHelper('containerSecrets', request, quickTool))).rejects.toThrow(reason);
+});
+
+test('a request with secrets fails if the engine does not respond in time', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'orion-helper-'));
+  const socket = join(directory, 'engine');
+  const engine = createServer((connection) => connection.resume()).listen(socket);
+  onTestFinished(() => {
+    engine.close();
+    rmSync(directory, { recursive: true });
+  });
+  const opening = join(directory, 'opening');
+  writeFileSync(opening, JSON.stringify({ credentials: opening, used: { versions: {}, env: {} } }));
+  const call = { socket, opening, path: '/containers/create', timeoutMs: 50 };
+  await expect(callWithSecrets({ ...call, kind: 'create', body: { Env: [] }, files: [] })).rejects.toThrow(
+    'has not answered for 0.05 s',
+  );
 });
 
 test('a large stream passes from one helper into another', async () => {

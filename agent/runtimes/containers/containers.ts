@@ -5,7 +5,13 @@ import { text } from 'node:stream/consumers';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hash128, randomHex } from '../../../src/lib/hash.ts';
 import { jobNameOf } from '../../../src/model/jobs/jobs.ts';
-import { type Engine, EngineError, EngineGone, isStatus } from '../../../src/platform/engine/engine.ts';
+import {
+  answerMs,
+  type Engine,
+  EngineError,
+  EngineGone,
+  isStatus,
+} from '../../../src/platform/engine/engine.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { Owner } from '../../mounts/directories.ts';
 import { MountGuard } from '../../mounts/guard.ts';
@@ -476,7 +482,7 @@ export class Containers {
     const { Id, Warnings } =
       opening === undefined
         ? await this.#engine.ask<Made>({ method: 'POST', path, body })
-        : (JSON.parse(await text(await callWithSecrets({ ...call, opening }))) as Made);
+        : (JSON.parse(await text(await callWithSecrets({ ...call, opening, timeoutMs: answerMs }))) as Made);
     return { container: Id, owners, warnings: [...ofNetwork, ...warnings, ...(Warnings ?? [])] };
   }
 

@@ -324,11 +324,11 @@ export class Images {
     const path = `/images/create?fromImage=${encodeURIComponent(name)}&tag=${encodeURIComponent(version)}`;
     const credentials = assigned.workload.container?.credentials;
     const opening = credentials === undefined ? undefined : this.#secrets.writeRequest(assigned);
-    if (credentials === undefined || opening === undefined) {
-      return this.#engine.open({ method: 'POST', path, signal, timeoutMs: agentLimits.imageAnswerMs });
-    }
+    const timeoutMs = agentLimits.imageAnswerMs;
+    if (credentials === undefined || opening === undefined)
+      return this.#engine.open({ method: 'POST', path, signal, timeoutMs });
     const call = { socket: this.#engine.socket, opening, path: await this.#engine.versioned(path) };
-    return callWithSecrets({ kind: 'pull', ...call, credentials }, signal);
+    return callWithSecrets({ kind: 'pull', ...call, credentials, timeoutMs }, signal);
   }
 }
 

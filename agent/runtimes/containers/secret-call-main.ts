@@ -5,6 +5,7 @@ import { chmodSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { requestStream, type StreamedResponse } from '../../../src/platform/net/request.ts';
 import { serveHelper } from '../../../src/platform/process/serve-helper.ts';
+import { agentLimits } from '../../limits.ts';
 import { makePrivate } from '../../private-directory.ts';
 import { lineOf, openAll, openVariables, readRequest } from '../../secrets/opened.ts';
 import type { SecretCall } from './secret-call.ts';
@@ -25,11 +26,17 @@ function send(call: SecretCall): Promise<StreamedResponse> {
       throw new Error(`a secret in the variable ${name} is no text: a container gets it as a file`);
     }),
   );
+  const { timeoutMs = agentLimits.imageAnswerMs } = call;
+  const silence = new AbortController();
+  const late = new Error(
+    `the container engine at ${call.socket} has not answered for ${timeoutMs / 1_000} s`,
+  );
+  const timer = setTimeout(() => silence.abort(late), timeoutMs);
   // The agent reads the response at its own pace, and cancels the request by ending this process.
   return requestStream(
     { socketPath: call.socket, path: call.path },
-    { method: 'POST', headers, body, signal: new AbortController().signal, bytesMax: Infinity },
-  );
+    { method: 'POST', headers, body, signal: silence.signal, bytesMax: Infinity },
+  ).finally(() => clearTimeout(timer));
 }
 
 function withSecrets(

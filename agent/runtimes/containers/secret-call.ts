@@ -15,6 +15,8 @@ interface CallBase {
   readonly opening: string;
   /** A path of the engine's API. */
   readonly path: string;
+  /** The time until the engine's response must begin. A released agent passes none. */
+  readonly timeoutMs?: number;
 }
 
 export type SecretCall = CallBase &

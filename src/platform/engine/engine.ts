@@ -56,7 +56,7 @@ interface Negotiated extends EngineKind {
   readonly prefix: string;
 }
 
-const answerMs = 60_000;
+export const answerMs = 60_000;
 /** E1: the API 1.44, of Docker 25. An engine that lacks it gets the nearest version that it has. */
 const preferredMinor = 44;
 
