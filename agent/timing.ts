@@ -28,6 +28,8 @@ export interface AgentTiming extends ReplicaTiming {
   readonly lease: { readonly overMs: number; readonly killMs: number };
   /** Interval between attempts to save the node's assignments. */
   readonly saveRetryMs: number;
+  /** Orders about volumes follow their assignments at once. A replica whose directory is not there waits this long for them. */
+  readonly volumeOrdersMs: number;
   /** Interval for polling log files. */
   readonly logPollMs: number;
   /** Interval between samples of the replicas' resource usage. */
@@ -52,6 +54,7 @@ export const defaultTiming: AgentTiming = {
   stallMs: 5_000,
   lease: { overMs: agentLimits.leaseMs, killMs: agentLimits.leaseKillMs },
   saveRetryMs: 1_000,
+  volumeOrdersMs: 5_000,
   logPollMs: 200,
   usageSampleMs: limits.usageSampleMs,
   lookMs: agentLimits.inventoryScanMs,

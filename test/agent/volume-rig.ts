@@ -6,7 +6,7 @@ import type { VolumeClaim } from '../../src/model/services/volume-schema.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { until } from '../e2e/until.ts';
 import type { FakeGateway } from './fake-gateway.ts';
-import { agentFor, assigned, gateway, temporaryDirectory } from './rig.ts';
+import { agentFor, assigned, gateway, quick, temporaryDirectory } from './rig.ts';
 
 export const claim = { name: 'db', uid: 'uid-1', epoch: 1 };
 
@@ -29,7 +29,8 @@ export class VolumeRig {
     this.data = join(this.path, 'data');
   }
 
-  static async start(options: Options = {}): Promise<VolumeRig> {
+  /** The fake leader sends no orders unless a test does, so by default the agent hardly waits for them. */
+  static async start(options: Options = { timing: { ...quick, volumeOrdersMs: 100 } }): Promise<VolumeRig> {
     const dataDir = temporaryDirectory();
     const rig = new VolumeRig(await gateway(), dataDir, options);
     rig.leader.release = 3;

@@ -9,11 +9,11 @@
 import { once } from 'node:events';
 import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { VolumeOrders, VolumeState, Witness } from '../../../src/protocol/agent/volume-orders.ts';
+import type { AgentTiming } from '../../timing.ts';
 import { removeAll, VolumeDirectories } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import { volumesDirectoryOf } from '../paths.ts';
@@ -45,7 +45,7 @@ export interface ReconcilerOptions
   /** The place may have become usable. */
   readonly onPlace: () => void;
   readonly send: (state: VolumeState) => void;
-  readonly log: Log;
+  readonly timing: AgentTiming;
 }
 
 export class VolumeReconciler implements VolumeHost {
@@ -248,8 +248,8 @@ export class VolumeReconciler implements VolumeHost {
   startBlocker(claim: VolumeEpoch): string | undefined {
     return startBlocker(this.#parts, claim, {
       hasSentOrders: this.#source === 'session',
-      assignmentsMs: this.#assignmentsMs,
-      recordsPlaces: this.#options.recordsPlaces,
+      mayGetOrders: performance.now() - this.#assignmentsMs < this.#options.timing.volumeOrdersMs,
+      recordsPlaces: this.#options.recordsPlaces(),
     });
   }
 

@@ -7,22 +7,19 @@ import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
 import type { Ownership } from './ownership.ts';
 import type { VolumeParts } from './parts.ts';
 
-/** Orders follow their assignments at once. A replica whose directory is not there waits this long for them. */
-const ordersMs = 5_000;
-
 interface LeaderFacts {
   /** Whether the current orders came in the current session. */
   readonly hasSentOrders: boolean;
-  /** When the last assignments came from a leader that sends orders. */
-  readonly assignmentsMs: number;
-  readonly recordsPlaces: () => boolean;
+  /** Whether orders may still follow the last assignments. */
+  readonly mayGetOrders: boolean;
+  readonly recordsPlaces: boolean;
 }
 
 /** Returns what a replica with this claim must wait for, if anything (C3, C4, and C6 of reconciler.ts). */
 export function startBlocker(
   { ownership, faults }: VolumeParts,
   claim: VolumeEpoch,
-  leader: LeaderFacts,
+  { hasSentOrders, mayGetOrders, recordsPlaces }: LeaderFacts,
 ): string | undefined {
   const { name, uid, epoch } = claim;
   if (startError(ownership, claim) !== undefined) return undefined;
@@ -33,11 +30,10 @@ export function startBlocker(
   if (volume !== undefined && ownership.isComing(volume)) return `the data of its volume ${name}`;
   if (volume?.operation !== undefined && volume.operation.step !== 'preparing')
     return `the ${volume.operation.kind} of its volume ${name}`;
-  const mayGetOrders = performance.now() - leader.assignmentsMs < ordersMs;
   // The first orders of a session may name a copy that is ahead.
-  const needsOrders = group?.fence !== undefined || (mayGetOrders && leader.recordsPlaces());
+  const needsOrders = group?.fence !== undefined || (mayGetOrders && recordsPlaces);
   const isInDoubt = ownership.has(claim)
-    ? ownership.isHandedOver(name) || (needsOrders && !leader.hasSentOrders)
+    ? ownership.isHandedOver(name) || (needsOrders && !hasSentOrders)
     : volume === undefined && mayGetOrders;
   return isInDoubt ? `the leader to confirm that its volume ${name} is on this node` : undefined;
 }
