@@ -20,7 +20,6 @@ import type { Cgroups } from './runtimes/process/cgroups.ts';
 import { hasProc } from './runtimes/process/process-table.ts';
 import { Departure } from './session/departure.ts';
 import { Enrolment } from './session/enrolment.ts';
-import { retire } from './session/removal.ts';
 import { Session } from './session/session.ts';
 import { createSharedParts, type SharedParts } from './shared-parts.ts';
 import { devicesLack } from './users/no-devices.ts';
@@ -83,13 +82,12 @@ function createSessionParts(
   shared: SharedParts,
   agent: () => Components,
 ): Pick<Components, 'session' | 'departure' | 'renewal' | 'discovery'> {
-  const { directory, nodeId, peers, lookup, credentials, proxyCredentials, desired, lease, clock, log } =
-    shared;
+  const { peers, lookup, credentials, proxyCredentials, desired, lease, clock, log } = shared;
   const measure = createLoadMeter();
   let hasLocalPeers = hasOnlyLocalPeers(options.peers);
   let retirement: Promise<void> | undefined;
   const onRemoved = (): void => {
-    retirement ??= retire({ ...agent(), network: agent().modules.network }).catch((error: unknown) =>
+    retirement ??= retire(agent()).catch((error: unknown) =>
       log({ error: messageOf(error) }, 'failed to take this node out of service'),
     );
   };
@@ -123,15 +121,12 @@ function createSessionParts(
     log,
   });
   const enrolment = new Enrolment({
-    directory,
-    nodeId,
-    credentials,
+    ...shared,
     send: (message) => void session.send(message),
     onEnrolled: () => {
       session.reopen('this agent has new credentials');
       renewal.start();
     },
-    log,
   });
   session.handlers.on(['credentials.ask', 'credentials'], (message) => enrolment.onMessage(message));
   const departure = new Departure(session);
@@ -146,6 +141,22 @@ function createSessionParts(
     report: log,
   });
   return { session, departure, renewal, discovery };
+}
+
+/**
+ * Takes a node out of service once its agent learns that it was removed, because its replicas run elsewhere, or will. It deletes no
+ * volume and no copy: they may be the last ones.
+ */
+async function retire({ session, renewal, acceptance, supervisor, modules, log }: Components): Promise<void> {
+  log({}, 'this node was removed from the cluster: its replicas stop, and its data stays');
+  renewal.stop();
+  acceptance.onRemoved();
+  await Promise.all([
+    session.stop(),
+    modules.network.address.leave({ keepsServing: false }),
+    supervisor.stopAll({ isReplaced: false }),
+  ]);
+  await modules.network.leave();
 }
 
 function reportEverything({ reportAll, departure, modules }: Components): undefined {

@@ -1,4 +1,5 @@
-// A module is the part of a feature that runs in the agent. It is `agent/FEATURE/module.ts`, and listed in modules.ts.
+// A module is the part of a feature that runs in the agent. It is listed in modules.ts, and gets a host: either as a
+// function in `agent/FEATURE/module.ts`, or as the class that does the work, whose constructor then registers the handlers.
 
 import type { AgentUp, Assigned } from '../src/protocol/agent/agent.ts';
 import type { Supervisor } from './replicas/supervisor.ts';

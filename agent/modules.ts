@@ -1,34 +1,29 @@
 // The modules of the agent, with what each needs from the others.
 
 import type { Members } from '../src/platform/pki/members.ts';
-import { addressModule } from './address/module.ts';
-import { buildModule } from './builds/module.ts';
+import { Builds } from './builds/builds.ts';
 import { checksModule } from './checks/module.ts';
 import { gitModule } from './git/module.ts';
-import { hookModule } from './hooks/module.ts';
-import { imageModule } from './images/module.ts';
+import { Hooks } from './hooks/hooks.ts';
+import { ImageCleanup } from './images/cleanup.ts';
 import type { Lifecycle } from './lifecycle.ts';
 import { namedFileModule } from './llm/module.ts';
-import { logModule } from './logs/module.ts';
+import { LogStreams } from './logs/streams.ts';
 import type { ModuleHost } from './module.ts';
-import { networkModule } from './network/module.ts';
-import type { ProxyPorts } from './network/ports.ts';
-import { otelModule } from './otel/module.ts';
+import { Network, type NetworkOptions } from './network/network.ts';
+import { Otel } from './otel/otel.ts';
 import { maskedLogModule } from './secrets/module.ts';
-import { sourceModule } from './sources/module.ts';
-import { tunnelModule } from './tunnels/module.ts';
+import { Sources } from './sources/sources.ts';
+import { Tunnels } from './tunnels/tunnels.ts';
 import { upgradeModule } from './upgrades/module.ts';
-import { usageModule } from './usage/module.ts';
+import { UsageMeter } from './usage/meter.ts';
 import { volumeBackupModule } from './volume-backups/module.ts';
 import { volumeHistoryModule } from './volumes/history/module.ts';
 import { volumeModule } from './volumes/module.ts';
-import { pausingModule } from './volumes/pausing/module.ts';
+import { Pausing } from './volumes/pausing/pausing.ts';
 
 /** What the modules need from the core, beyond their host. */
-interface CoreNeeds {
-  readonly proxyPorts: Partial<ProxyPorts>;
-  readonly onCertificateNeeded: () => void;
-}
+type CoreNeeds = Pick<NetworkOptions, 'proxyPorts' | 'onCertificateNeeded'>;
 
 /** The lifecycles, and the parts that the core and the steps of replicas use by name. */
 export type Modules = ReturnType<typeof createModules>;
@@ -36,19 +31,20 @@ export type Modules = ReturnType<typeof createModules>;
 export function createModules(host: ModuleHost, core: CoreNeeds) {
   const members = (): Members | undefined => network.members;
   // First, since it thaws what an earlier agent left frozen, and others kill what that agent left running.
-  const pausing = pausingModule(host);
-  const hooks = hookModule(host, { pausing });
-  const sources = sourceModule(host);
-  const tunnels = tunnelModule(host, { pausing, openGateway: () => network.openGateway() });
+  const pausing = new Pausing({ ...host, running: () => host.supervisor().running });
+  const hooks = new Hooks({ ...host, pausing });
+  const sources = new Sources(host);
+  const tunnels = new Tunnels({ ...host, pausing, openGateway: () => network.openGateway() });
   const volumeParts = volumeModule(host, { pausing, members });
   const { reconciler, volumes } = volumeParts;
   const backups = volumeBackupModule(host, { reconciler, sources });
   const keeper = volumeHistoryModule(host, { reconciler, tunnels });
-  const builds = buildModule(host);
+  const builds = new Builds(host);
   const files = namedFileModule(host, { members, tunnels });
-  const otel = otelModule(host, { onChange: () => network.onOtelChange() });
-  const logs = logModule(host, { onPolled: () => otel.running?.replicas?.pump() });
-  const network = networkModule(host, {
+  const otel = new Otel({ ...host, onChange: () => network.onOtelChange() });
+  const logs = new LogStreams({ ...host, onPolled: () => otel.running?.replicas?.pump() });
+  const network: Network = new Network({
+    ...host,
     ...core,
     otel,
     onAccessLog: (service, lines) => logs.accessLogs.append(service, lines),
@@ -67,14 +63,14 @@ export function createModules(host: ModuleHost, core: CoreNeeds) {
     logs,
     // Before the volumes, so that the proxy hears of a replica before their review reads the disk.
     network,
-    addressModule(host, network.address),
+    network.address,
     tunnels,
     hooks,
     sources,
     builds,
     files,
-    imageModule(host),
-    usageModule(host, { reconciler }),
+    new ImageCleanup(host),
+    new UsageMeter({ ...host, reconciler }),
     backups,
     // These two close first: the copier ends, and then paused programs continue.
     pausing,

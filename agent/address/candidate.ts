@@ -2,18 +2,15 @@
 // to report.
 
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
 import { addressProblemChars, type AddressReport } from '../../src/model/network/address-schema.ts';
+import type { SharedParts } from '../shared-parts.ts';
 import { Holder, type Orders } from './holder.ts';
 import { holderLimits } from './limits.ts';
 import { MachineAddress } from './machine-address.ts';
 
-export interface CandidateOptions {
-  readonly nodeId: string;
+export interface CandidateOptions extends Pick<SharedParts, 'nodeId' | 'fraction' | 'log'> {
   /** The proxy responds, and opens its ports at addresses that are new. */
   readonly pingProxy: (hasNewAddress: boolean) => void;
-  readonly fraction: () => number;
-  readonly log: Log;
 }
 
 export class Candidate {

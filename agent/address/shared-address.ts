@@ -7,23 +7,22 @@ import {
   type ProbeResult,
 } from '../../src/model/network/address-schema.ts';
 import { overdueMs } from '../../src/model/network/shared-address.ts';
-import type { AgentUp } from '../../src/protocol/agent/agent.ts';
+import { probeAddress } from '../../src/protocol/agent/address.ts';
+import type { Lifecycle } from '../lifecycle.ts';
+import type { ModuleHost } from '../module.ts';
 import type { KnownRows } from '../network/known-rows.ts';
 import { bootSeconds } from '../replicas/lease.ts';
 import type { Candidate, CandidateOptions } from './candidate.ts';
 import type { Orders } from './holder.ts';
 import { holderLimits } from './limits.ts';
 
-export interface SharedAddressOptions extends CandidateOptions {
+interface SharedAddressOptions extends ModuleHost, CandidateOptions {
   readonly rows: Pick<KnownRows, 'address' | 'nodeAddresses'>;
   /** Whether the proxy accepts connections from other machines. */
   readonly isExposed: () => boolean;
-  readonly send: (message: Extract<AgentUp, { type: 'address' }>) => void;
-  /** Called repeatedly while the leader is silent, on the nodes that its successor needs at once. */
-  readonly onLeaderOverdue: () => void;
 }
 
-export class SharedAddress {
+export class SharedAddress implements Lifecycle {
   readonly #options: SharedAddressOptions;
   #running: Promise<void> | undefined;
   #candidate: Candidate | undefined;
@@ -36,6 +35,7 @@ export class SharedAddress {
 
   constructor(options: SharedAddressOptions) {
     this.#options = options;
+    options.serve(probeAddress, async ({ spec, waitMs }) => ({ result: await this.#probe(spec, waitMs) }));
   }
 
   /** Starts from the rows that an earlier agent saved. */
@@ -69,7 +69,7 @@ export class SharedAddress {
   }
 
   /** Asks which device replies to ARP for the address. */
-  async probe(spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
+  async #probe(spec: AddressSpec, waitMs: number): Promise<ProbeResult> {
     const { isExposed, log } = this.#options;
     try {
       if (!isExposed())
@@ -103,11 +103,12 @@ export class SharedAddress {
 
   /** Until the spec changes or the agent has left. */
   async #follow(candidate: Candidate, specId: string): Promise<void> {
-    const { nodeId, rows, onLeaderOverdue } = this.#options;
+    const { nodeId, rows, session } = this.#options;
     for (let row = rows.address; row?.specId === specId; row = rows.address) {
       const pause = this.#pause();
       const isOverdue = (bootSeconds() - this.#acknowledgedSeconds) * 1_000 >= overdueMs;
-      if (isOverdue && [row.holder, ...row.standby].includes(nodeId)) onLeaderOverdue();
+      // The successor of a silent leader needs these nodes at once.
+      if (isOverdue && [row.holder, ...row.standby].includes(nodeId)) session.findNewLeader();
       const orders = { row, isConfirmed: this.#hasRows && !isOverdue, nodes: () => rows.nodeAddresses };
       await candidate.step(orders);
       const hasLeft = await this.#maybeLeave(candidate, orders);

@@ -1,11 +1,18 @@
 // The agent's part in Dockerfile builds: its replicas wait for their image, and it loads the builder when that is needed.
 
 import { appendFileSync, existsSync } from 'node:fs';
+import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { BuildOrder, BuildProgress, BuildReport } from '../../src/protocol/agent/builds.ts';
+import {
+  type BuildOrder,
+  type BuildProgress,
+  type BuildReport,
+  orderBuild,
+} from '../../src/protocol/agent/builds.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { Logs } from '../logs/logs.ts';
+import type { ModuleHost } from '../module.ts';
 import { failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
 import type { Builder, BuilderOptions } from './builder.ts';
 
@@ -14,7 +21,7 @@ const awaited = 'its image to be built';
 
 export class Builds implements Lifecycle {
   readonly #options: BuilderOptions;
-  readonly #logs: Pick<Logs, 'get'>;
+  readonly #logs: Logs;
   readonly #waiting = new Map<string, Launch>();
   /** What each replica has last reported to be in the way of its build. */
   readonly #obstacles = new WeakMap<Launch, string | undefined>();
@@ -32,14 +39,18 @@ export class Builds implements Lifecycle {
     },
   };
 
-  constructor(options: BuilderOptions, logs: Pick<Logs, 'get'>) {
-    this.#options = options;
+  constructor(host: ModuleHost) {
+    const { serve, on, agentId, nodeId, runtimes, archives, secrets, logs, log } = host;
+    const directory = join(host.directory, 'builds');
+    this.#options = { directory, agentId, nodeId, engine: runtimes.container.engine, archives, secrets, log };
     this.#logs = logs;
+    serve(orderBuild, ({ image, order }) => this.#onOrder(image, order));
+    on('build.progress', (message) => this.#onProgress(message));
     // The cache of earlier builds has to expire. The next order reports an error.
-    if (existsSync(options.directory)) this.#load().catch(() => {});
+    if (existsSync(directory)) this.#load().catch(() => {});
   }
 
-  async onOrder(image: string, order: BuildOrder): Promise<BuildReport> {
+  async #onOrder(image: string, order: BuildOrder): Promise<BuildReport> {
     try {
       return (await this.#load()).onOrder(image, order);
     } catch (error) {
@@ -48,7 +59,7 @@ export class Builds implements Lifecycle {
     }
   }
 
-  onProgress({ assignmentId, output, obstacle }: BuildProgress): void {
+  #onProgress({ assignmentId, output, obstacle }: BuildProgress): void {
     const launch = this.#waiting.get(assignmentId);
     if (launch !== undefined && obstacle !== this.#obstacles.get(launch)) {
       this.#obstacles.set(launch, obstacle);

@@ -4,19 +4,14 @@
 // K2. Hooks run independently of each other and of the agent, each with a timeout.
 // K3. Hooks are killed when the agent stops.
 
-import type { LookupFunction } from 'node:net';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
 import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
-import type { Machine } from '../fingerprint/machine.ts';
 import type { Lifecycle } from '../lifecycle.ts';
-import type { Logs } from '../logs/logs.ts';
+import type { ModuleHost } from '../module.ts';
+import type { Place } from '../replicas/supervisor.ts';
 import { assignmentVariable } from '../runtimes/process/process-table.ts';
 import { environmentOf, secretNamesOf } from '../runtimes/process/process.ts';
-import type { Runtimes } from '../runtimes/runtimes.ts';
-import type { Masking } from '../secrets/masking.ts';
-import type { SecretOpening } from '../secrets/opening.ts';
 import { invocationAs } from '../users/unprivileged.ts';
 import type { Pausing } from '../volumes/pausing/pausing.ts';
 import { type Ended, runActions } from './actions.ts';
@@ -28,30 +23,8 @@ import { sendRequest, subjectOf } from './request.ts';
 type RunMessage = Extract<AgentDown, { type: 'hook.run' }>;
 type EndMessage = Extract<AgentUp, { type: 'hook.end' }>;
 
-/** The replica that a hook runs for. */
-export interface Place {
-  readonly assigned: Assigned;
-  readonly ports: Readonly<Record<string, number>>;
-}
-
-export interface HooksOptions {
-  /** The agent's directory. */
-  readonly directory: string;
-  readonly agentId: string;
-  readonly nodeId: string;
-  readonly logs: Pick<Logs, 'get' | 'note' | 'pathOf'>;
-  readonly lookup: LookupFunction;
-  /** Undefined for a replica that has been removed. */
-  readonly placeOf: (assignmentId: string) => Place | undefined;
-  /** False if the message could not be sent to a leader. */
-  readonly send: (message: EndMessage) => boolean;
-  readonly fraction: () => number;
-  readonly secrets: SecretOpening;
-  readonly masking: Masking;
-  readonly runtimes: Runtimes;
-  readonly machine: Machine;
-  readonly pausing: Pick<Pausing, 'admit'>;
-  readonly log: Log;
+interface HooksOptions extends ModuleHost {
+  readonly pausing: Pausing;
 }
 
 /** Passed to a hook in addition to its replica's environment. */
@@ -77,6 +50,7 @@ export class Hooks implements Lifecycle {
     this.#options = options;
     this.#memory = new HookMemory(options.directory, options.log);
     endLeft(options.agentId, `${hookVariable}=`);
+    options.on('hook.run', (message) => this.#onRun(message));
   }
 
   /** Returns why the replica must not start, with the hook's last output, or undefined if it may. */
@@ -95,8 +69,8 @@ export class Hooks implements Lifecycle {
     return `beforeStart failed: ${end.words}${end.output === '' ? '' : `; it wrote last:\n${end.output}`}`;
   }
 
-  // K1
-  onRun({ service, assignmentId, run }: RunMessage): void {
+  /** Starts a run unless it is recorded, and sends its result (K1). */
+  #onRun({ service, assignmentId, run }: RunMessage): void {
     const { id, hook, revision, reason, actions, isUnknown } = run;
     const send = (end: HookEnd): void =>
       void this.#options.send({ type: 'hook.end', service, assignmentId, run: id, end });
@@ -105,7 +79,7 @@ export class Hooks implements Lifecycle {
       if (end !== undefined) send(end);
       return;
     }
-    const place = isUnknown === true ? undefined : this.#options.placeOf(assignmentId);
+    const place = isUnknown === true ? undefined : this.#options.supervisor().placeOf(assignmentId);
     if (place === undefined) return send({ kind: 'notStarted' });
     try {
       this.#memory.begin(id);

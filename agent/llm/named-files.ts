@@ -11,12 +11,12 @@ import type { NamedFile } from '../../src/model/services/named-file-schema.ts';
 import { namedFileLimits } from '../../src/model/services/named-files.ts';
 import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
-import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { FilePlan, FileReport } from '../../src/protocol/agent/named-files.ts';
 import type { Lifecycle } from '../lifecycle.ts';
+import type { ModuleHost } from '../module.ts';
 import { NodeTransport } from '../network/node-transport.ts';
 import { Cleanup } from './cleanup.ts';
-import { Fetch, type FetchOptions } from './fetching.ts';
+import { Fetch } from './fetching.ts';
 import { fileLimits, type FileTiming } from './limits.ts';
 import { filesDirectoryOf } from './paths.ts';
 import { createFileServer } from './server.ts';
@@ -24,13 +24,12 @@ import { FileStore } from './store.ts';
 import { Transfer } from './transfer.ts';
 import { receiveUpload, type Upload } from './upload.ts';
 
-interface NamedFilesOptions extends Pick<FetchOptions, 'lookup' | 'log'> {
-  /** The agent's data directory. */
-  readonly directory: string;
+interface NamedFilesOptions extends Pick<
+  ModuleHost,
+  'directory' | 'insecure' | 'assigned' | 'lookup' | 'log'
+> {
   readonly credentials: Pick<CredentialFile, 'current' | 'onChange'>;
   readonly members: () => Members | undefined;
-  readonly insecure: boolean;
-  readonly assigned: () => readonly Assigned[];
   /** False without a leader. */
   readonly send: (report: FileReport) => boolean;
   readonly timing: FileTiming;

@@ -1,4 +1,4 @@
-// Streams a replica's log lines to a reader through the leader.
+// Polls the logs of replicas and of the proxy, and streams their lines to a reader through the leader.
 //
 // G1. No more lines are sent than the reader has granted credit for.
 // G2. Every stream ends with exactly one final chunk, unless the reader or the connection closed it.
@@ -11,22 +11,19 @@
 import { assert } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import { hasSecrets } from '../../src/model/security/secret-output.ts';
+import type { AgentDown } from '../../src/protocol/agent/agent.ts';
 import { withheldNote } from '../../src/protocol/agent/logs.ts';
+import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
-import type { AssignedRun } from '../replicas/supervisor.ts';
+import type { ModuleHost } from '../module.ts';
+import { AccessLogs } from '../network/access-logs.ts';
 import type { LogFile } from './file.ts';
-import type { Logs } from './logs.ts';
 import { LogReader } from './reader.ts';
 import { isSecretFree } from './secret-free.ts';
 import { type LogSource, MergedLogs, noteInstead, OneLog } from './source.ts';
 
 type Open = Extract<AgentDown, { type: 'logs.open' | 'logs.previous' | 'logs.access' }>;
-type Chunk = Extract<AgentUp, { type: 'logs.chunk' }>;
-export type LogsMessage = Extract<
-  AgentDown,
-  { type: 'logs.open' | 'logs.previous' | 'logs.access' | 'logs.credit' | 'logs.close' }
->;
 
 interface Stream {
   readonly streamId: number;
@@ -43,51 +40,52 @@ assert(
   'a chunk is one message',
 );
 
-export interface LogStreamsOptions {
-  readonly logs: Logs;
-  /** Index of the replica, or undefined when the assignment is not known here. */
-  readonly indexOf: (assignmentId: string) => number | undefined;
-  /** Whether the assignment is known here, and has no secrets. */
-  readonly isSecretFree: (assignmentId: string) => boolean;
-  /** The assignments of a service that are here now. */
-  readonly runsOf: (service: string, replica: number | undefined) => readonly AssignedRun[];
-  /** Polled, so it has the newest lines. */
-  readonly accessLogOf: (service: string) => LogFile;
-  readonly send: (chunk: Chunk) => void;
-  /** False while too much waits to be sent; lines stay in their files meanwhile. */
-  readonly canSend: () => boolean;
-  /** Whether the peer accepts unknown fields. */
-  readonly isTolerant: () => boolean;
+interface LogStreamsOptions extends ModuleHost {
+  /** Called after each poll of the replicas' logs. */
+  readonly onPolled: () => void;
 }
 
-export class LogStreams {
+export class LogStreams implements Lifecycle {
+  readonly accessLogs: AccessLogs;
   readonly #options: LogStreamsOptions;
   /** The one that has waited longest first. */
   readonly #streams = new Map<number, Stream>();
   #next: NodeJS.Immediate | undefined;
 
   constructor(options: LogStreamsOptions) {
+    const { on, directory, logs, log } = options;
     this.#options = options;
+    this.accessLogs = new AccessLogs(directory, log);
+    on(['logs.open', 'logs.previous', 'logs.access'], (open) =>
+      this.#attempt(open.streamId, () => this.#open(open)),
+    );
+    on('logs.credit', ({ streamId, credit }) => this.#onCredit(streamId, credit));
+    on('logs.close', ({ streamId }) => void this.#streams.delete(streamId));
+    on(['logs.keep', 'logs.remove'], (message) => logs.pruneRuns(message));
   }
 
-  onMessage(message: LogsMessage): void {
-    const stream = this.#streams.get(message.streamId);
-    switch (message.type) {
-      case 'logs.open':
-      case 'logs.previous':
-      case 'logs.access':
-        return this.#attempt(message.streamId, () => this.#open(message));
-      case 'logs.credit':
-        if (stream === undefined) return;
-        stream.credit = Math.min(stream.credit + message.credit, limits.logCreditLines);
-        return this.#attempt(stream.streamId, () => this.#pump(stream, turnEndMs()));
-      case 'logs.close':
-        this.#streams.delete(message.streamId);
-    }
+  start(): void {
+    this.#options.logs.start(() => {
+      this.#pumpAll();
+      this.#options.onPolled();
+    });
+    this.accessLogs.start();
+  }
+
+  close(): void {
+    this.#options.logs.stop();
+    this.accessLogs.stop();
+  }
+
+  #onCredit(streamId: number, credit: number): void {
+    const stream = this.#streams.get(streamId);
+    if (stream === undefined) return;
+    stream.credit = Math.min(stream.credit + credit, limits.logCreditLines);
+    this.#attempt(streamId, () => this.#pump(stream, turnEndMs()));
   }
 
   /** Sends the available lines of every stream. */
-  pump(): void {
+  #pumpAll(): void {
     const endMs = turnEndMs();
     for (const stream of this.#streams.values()) {
       if (performance.now() > endMs) return this.#resumeSoon();
@@ -96,7 +94,7 @@ export class LogStreams {
   }
 
   /** Ends all streams with their session. The reader opens new ones (G3). */
-  clear(): void {
+  onSessionEnd(): void {
     this.#streams.clear();
     clearImmediate(this.#next);
     this.#next = undefined;
@@ -106,7 +104,7 @@ export class LogStreams {
   #resumeSoon(): void {
     this.#next ??= setImmediate(() => {
       this.#next = undefined;
-      this.pump();
+      this.#pumpAll();
     });
   }
 
@@ -135,7 +133,7 @@ export class LogStreams {
   }
 
   #accessLog({ service, tail, follow, select }: Extract<Open, { type: 'logs.access' }>): LogSource {
-    const fileNow = (): LogFile => this.#options.accessLogOf(service);
+    const fileNow = (): LogFile => this.accessLogs.of(service);
     const file = fileNow();
     const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select });
     return this.#logOf(0, reader, () => follow && fileNow() === file);
@@ -144,12 +142,12 @@ export class LogStreams {
   #liveLog(open: Extract<Open, { type: 'logs.open' }>): LogSource | undefined {
     const { assignmentId, task, tail, follow, select } = open;
     const { logs } = this.#options;
-    const index = task ?? this.#options.indexOf(assignmentId);
+    const index = task ?? this.#options.supervisor().placeOf(assignmentId)?.assigned.index;
     const live = logs.get(assignmentId);
     const file = live ?? (task === undefined ? undefined : logs.runs.of(assignmentId));
     if (index === undefined || file === undefined) return undefined;
     // G7
-    if (open.withoutSecrets && !(live ? this.#options.isSecretFree(assignmentId) : isSecretFree(file)))
+    if (open.withoutSecrets && !(live ? this.#isSecretFree(assignmentId) : isSecretFree(file)))
       return noteInstead(index, withheldNote(`the log of ${assignmentId}`));
     logs.poll(assignmentId);
     const reader = new LogReader(file, { tail, until: follow ? undefined : file.end, select });
@@ -163,10 +161,11 @@ export class LogStreams {
     const replaced = logs.previous
       .of(service, replica)
       .map(({ index, file }) => ({ index, file, until: undefined, isFree: isSecretFree(file) }));
-    const earlier = this.#options.runsOf(service, replica).map(({ assignmentId, index, startedAt }) => {
+    const runs = this.#options.supervisor().runsOf(service, replica);
+    const earlier = runs.map(({ assignmentId, index, startedAt }) => {
       const file = logs.open(assignmentId);
       const until = startedAt === undefined ? file.end : file.endAt(Date.parse(startedAt));
-      return { index, file, until, isFree: this.#options.isSecretFree(assignmentId) };
+      return { index, file, until, isFree: this.#isSecretFree(assignmentId) };
     });
     const all = [...replaced, ...earlier];
     const withheld = withoutSecrets ? all.filter(({ isFree }) => !isFree) : []; // G7
@@ -181,13 +180,20 @@ export class LogStreams {
     return new MergedLogs([...sources, ...notes]);
   }
 
+  /** False for an assignment that is not known here. */
+  #isSecretFree(assignmentId: string): boolean {
+    const place = this.#options.supervisor().placeOf(assignmentId);
+    return place !== undefined && !hasSecrets(place.assigned.workload);
+  }
+
   #logOf(index: number, reader: LogReader, isFollowed: () => boolean): LogSource {
-    return new OneLog({ index, reader, isFollowed, isTolerant: this.#options.isTolerant });
+    const isTolerant = (): boolean => this.#options.session.capabilities.has('level2');
+    return new OneLog({ index, reader, isFollowed, isTolerant });
   }
 
   #pump(stream: Stream, endMs: number): void {
     const { streamId, source } = stream;
-    while (stream.credit > 0 && this.#options.canSend()) {
+    while (stream.credit > 0 && this.#options.session.canSend) {
       const { lines, state } = source.next(Math.min(stream.credit, chunkLinesMax));
       stream.credit -= lines.length;
       if (lines.length > 0)

@@ -13,7 +13,6 @@ import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { Log } from '../../src/lib/log.ts';
 import type { NodeProxy } from '../../src/model/network/network-rows.ts';
 import { urlOfService } from '../../src/model/network/service-address.ts';
 import { rolloutDefaults } from '../../src/model/services/rollout-policy.ts';
@@ -21,61 +20,35 @@ import { version } from '../../src/model/version.ts';
 import { buildOf } from '../../src/platform/build.ts';
 import { boundLog } from '../../src/platform/fs/bound-log.ts';
 import { saveRelayPort } from '../../src/platform/fs/relay-port-file.ts';
-import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import type { Members } from '../../src/platform/pki/members.ts';
-import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
+import type { AgentDown, Assigned } from '../../src/protocol/agent/agent.ts';
 import { type FromProxy, linkVersionOf, type ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import type { Demand } from '../../src/protocol/agent/traffic.ts';
 import { SharedAddress } from '../address/shared-address.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
+import type { ModuleHost } from '../module.ts';
 import type { Otel } from '../otel/otel.ts';
 import type { Status } from '../replicas/status.ts';
-import type { Users } from '../users/users.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
-import type { ServiceNames } from './names/service-names.ts';
-import type { ProxyPorts } from './ports.ts';
-import type { ProxyCredentials } from './proxy-credentials.ts';
+import { chooseProxyPorts, type ProxyPorts } from './ports.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
 import { isOwnDirectory, proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' | 'network.secrets' }>;
-type LocalReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
 
-export interface NetworkOptions {
-  readonly nodeId: string;
-  /** The agent's directory. */
-  readonly directory: string;
-  /** Undefined before the first leader. */
-  readonly clusterId: () => string | undefined;
-  readonly credentials: CredentialFile;
-  readonly proxyCredentials: ProxyCredentials;
+export interface NetworkOptions extends ModuleHost {
+  /** The ports that the operator has chosen. */
+  readonly proxyPorts: Partial<ProxyPorts>;
   /** Is called while the proxy waits for a certificate of its own (N4). */
   readonly onCertificateNeeded: () => void;
-  readonly insecure: boolean;
-  readonly ports: ProxyPorts;
-  readonly users: Users;
-  /** Absent: this agent provides none. */
-  readonly names?: ServiceNames | undefined;
-  /** From a proxy that runs as another user. */
+  /** Gets the lines of a proxy that runs as another user. */
   readonly onAccessLog: (service: string, lines: string) => void;
   /** Exports the proxy's requests. */
-  readonly otel?: Pick<Otel, 'selection' | 'running'>;
-  /** This node's replicas that have ports. */
-  readonly replicas: () => readonly LocalReplica[];
-  /** Sends to the leader, if it supports the message. */
-  readonly send: (
-    message: Extract<AgentUp, { type: 'proxy' | 'traffic' | 'demand' | 'model.usage' | 'address' }>,
-  ) => void;
+  readonly otel: Otel;
   readonly onMembers: () => void;
-  /** See address/shared-address.ts. */
-  readonly onLeaderOverdue?: () => void;
-  readonly fraction: () => number;
-  readonly log: Log;
-  /** Default: that of this build. */
-  readonly program?: string;
 }
 
 /** A proxy without services and routes exits after this long. */
@@ -86,6 +59,7 @@ const logPollMs = 60_000;
 export class Network implements Lifecycle {
   readonly address: SharedAddress;
   readonly #options: NetworkOptions;
+  readonly #ports: ProxyPorts;
   readonly #rows: KnownRows;
   readonly #secrets: KnownSecrets;
   readonly #link: ProxyLink;
@@ -112,7 +86,8 @@ export class Network implements Lifecycle {
 
   constructor(options: NetworkOptions) {
     this.#options = options;
-    const { directory, credentials, users, program = proxyProgram, fraction, log } = options;
+    const { directory, credentials, users, fraction, log } = options;
+    this.#ports = chooseProxyPorts(options.proxyPorts, directory, log);
     this.#isolation = users.proxy && new Isolation(directory, credentials);
     this.#rows = new KnownRows(directory, log);
     this.#members = this.#rows.members;
@@ -121,7 +96,7 @@ export class Network implements Lifecycle {
     this.#logTimer = setInterval(() => this.#boundLog(), logPollMs);
     this.#link = new ProxyLink({
       path: () => this.#socket(),
-      program,
+      program: proxyProgram,
       users,
       greeting: () => this.#greeting(),
       onMessage: (message) => this.#onProxy(message),
@@ -130,14 +105,10 @@ export class Network implements Lifecycle {
       log,
     });
     this.address = new SharedAddress({
-      nodeId: options.nodeId,
+      ...options,
       rows: this.#rows,
       isExposed: () => this.#isExposed,
-      send: options.send,
       pingProxy: (hasNewAddress) => this.#link.send({ type: 'ping', hasNewAddress }),
-      onLeaderOverdue: () => options.onLeaderOverdue?.(),
-      fraction,
-      log,
     });
     this.#unsubscribe = [
       credentials.onChange(() => this.#link.refresh()),
@@ -147,12 +118,12 @@ export class Network implements Lifecycle {
       }),
     ];
     options.names?.update(this.#rows.named); // Before any replica starts.
+    options.on(['network', 'network.secrets'], (message) => this.#onMessage(message));
   }
 
   /** Starts from the rows that an earlier agent saved. */
   start(): void {
     this.#decide();
-    this.address.start();
   }
 
   /** Lets the leader send only the rows that this agent lacks. */
@@ -197,7 +168,7 @@ export class Network implements Lifecycle {
     if (this.#demand !== undefined) this.#options.send({ type: 'demand', demand: this.#demand });
   }
 
-  onMessage(message: NetworkMessage): void {
+  #onMessage(message: NetworkMessage): void {
     if (message.type === 'network') {
       if (this.#rows.onMessage(message)) this.#onRows();
       const { version: told, complete, rows } = message;
@@ -230,7 +201,7 @@ export class Network implements Lifecycle {
     this.#isSending = true;
     setImmediate(() => {
       this.#isSending = false;
-      const message: ToProxy = { type: 'replicas', replicas: [...this.#options.replicas()] };
+      const message: ToProxy = { type: 'replicas', replicas: [...this.#options.supervisor().serving] };
       const text = JSON.stringify(message);
       if (text === this.#told) return;
       this.#told = text;
@@ -306,7 +277,7 @@ export class Network implements Lifecycle {
 
   #greeting(): ToProxy[] {
     const { version: told, all } = this.#rows;
-    const replicas: ToProxy = { type: 'replicas', replicas: [...this.#options.replicas()] };
+    const replicas: ToProxy = { type: 'replicas', replicas: [...this.#options.supervisor().serving] };
     this.#told = JSON.stringify(replicas);
     return [
       this.#attachment(),
@@ -337,7 +308,7 @@ export class Network implements Lifecycle {
   }
 
   #attachment(): ToProxy {
-    const { nodeId: node, clusterId, directory, ports, program } = this.#options;
+    const { nodeId: node, clusterId, directory } = this.#options;
     const own = this.#options.proxyCredentials.current;
     return {
       type: 'attach',
@@ -345,22 +316,22 @@ export class Network implements Lifecycle {
       clusterId: clusterId() ?? '',
       directory,
       isExposed: this.#isExposed,
-      ports,
+      ports: this.#ports,
       version: linkVersionOf(buildOf(version)),
-      program: program ?? proxyProgram,
+      program: proxyProgram,
       socket: this.#socket(),
       isolated: this.#isolation?.facts(own),
       credentials: this.#isolation === undefined ? own : undefined,
-      otel: this.#options.otel?.selection,
+      otel: this.#options.otel.selection,
     };
   }
 
   #onProxy(message: FromProxy): void {
     if (message.type === 'access') return this.#options.onAccessLog(message.service, message.lines);
-    if (message.type === 'requests') return this.#options.otel?.running?.onRequests(message);
+    if (message.type === 'requests') return this.#options.otel.running?.onRequests(message);
     if (message.type === 'pong') return this.address.onPong(message.lacksPorts);
     if (message.type === 'demand') this.#demand = message.demand;
-    if (message.type !== 'listening') return this.#options.send(message);
+    if (message.type !== 'listening') return void this.#options.send(message);
     const { port, dns, routePorts, problems, build = null } = message;
     this.#busy = message.busy ?? [];
     if (port !== undefined && this.#isolation !== undefined) saveRelayPort(this.#options.directory, port);

@@ -1,38 +1,21 @@
 // Exports the logs of this node's replicas and the requests of its proxy, directly to the receiver.
 
 import { rmSync } from 'node:fs';
-import type { LookupFunction } from 'node:net';
 import { join } from 'node:path';
 import { z } from 'zod';
 import { systemClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
 import type { Attributes } from '../../src/platform/otlp/encoding.ts';
 import { Exporter, type ExporterOptions } from '../../src/platform/otlp/exporter.ts';
 import { post } from '../../src/platform/otlp/receiver.ts';
-import type { CredentialFile } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
-import type { Assigned, DeliveredSecret } from '../../src/protocol/agent/agent.ts';
-import type { ExportStats, OtelConfig, RequestBatch } from '../../src/protocol/agent/otel.ts';
+import type { DeliveredSecret } from '../../src/protocol/agent/agent.ts';
+import type { OtelConfig, RequestBatch } from '../../src/protocol/agent/otel.ts';
 import { readWhole } from '../files.ts';
-import type { Logs } from '../logs/logs.ts';
+import type { ModuleHost } from '../module.ts';
 import { ReplicaLogs } from './replica-logs.ts';
 import { accessLogOf, spanOf } from './requests.ts';
-
-export interface NodeExportOptions {
-  /** The agent's directory. */
-  readonly directory: string;
-  readonly nodeId: string;
-  readonly clusterId: () => string | undefined;
-  readonly credentials: Pick<CredentialFile, 'current'>;
-  readonly lookup: LookupFunction;
-  readonly logs: Logs;
-  readonly assigned: () => readonly Assigned[];
-  /** Sends to the leader, if there is one. */
-  readonly report: (stats: ExportStats[]) => void;
-  readonly log: Log;
-}
 
 const reportMs = 5_000;
 
@@ -40,7 +23,7 @@ const itemsSchema = z.array(z.object({ resource: z.string(), json: z.string() })
 const queuesSchema = z.object({ logs: itemsSchema, traces: itemsSchema });
 
 export class NodeExport {
-  readonly #options: NodeExportOptions;
+  readonly #host: ModuleHost;
   readonly #queueFile: string;
   readonly #logs: Exporter;
   readonly #traces: Exporter;
@@ -48,14 +31,16 @@ export class NodeExport {
   #config: OtelConfig;
   #replicas: ReplicaLogs | undefined;
 
-  constructor(options: NodeExportOptions, config: OtelConfig) {
-    this.#options = options;
+  constructor(host: ModuleHost, config: OtelConfig) {
+    this.#host = host;
     this.#config = config;
-    this.#queueFile = join(options.directory, 'otel-queue.json');
+    this.#queueFile = join(host.directory, 'otel-queue.json');
     const sending = { post: this.#post, clock: systemClock, random: Math.random };
     this.#logs = new Exporter('logs', sending);
     this.#traces = new Exporter('traces', sending);
-    this.#timer = setInterval(() => options.report([this.#logs.stats, this.#traces.stats]), reportMs).unref();
+    const report = (): boolean =>
+      host.send({ type: 'otel.stats', stats: [this.#logs.stats, this.#traces.stats] });
+    this.#timer = setInterval(report, reportMs).unref();
     this.#restoreQueues();
   }
 
@@ -69,7 +54,7 @@ export class NodeExport {
     if (!config.selection.logs) this.#replicas = undefined;
     else
       this.#replicas ??= new ReplicaLogs({
-        ...this.#options,
+        ...this.#host,
         exporter: this.#logs,
         sinceMs: config.sinceMs,
         node: () => this.#node,
@@ -100,7 +85,7 @@ export class NodeExport {
   }
 
   get #node(): Attributes {
-    return { 'host.name': this.#options.nodeId, 'orion.cluster.id': this.#options.clusterId() };
+    return { 'host.name': this.#host.nodeId, 'orion.cluster.id': this.#host.clusterId() };
   }
 
   #restoreQueues(): void {
@@ -110,7 +95,7 @@ export class NodeExport {
       for (const item of saved?.logs ?? []) this.#logs.add(item);
       for (const item of saved?.traces ?? []) this.#traces.add(item);
     } catch (error) {
-      this.#options.log({ error: messageOf(error) }, 'cannot read the saved OpenTelemetry queue');
+      this.#host.log({ error: messageOf(error) }, 'cannot read the saved OpenTelemetry queue');
     }
   }
 
@@ -120,11 +105,11 @@ export class NodeExport {
       name: secret.name,
       text: secret.sealed && this.#open(secret.name, secret.sealed),
     };
-    return post({ endpoint, ca, secret: opened, lookup: this.#options.lookup }, ...request);
+    return post({ endpoint, ca, secret: opened, lookup: this.#host.lookup }, ...request);
   };
 
   #open(name: string, sealed: DeliveredSecret): string | undefined {
-    const { current } = this.#options.credentials;
+    const { current } = this.#host.credentials;
     try {
       return current && openSecret(name, sealed, current.box).toString();
     } catch {

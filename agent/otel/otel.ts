@@ -7,9 +7,11 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { type OtelConfig, otelConfigSchema, type OtelSelection } from '../../src/protocol/agent/otel.ts';
 import { readWhole, writeWhole } from '../files.ts';
 import type { Lifecycle } from '../lifecycle.ts';
-import type { NodeExport, NodeExportOptions } from './node-export.ts';
+import type { ModuleHost } from '../module.ts';
+import type { NodeExport } from './node-export.ts';
 
-export interface OtelOptions extends NodeExportOptions {
+interface OtelOptions extends ModuleHost {
+  /** The export has started, stopped or changed its selection. */
   readonly onChange: () => void;
 }
 
@@ -23,6 +25,7 @@ export class Otel implements Lifecycle {
   constructor(options: OtelOptions) {
     this.#options = options;
     this.#path = join(options.directory, 'otel.json');
+    options.on('otel.config', ({ config }) => this.#onConfig(config));
   }
 
   get running(): NodeExport | undefined {
@@ -41,7 +44,7 @@ export class Otel implements Lifecycle {
     await this.#attempt('start', () => this.#apply());
   }
 
-  onConfig(config: OtelConfig | undefined): void {
+  #onConfig(config: OtelConfig | undefined): void {
     this.#config = config;
     void this.#attempt('save its configuration', () =>
       config === undefined ? rmSync(this.#path, { force: true }) : writeWhole(this.#path, config),

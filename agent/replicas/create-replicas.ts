@@ -18,8 +18,7 @@ export interface Replicas {
 
 /** `start` counts the starts of this agent, so that its reports are newer than those of the last one. */
 export function createReplicas(host: ModuleHost, modules: Modules, start: number): Replicas {
-  const { on, send, session, directory, runtimes, lease, logs, records, names } = host;
-  const { desired, masking, timing, prng, log } = host;
+  const { on, send, session, directory, desired, masking, timing, log } = host;
   const { lifecycles, pausing, network, reconciler, maskedLogs } = modules;
   const nextSequence = createSequence(start);
   const onStatus = (status: Status): void => {
@@ -30,13 +29,12 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
       send(session.capabilities.has('level2') ? masked : forFirstRelease(masked));
     });
   };
-  const healthFiles = new HealthFiles(directory, log);
-  const shared = { runtimes, lease, ports: new PortBook(), logs, records, healthFiles, pausing };
+  const ofSteps = { ports: new PortBook(), healthFiles: new HealthFiles(directory, log) };
   const supervisor = new Supervisor({
-    ...shared,
-    steps: replicaSteps({ ...modules, ...shared, directory, names }),
-    timing,
-    prng,
+    ...host,
+    ...ofSteps,
+    steps: replicaSteps(host, modules, ofSteps),
+    pausing,
     nextSequence,
     onStatus,
     urlOf: (service) => network.urlOf(service),
@@ -44,7 +42,6 @@ export function createReplicas(host: ModuleHost, modules: Modules, start: number
     isRecovering: (service) => network.isRecovering(service),
     faultOf: (assigned) => reconciler.faultOf(assigned),
     drainSecondsOf: (assigned) => network.drainSecondsOf(assigned),
-    log,
   });
   const acceptance = new Acceptance({
     desired,

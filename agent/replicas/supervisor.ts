@@ -11,12 +11,11 @@
 // V8. A replica of a waking or recovering service counts as running as soon as it is ready, even before `aliveMs`: no other one serves.
 // V9. A held replica gets its files and its image, and then waits until the leader releases it.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { backoffMs } from '../../src/lib/backoff.ts';
 import { systemClock } from '../../src/lib/clock.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
-import type { Prng } from '../../src/lib/prng.ts';
 import { sharesLoopback } from '../../src/model/network/client-source.ts';
 import { proxyProtocolPorts } from '../../src/model/network/published-ports.ts';
 import type { ReplicaData } from '../../src/model/services/data-schema.ts';
@@ -25,22 +24,17 @@ import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { ToProxy } from '../../src/protocol/agent/proxy-link.ts';
 import { HealthChecks } from '../checks/health-checks.ts';
 import type { HealthFiles } from '../checks/health-files.ts';
-import type { Place } from '../hooks/hooks.ts';
 import { lastLinesOf } from '../logs/last-lines.ts';
-import type { Logs } from '../logs/logs.ts';
 import { dataOf } from '../mounts/replica-data.ts';
 import { isSameHandle, type Handle, type Runtime } from '../runtimes/runtime.ts';
-import type { Runtimes } from '../runtimes/runtimes.ts';
-import type { AgentTiming } from '../timing.ts';
+import type { SharedParts } from '../shared-parts.ts';
 import type { Pausing } from '../volumes/pausing/pausing.ts';
 import { isAttempt, timeLeftMs, withResult } from './attempt.ts';
 import { drainLimitMs } from './draining.ts';
 import { LaunchGate } from './launch-gate.ts';
 import { Launcher } from './launcher.ts';
-import type { Lease } from './lease.ts';
 import { hasOutput, type OutputReport, readOutput } from './output.ts';
 import type { PortBook } from './ports.ts';
-import type { Records } from './records.ts';
 import { newReplica, processOf, step, type Exit, type ReplicaEffect, type ReplicaInput } from './replica.ts';
 import { Restarts } from './restarts.ts';
 import {
@@ -105,23 +99,24 @@ export interface RunningReplica {
   readonly runtime: Runtime;
 }
 
-/** With its ports. */
+/** A replica with its ports, whether it runs or not. */
+export interface Place {
+  readonly assigned: Assigned;
+  readonly ports: Readonly<Record<string, number>>;
+}
+
 export type LiveReplica = RunningReplica & Place;
 
 type ServingReplica = Extract<ToProxy, { type: 'replicas' }>['replicas'][number];
 
-export interface SupervisorOptions {
+interface SupervisorOptions extends Pick<
+  SharedParts,
+  'runtimes' | 'logs' | 'records' | 'lease' | 'timing' | 'prng' | 'log'
+> {
   readonly steps: readonly ReplicaStep[];
-  readonly runtimes: Runtimes;
   readonly ports: PortBook;
-  readonly logs: Logs;
-  readonly records: Records;
-  readonly lease: Pick<Lease, 'isOver' | 'publish'>;
   readonly pausing: Pick<Pausing, 'interrupt' | 'pausedTimeOf'>;
-  readonly timing: AgentTiming;
   readonly healthFiles: HealthFiles;
-  /** For the jitter of back-offs. */
-  readonly prng: Prng;
   readonly nextSequence: () => number;
   readonly onStatus: (status: Status) => void;
   /** The current URL of a service, if known. */
@@ -130,10 +125,9 @@ export interface SupervisorOptions {
   readonly isWaking: (service: string) => boolean;
   readonly isRecovering: (service: string) => boolean;
   /** Why a replica must not go on, such as a failed disk. It is stopped as if it were unhealthy. */
-  readonly faultOf?: (assigned: Assigned) => string | undefined;
+  readonly faultOf: (assigned: Assigned) => string | undefined;
   /** The service's `rollout.drainSeconds` while this replica has open requests, otherwise 0. */
   readonly drainSecondsOf: (assigned: Assigned) => number;
-  readonly log: Log;
 }
 
 export class Supervisor {
@@ -281,10 +275,6 @@ export class Supervisor {
     return unit && { assigned: unit.replica.assigned, ports: unit.ports };
   }
 
-  indexOf(assignmentId: string): number | undefined {
-    return this.#units.get(assignmentId)?.replica.assigned.index;
-  }
-
   /** The assignments of a service, or of one of its replicas; `startedAt`: of the process that runs now, if any. */
   runsOf(service: string, replica: number | undefined): readonly AssignedRun[] {
     return [...this.#units.values()]
@@ -309,9 +299,8 @@ export class Supervisor {
       unit.desired = 'stopped';
       this.#want(unit, isReplaced && this.#isServing(unit));
     }
-    while ([...this.#units.values()].some(({ replica }) => replica.phase.kind !== 'ended')) {
-      await new Promise((resolve) => setTimeout(resolve, this.#options.timing.stoppingPollMs));
-    }
+    while ([...this.#units.values()].some(({ replica }) => replica.phase.kind !== 'ended'))
+      await sleep(this.#options.timing.stoppingPollMs);
   }
 
   /** Stops supervising, and leaves the processes running (V5). */
@@ -651,7 +640,7 @@ export class Supervisor {
       const { phase, assigned } = unit.replica;
       if (phase.kind !== 'starting' && phase.kind !== 'running') continue;
       const runtime = this.#runtimeOf(unit);
-      const fault = runtime.faultOf?.(assigned) ?? this.#options.faultOf?.(assigned);
+      const fault = runtime.faultOf?.(assigned) ?? this.#options.faultOf(assigned);
       if (unit.adopted && !runtime.isAlive(phase.process)) void this.#onEnded(unit, phase.process);
       else if (fault !== undefined) this.#onUnhealthy(assigned.assignmentId, phase.process, fault);
     }

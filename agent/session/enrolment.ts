@@ -2,20 +2,16 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
-import { type CredentialFile, newCredentials } from '../../src/platform/pki/credentials.ts';
+import { newCredentials } from '../../src/platform/pki/credentials.ts';
 import { NextKeys } from '../../src/platform/pki/next-keys.ts';
 import { provedMachine, secretOfOffer } from '../../src/platform/pki/proved-machine.ts';
 import type { AgentDown, AgentUp } from '../../src/protocol/agent/agent.ts';
+import type { SharedParts } from '../shared-parts.ts';
 
-export interface EnrolmentOptions {
-  readonly directory: string;
-  readonly nodeId: string;
-  readonly credentials: CredentialFile;
+interface EnrolmentOptions extends Pick<SharedParts, 'directory' | 'nodeId' | 'credentials' | 'log'> {
   readonly send: (message: AgentUp) => void;
   /** From then on, the agent uses only TLS. */
   readonly onEnrolled: () => void;
-  readonly log: Log;
 }
 
 export class Enrolment {

@@ -8,21 +8,16 @@ import { dirname, join } from 'node:path';
 import { installText, runtimeText } from '../../src/model/services/runtime-versions.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isWritable } from '../files.ts';
-import type { Machine } from '../fingerprint/machine.ts';
 import { runCommand } from '../hooks/command.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import { assignmentVariable } from '../runtimes/process/process-table.ts';
 import { environmentOf } from '../runtimes/process/process.ts';
+import type { SharedParts } from '../shared-parts.ts';
 import { invocationAs } from '../users/unprivileged.ts';
 import { isShared } from './build-variables.ts';
 import { sourceLimits } from './limits.ts';
 
-export interface BuildOptions {
-  /** The agent's directory. */
-  readonly directory: string;
-  readonly agentId: string;
-  readonly nodeId: string;
-  readonly machine: Machine;
+interface BuildOptions extends Pick<SharedParts, 'directory' | 'agentId' | 'nodeId' | 'machine'> {
   readonly assigned: Assigned;
   /** The command for the shell. */
   readonly build: string;

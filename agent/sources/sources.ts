@@ -7,15 +7,12 @@
 
 import { createReadStream, mkdirSync, rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
-import type { ArchiveClient } from '../../src/client/archives.ts';
 import { messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import { isErrno } from '../files.ts';
-import type { Machine } from '../fingerprint/machine.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import type { Lifecycle } from '../lifecycle.ts';
-import type { Logs } from '../logs/logs.ts';
+import type { ModuleHost } from '../module.ts';
 import { giveDirectory } from '../users/ownership.ts';
 import { resultAs } from '../users/user-files.ts';
 import { runBuild } from './building.ts';
@@ -24,20 +21,6 @@ import { fetchArchive } from './fetching.ts';
 import { watchGrowth } from './growth.ts';
 import { sourceLimits } from './limits.ts';
 import { type Version, Versions } from './versions.ts';
-
-export interface SourcesOptions {
-  /** The agent's directory. */
-  readonly directory: string;
-  readonly agentId: string;
-  readonly nodeId: string;
-  readonly machine: Machine;
-  /** Downloads from the known peers. */
-  readonly archives: Pick<ArchiveClient, 'read'>;
-  readonly logs: Pick<Logs, 'note' | 'pathOf'>;
-  /** Replicas of this node that run, or may run again. */
-  readonly assigned: () => readonly Assigned[];
-  readonly log: Log;
-}
 
 interface Job {
   readonly version: Version;
@@ -52,7 +35,7 @@ interface Job {
 const pollMs = 100;
 
 export class Sources implements Lifecycle {
-  readonly #options: SourcesOptions;
+  readonly #host: ModuleHost;
   readonly #versions: Versions;
   /** By key. */
   readonly #jobs = new Map<string, Job>();
@@ -61,12 +44,10 @@ export class Sources implements Lifecycle {
   readonly #working = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
-  constructor(options: SourcesOptions) {
-    this.#options = options;
-    this.#versions = new Versions(options.directory, options.log, {
-      isSplit: options.machine.user !== undefined,
-    });
-    endLeft(options.agentId, `${buildVariable}=`);
+  constructor(host: ModuleHost) {
+    this.#host = host;
+    this.#versions = new Versions(host.directory, host.log, { isSplit: host.machine.user !== undefined });
+    endLeft(host.agentId, `${buildVariable}=`);
   }
 
   /** Call once `assigned` returns the adopted replicas. */
@@ -76,7 +57,7 @@ export class Sources implements Lifecycle {
     this.#timer = setInterval(() => void this.#prune(), sourceLimits.pruneMs);
   }
 
-  // S2
+  /** Aborts all jobs (S2). */
   close(): void {
     clearInterval(this.#timer);
     this.#closing.abort();
@@ -104,7 +85,7 @@ export class Sources implements Lifecycle {
         continue;
       }
       if (known !== undefined) {
-        this.#options.logs.note(assigned.assignmentId, 'waiting for another replica to prepare the files'); // S1
+        this.#host.logs.note(assigned.assignmentId, 'waiting for another replica to prepare the files'); // S1
       }
       return this.#waitFor(known ?? this.#begin(version, assigned), isWanted, onProgress);
     }
@@ -144,7 +125,7 @@ export class Sources implements Lifecycle {
       return undefined;
     }
     this.#working.add(version.key);
-    const files = [archive, this.#options.logs.pathOf(assigned.assignmentId)];
+    const files = [archive, this.#host.logs.pathOf(assigned.assignmentId)];
     const endWatch = watchGrowth(files, () => this.#reportProgress(version));
     try {
       await this.#versions.remove(version);
@@ -180,14 +161,14 @@ export class Sources implements Lifecycle {
 
   /** Returns why the build failed, or undefined. Other errors reject. */
   async #fill(version: Version, assigned: Assigned, signal: AbortSignal): Promise<string | undefined> {
-    const { archives, logs } = this.#options;
+    const { archives, logs } = this.#host;
     const { source, build, key } = version;
     const archive = this.#versions.archiveOf(version);
     const versionDirectory = this.#versions.directoryOf(version);
     const note = (text: string): void => logs.note(assigned.assignmentId, text);
     note(`fetching its files (${Math.ceil(source.bytes / 1024)}Ki)`);
     await fetchArchive(source, archive, { archives, signal });
-    const { user } = this.#options.machine;
+    const { user } = this.#host.machine;
     if (user === undefined) mkdirSync(versionDirectory, { mode: 0o755 });
     else giveDirectory(versionDirectory, user, 0o755);
     const limits = { bytesMax: source.bytes, entriesMax: sourceLimits.entriesMax };
@@ -201,7 +182,7 @@ export class Sources implements Lifecycle {
     const startMs = performance.now();
     const logFile = logs.pathOf(assigned.assignmentId);
     const problem = await runBuild({
-      ...this.#options,
+      ...this.#host,
       assigned,
       build,
       key,
@@ -227,7 +208,7 @@ export class Sources implements Lifecycle {
 
   /** Versions that replicas use or wait for. */
   get #needed(): readonly Version[] {
-    const ofReplicas = this.#options.assigned().flatMap((assigned) => this.#versions.of(assigned) ?? []);
+    const ofReplicas = this.#host.assigned().flatMap((assigned) => this.#versions.of(assigned) ?? []);
     return [...ofReplicas, ...[...this.#jobs.values()].map(({ version }) => version)];
   }
 
@@ -246,7 +227,7 @@ export class Sources implements Lifecycle {
         await this.#versions.remove(surplus);
       }
     } catch (error) {
-      this.#options.log({ error: messageOf(error) }, 'cannot remove unused service files');
+      this.#host.log({ error: messageOf(error) }, 'cannot remove unused service files');
     }
   }
 

@@ -6,16 +6,14 @@
 // N2. The next agent kills programs that a killed agent left behind.
 // N3. A program is killed when its replica's process exits or its user disconnects.
 
-import type { LookupFunction, Socket } from 'node:net';
+import type { Socket } from 'node:net';
 import { constants } from 'node:os';
 import { dirname } from 'node:path';
-import { PassThrough, type Readable } from 'node:stream';
+import { PassThrough, type Readable, type Writable } from 'node:stream';
 import type { WebSocket } from 'ws';
 import { unreachable } from '../../src/lib/assert.ts';
-import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf, OrionError } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { Log } from '../../src/lib/log.ts';
 import { relayHeader, tunnelHeader } from '../../src/model/capabilities.ts';
 import { openWebSocket } from '../../src/platform/net/peer-sockets.ts';
 import { connectLoopback } from '../../src/platform/net/sockets.ts';
@@ -27,6 +25,7 @@ import { prefaceOf } from '../checks/probes.ts';
 import { endLeftIf } from '../hooks/left-programs.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
+import type { ModuleHost } from '../module.ts';
 import type { LiveReplica } from '../replicas/supervisor.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
@@ -35,15 +34,9 @@ import type { Pausing } from '../volumes/pausing/pausing.ts';
 type Message = Extract<AgentDown, { type: 'tunnel' }>;
 type RequestOf<Kind extends TunnelRequest['kind']> = Extract<TunnelRequest, { kind: Kind }>;
 
-export interface TunnelsOptions {
-  readonly agentId: string;
-  /** The peer of the session. With `relay`, it forwards to the leader. */
-  readonly peer: () => { readonly url: string; readonly relay: boolean };
-  readonly security: () => Security | undefined;
-  readonly lookup: LookupFunction;
-  readonly liveOf: (assignmentId: string) => LiveReplica | undefined;
-  readonly pausing: Pick<Pausing, 'admit'>;
-  readonly log: Log;
+interface TunnelsOptions extends ModuleHost {
+  readonly pausing: Pausing;
+  readonly openGateway: () => Promise<Socket>;
 }
 
 /** What is at the end of a tunnel. */
@@ -55,7 +48,7 @@ interface End {
 
 interface Tunnel {
   readonly replica: LiveReplica;
-  readonly pausing: TunnelsOptions['pausing'];
+  readonly pausing: Pausing;
   /** Kills the program, if there is one (N3). */
   onReplicaGone: () => void;
 }
@@ -72,10 +65,16 @@ export class Tunnels implements Lifecycle {
   constructor(options: TunnelsOptions) {
     this.#options = options;
     endLeftIf(options.agentId, (variables, pid) => variables.includes(`${attachedVariable}=${pid}`)); // N2
+    options.on('tunnel', (message) => this.#onRequest(message));
+    options.on('models.connect', ({ id }) =>
+      this.#connect(id, (socket) =>
+        serve(socket, async (frames) => socketEnd(await options.openGateway(), frames)),
+      ),
+    );
   }
 
-  onRequest({ id, assignmentId, request }: Message): void {
-    const replica = this.#options.liveOf(assignmentId);
+  #onRequest({ id, assignmentId, request }: Message): void {
+    const replica = this.#options.supervisor().liveOf(assignmentId);
     this.#connect(id, (socket) => {
       if (replica === undefined) return refuse(socket, 'The replica is no longer running.');
       const tunnel = { replica, pausing: this.#options.pausing, onReplicaGone: () => {} };
@@ -83,11 +82,6 @@ export class Tunnels implements Lifecycle {
       socket.once('close', () => this.#open.delete(tunnel));
       serve(socket, (frames) => openEnd(tunnel, frames, request));
     });
-  }
-
-  /** Opens a tunnel to a socket on this machine. */
-  onSocket(id: string, open: () => Promise<Socket>): void {
-    this.#connect(id, (socket) => serve(socket, async (frames) => socketEnd(await open(), frames)));
   }
 
   /** Opens a tunnel for a download or an upload. The signal of `run` is aborted when the tunnel closes. */
@@ -99,7 +93,7 @@ export class Tunnels implements Lifecycle {
       const closed = new AbortController();
       const input = new PassThrough();
       const frames = new FrameSocket(socket, {
-        onFrame: ({ data }) => (data.length > 0 ? writeTo(input, data) : void input.end()),
+        onFrame: forwardTo(input),
         onClose: () => closed.abort(),
       });
       void run(frames, closed.signal, input)
@@ -112,15 +106,16 @@ export class Tunnels implements Lifecycle {
   }
 
   #connect(id: string, onOpen: (socket: WebSocket) => void): void {
-    const { url, relay } = this.#options.peer();
-    const socket = openWebSocket({ target: url, security: this.#options.security() }, '/ws/tunnel', {
-      lookup: this.#options.lookup,
+    const { peers, credentials, lookup, log } = this.#options;
+    const { url, relay } = peers.taken;
+    const socket = openWebSocket({ target: url, security: credentials.current }, '/ws/tunnel', {
+      lookup,
       handshakeTimeout: limits.tunnelOpenMs,
       maxPayload: limits.tunnelFrameBytesMax,
       perMessageDeflate: false,
       headers: { [tunnelHeader]: id, ...(relay && { [relayHeader]: '1' }) },
     });
-    socket.on('error', (error) => this.#options.log({ error: messageOf(error) }, 'a tunnel failed'));
+    socket.on('error', (error) => log({ error: messageOf(error) }, 'a tunnel failed'));
     socket.once('open', () => {
       if (this.#sockets.size >= limits.tunnelsMax)
         return refuse(socket, 'Too many connections to this node.');
@@ -133,7 +128,7 @@ export class Tunnels implements Lifecycle {
   /** Kills the programs whose replica's process has exited (N3). */
   onStatus(): void {
     for (const { replica, onReplicaGone } of this.#open) {
-      const now = this.#options.liveOf(replica.assigned.assignmentId);
+      const now = this.#options.supervisor().liveOf(replica.assigned.assignmentId);
       if (now === undefined || !isSameHandle(now.process, replica.process)) onReplicaGone();
     }
   }
@@ -142,6 +137,11 @@ export class Tunnels implements Lifecycle {
   onSessionEnd(): void {
     for (const socket of this.#sockets) socket.terminate();
   }
+}
+
+/** Writes each frame to `stream`. An empty one ends it. */
+function forwardTo(stream: Writable): End['onFrame'] {
+  return ({ data }) => (data.length > 0 ? writeTo(stream, data) : void stream.end());
 }
 
 function refuse(socket: WebSocket, reason: string): void {
@@ -254,14 +254,7 @@ async function connectPort(
 function socketEnd(socket: Socket, frames: FrameSocket): End {
   const sent = frames.sendAll('output', socket).then(() => frames.send('output'));
   socket.once('close', () => void sent.then(() => frames.end('exit', '0')));
-  return {
-    onFrame: ({ data }) => {
-      if (data.length > 0) return writeTo(socket, data);
-      socket.end();
-      return undefined;
-    },
-    close: () => socket.destroy(),
-  };
+  return { onFrame: forwardTo(socket), close: () => socket.destroy() };
 }
 
 /** By its name, or one of its numbers. Throws NOT_FOUND. */
@@ -305,12 +298,5 @@ async function writeFiles(
     () => frames.end('exit', '0'),
     (error: unknown) => frames.end('error', messageOf(error)),
   );
-  return {
-    onFrame: ({ data }) => {
-      if (data.length > 0) return writeTo(tar, data);
-      tar.end();
-      return undefined;
-    },
-    close: () => tar.destroy(),
-  };
+  return { onFrame: forwardTo(tar), close: () => tar.destroy() };
 }

@@ -7,16 +7,17 @@ import * as fs from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
-import type { Log } from '../../src/lib/log.ts';
 import type { GpuUsage } from '../../src/model/scheduling/machine-facts.ts';
 import { readDiskSpace } from '../../src/platform/fs/disk-space.ts';
-import type { AgentUp } from '../../src/protocol/agent/agent.ts';
 import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
-import type { Disk, MeasuredReplica, readUsage } from '../../src/protocol/agent/usage.ts';
+import { type Disk, type MeasuredReplica, readUsage } from '../../src/protocol/agent/usage.ts';
 import { createLoadMeter } from '../fingerprint/node-facts.ts';
 import type { Lifecycle } from '../lifecycle.ts';
+import type { ModuleHost } from '../module.ts';
 import type { RunningReplica } from '../replicas/supervisor.ts';
 import { isSameHandle } from '../runtimes/runtime.ts';
+import type { VolumeReconciler } from '../volumes/orders/reconciler.ts';
+import { spareBytesIn, usageOf } from '../volumes/space.ts';
 import { History, type Series } from './history.ts';
 import { type SavedTrends, Trends } from './trends.ts';
 
@@ -27,23 +28,8 @@ type NodeName = (typeof nodeNames)[number];
 
 const stepMs = limits.usageSampleMs * limits.usageStepSamples;
 
-export interface UsageMeterOptions {
-  readonly running: () => readonly RunningReplica[];
-  /** Called with each measurement of a replica's memory. */
-  readonly onMemory: (replica: RunningReplica, memory: number) => void;
-  /** Whether the assignment is still on this node, even between two starts. */
-  readonly isAssigned: (assignmentId: string) => boolean;
-  /** The agent's directory, whose disk is measured. */
-  readonly directory: string;
-  /** Undefined without GPUs, or if the leader does not support them. */
-  readonly gpus: () => Promise<readonly GpuUsage[] | undefined>;
-  /** For copies of volumes. Undefined: the leader has no use for it. */
-  readonly spareBytes: () => Promise<number | undefined>;
-  readonly volumeDisks?: () => Promise<Disk[]>;
-  readonly sampleMs: number;
-  /** Sends to the leader, if it supports the message. */
-  readonly send: (message: AgentUp) => void;
-  readonly log: Log;
+interface UsageMeterOptions extends ModuleHost {
+  readonly reconciler: VolumeReconciler;
 }
 
 interface Last {
@@ -80,6 +66,7 @@ export class UsageMeter implements Lifecycle {
   constructor(options: UsageMeterOptions) {
     this.#options = options;
     this.#file = join(options.directory, 'usage.json');
+    options.serve(readUsage, (request) => this.#readHistory(request));
   }
 
   start(): void {
@@ -87,15 +74,15 @@ export class UsageMeter implements Lifecycle {
     this.#measureNode();
     this.#readDisk();
     this.#sample();
-    this.#timer = setInterval(() => this.#sample(), this.#options.sampleMs);
+    this.#timer = setInterval(() => this.#sample(), this.#options.timing.usageSampleMs);
   }
 
-  readHistory({ service, range = '15m' }: BodyOf<typeof readUsage>): ResultOf<typeof readUsage> {
+  #readHistory({ service, range = '15m' }: BodyOf<typeof readUsage>): ResultOf<typeof readUsage> {
     if (service === undefined) {
       const node = { ...this.#trends.ofNode(range, Date.now()), ...(range === '15m' && this.#node.series) };
       return { node };
     }
-    const replicas = this.#options.running().flatMap(({ assigned }) => {
+    const replicas = this.#options.supervisor().running.flatMap(({ assigned }) => {
       const series = this.#histories.get(assigned.assignmentId)?.series;
       if (assigned.service !== service || series === undefined) return [];
       const { eventLoopLagMs, ...always } = series;
@@ -112,7 +99,7 @@ export class UsageMeter implements Lifecycle {
   }
 
   #sample(): void {
-    const running = this.#options.running();
+    const running = this.#options.supervisor().running;
     const measured = running.flatMap((replica) =>
       this.#measure(replica).map((stats) => ({ assigned: replica.assigned, stats })),
     );
@@ -120,7 +107,7 @@ export class UsageMeter implements Lifecycle {
     for (const [id, history] of this.#histories) {
       if (known.has(id)) continue;
       this.#last.delete(id);
-      if (this.#options.isAssigned(id)) history.add({});
+      if (this.#options.supervisor().has(id)) history.add({});
       else this.#histories.delete(id);
     }
     const node = { ...this.#measureNode(), disk: this.#disk?.used };
@@ -133,11 +120,7 @@ export class UsageMeter implements Lifecycle {
         .map(({ assigned, stats }) => Object.assign({ service: assigned.service }, stats)),
     });
     this.#readDisk();
-    // Also for the next sample, since a driver may be slow.
-    void this.#options.gpus().then(
-      (gpus) => (this.#gpus = gpus),
-      () => {},
-    );
+    this.#readGpus().catch(() => {});
     this.#options.send({
       type: 'usage',
       ...(this.#disk && { disk: this.#disk }),
@@ -154,7 +137,7 @@ export class UsageMeter implements Lifecycle {
     const measured = runtime.measure(assigned, process);
     if (measured === undefined) return [];
     const { cpuSeconds, memory, eventLoopLagMs } = measured;
-    this.#options.onMemory(replica, memory);
+    this.#options.supervisor().checkMemory(replica, memory);
     const atMs = performance.now();
     const last = this.#last.get(assignmentId);
     this.#last.set(assignmentId, { process, cpuSeconds, atMs });
@@ -177,21 +160,27 @@ export class UsageMeter implements Lifecycle {
 
   /** Reads in the background for the next sample, so a hanging disk blocks nothing. */
   #readDisk(): void {
-    void readDiskSpace(this.#options.directory).then(
-      ({ usedBytes, sizeBytes, freeBytes, inodes, freeInodes }) => {
-        const hasInodes = freeInodes > 0 || inodes === 0;
-        this.#disk = { used: usedBytes, size: sizeBytes, free: hasInodes ? freeBytes : 0 };
-      },
-      () => {},
-    );
-    void this.#options.volumeDisks?.().then(
-      (disks) => (this.#volumeDisks = disks),
-      () => {},
-    );
-    void this.#options.spareBytes().then(
-      (bytes) => (this.#spareBytes = bytes),
-      () => {},
-    );
+    const { directory, session, reconciler } = this.#options;
+    const readOwn = async (): Promise<void> => {
+      const { usedBytes, sizeBytes, freeBytes, inodes, freeInodes } = await readDiskSpace(directory);
+      const hasInodes = freeInodes > 0 || inodes === 0;
+      this.#disk = { used: usedBytes, size: sizeBytes, free: hasInodes ? freeBytes : 0 };
+    };
+    const readVolumes = async (): Promise<void> => {
+      this.#volumeDisks = await usageOf(session.capabilities.has('level4') ? reconciler.disks() : []);
+    };
+    const readSpare = async (): Promise<void> => {
+      this.#spareBytes = session.capabilities.has('level3')
+        ? await spareBytesIn(reconciler.place)
+        : undefined;
+    };
+    void Promise.allSettled([readOwn(), readVolumes(), readSpare()]);
+  }
+
+  /** Also reads for the next sample, since a driver may be slow. */
+  async #readGpus(): Promise<void> {
+    const { session, machine } = this.#options;
+    this.#gpus = session.capabilities.has('level2') ? await machine.measureGpus() : undefined;
   }
 
   /** Saves the history for an orderly restart (G1). */

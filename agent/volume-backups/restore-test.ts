@@ -7,8 +7,7 @@ import { volumeNamesOf } from '../../src/model/services/volumes.ts';
 import type { TestOrder } from '../../src/protocol/agent/backup-orders.ts';
 import { withFilePaths } from '../llm/paths.ts';
 import { forIsolation } from '../runtimes/isolated.ts';
-import type { Runtimes } from '../runtimes/runtimes.ts';
-import type { Masking } from '../secrets/masking.ts';
+import type { SharedParts } from '../shared-parts.ts';
 import type { Sources } from '../sources/sources.ts';
 import { placed } from '../sources/versions.ts';
 import type { VolumeHost } from '../volumes/orders/extension.ts';
@@ -17,13 +16,9 @@ import type { Work } from '../volumes/replication/jobs.ts';
 import { openRepository, restoreSnapshot } from './repository.ts';
 import { checkService } from './test-check.ts';
 
-export interface TestParts {
-  /** The agent's directory. */
-  readonly directory: string;
+export interface TestParts extends Pick<SharedParts, 'directory' | 'runtimes' | 'masking'> {
   readonly host: Pick<VolumeHost, 'layout'>;
-  readonly runtimes: Runtimes;
   readonly sources: Pick<Sources, 'prepare'>;
-  readonly masking: Pick<Masking, 'message'>;
 }
 
 /** Its network is its own, so any port is free. */

@@ -3,7 +3,6 @@
 import type { Members } from '../../src/platform/pki/members.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { AgentModule } from '../module.ts';
-import { clockReading } from './clocks.ts';
 import { VolumeReconciler } from './orders/reconciler.ts';
 import type { Pausing } from './pausing/pausing.ts';
 import { Volumes } from './volumes.ts';
@@ -19,7 +18,7 @@ interface VolumeModule extends Lifecycle {
 }
 
 export const volumeModule: AgentModule<Needs, VolumeModule> = (host, { pausing, members }) => {
-  const { on, send, session, supervisor } = host;
+  const { on, session } = host;
   const reconciler: VolumeReconciler = new VolumeReconciler({
     ...host,
     members,
@@ -27,14 +26,8 @@ export const volumeModule: AgentModule<Needs, VolumeModule> = (host, { pausing, 
     isUsed: (name) => volumes.isUsed(name),
     recordsPlaces: () => session.capabilities.has('level4'),
     onPlace: () => volumes.onPlace(),
-    send: (state) => send({ type: 'volumes.state', ...state, clock: clockReading() }),
   });
-  const volumes = new Volumes({
-    ...host,
-    running: () => supervisor().running.map(({ assigned }) => assigned),
-    orders: reconciler,
-  });
-  on('volumes.orders', (message) => reconciler.onOrders(message, host.clusterId() ?? ''));
+  const volumes = new Volumes({ ...host, orders: reconciler });
   on('volumes.remove', (message) => volumes.onDeleted(message.volumes));
   return {
     reconciler,
@@ -44,9 +37,7 @@ export const volumeModule: AgentModule<Needs, VolumeModule> = (host, { pausing, 
       volumes.report();
       reconciler.onWelcome();
     },
-    onAssignments() {
-      if (session.capabilities.has('level3')) reconciler.onAssignments();
-    },
+    onAssignments: () => reconciler.onAssignments(),
     onStatus({ state }, replica) {
       volumes.onReplicas();
       if (replica?.volumes !== undefined && state === 'failed') reconciler.place.suspect();

@@ -16,7 +16,6 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isDeepStrictEqual } from 'node:util';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
-import type { Log } from '../../src/lib/log.ts';
 import type {
   VolumeClaim,
   VolumeEpoch,
@@ -24,10 +23,9 @@ import type {
   VolumeMount,
 } from '../../src/model/services/volume-schema.ts';
 import { mountsVolume } from '../../src/model/services/volumes.ts';
-import type { AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
+import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import type { ModuleHost } from '../module.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
-import type { Runtimes } from '../runtimes/runtimes.ts';
-import type { SystemUser } from '../users/users.ts';
 import { isEmpty, markerName, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
@@ -35,19 +33,8 @@ import { seed, type Seeder, seedLate } from './seeding.ts';
 /** How often a waiting replica looks at its assignment. */
 const pollMs = 50;
 
-export interface VolumesOptions {
-  readonly runtimes: Runtimes;
-  /** The user of processes, if it is not the agent's. */
-  readonly user: SystemUser | undefined;
-  /** All replicas on this node, running or not. */
-  readonly assigned: () => readonly Assigned[];
-  readonly running: () => readonly Assigned[];
-  readonly orders: Pick<
-    VolumeReconciler,
-    'directories' | 'place' | 'inspect' | 'startBlocker' | 'startError' | 'onUsers' | 'remove'
-  >;
-  readonly send: (message: Extract<AgentUp, { type: 'volumes' }>) => void;
-  readonly log: Log;
+interface VolumesOptions extends ModuleHost {
+  readonly orders: VolumeReconciler;
 }
 
 export class Volumes {
@@ -109,7 +96,7 @@ export class Volumes {
   /** The state of a replica has changed. */
   onReplicas(): void {
     const { assigned, orders } = this.#options;
-    if (assigned().some(({ workload }) => workload.volumes !== undefined)) orders.onUsers();
+    if (assigned().some(({ workload }) => workload.volumes !== undefined)) orders.onChange();
   }
 
   /** V3. A deletion waits while the place is missing. */
@@ -131,7 +118,8 @@ export class Volumes {
 
   /** Whether an admitted or running replica mounts the volume (V6). */
   isUsed(name: string): boolean {
-    const users = [...this.#admitted.values(), ...this.#options.running()];
+    const running = this.#options.supervisor().running.map(({ assigned }) => assigned);
+    const users = [...this.#admitted.values(), ...running];
     return users.some(({ workload }) => mountsVolume(workload, name));
   }
 
@@ -155,7 +143,7 @@ export class Volumes {
 
   #dismiss({ assignmentId, workload }: Assigned): void {
     this.#admitted.delete(assignmentId);
-    if (workload.volumes !== undefined) this.#options.orders.onUsers();
+    if (workload.volumes !== undefined) this.#options.orders.onChange();
   }
 
   async #provideAll(launch: Launch): Promise<Failure | undefined> {

@@ -2,7 +2,6 @@
 
 import { randomUUID } from 'node:crypto';
 import { present } from '../../../src/lib/assert.ts';
-import type { Log } from '../../../src/lib/log.ts';
 import type { VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { compareGenerations } from '../../../src/model/volumes/generations.ts';
 import { readRecord } from '../copier/records.ts';
@@ -10,20 +9,14 @@ import type { Pause } from '../copier/writers.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import type { Pausing } from '../pausing/pausing.ts';
-import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierState } from '../replication/calls.ts';
 import type { Work } from '../replication/jobs.ts';
-import { CopierProcess } from './copier-process.ts';
+import { CopierProcess, type CopierProcessOptions } from './copier-process.ts';
 import type { HeldGeneration } from './extension.ts';
 
-export interface CopierClientOptions {
-  /** The agent's directory. */
-  readonly directory: string;
-  readonly nodeId: string;
-  readonly place: Pick<Place, 'lend'>;
+interface CopierClientOptions extends Omit<CopierProcessOptions, 'handlers' | 'onExit'> {
   readonly pausing: Pick<Pausing, 'writersOf' | 'resumeAll'>;
   readonly onChange: () => void;
-  readonly log: Log;
 }
 
 type Reader = (held: readonly HeldGeneration[], signal: AbortSignal) => Promise<void>;

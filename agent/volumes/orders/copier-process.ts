@@ -9,11 +9,11 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffMs } from '../../../src/lib/backoff.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
-import type { Log } from '../../../src/lib/log.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
 import { readLock } from '../../lock.ts';
 import { identify, isAlive } from '../../runtimes/process/process-table.ts';
+import type { SharedParts } from '../../shared-parts.ts';
 import type { Place } from '../places/place.ts';
 import type { AgentCalls, CopierCalls, CopierConfig } from '../replication/calls.ts';
 import type { Work } from '../replication/jobs.ts';
@@ -27,15 +27,11 @@ const exitPollMs = 20;
 /** The end of its standard error that is logged when it dies. */
 const errorCharsMax = 2_000;
 
-export interface CopierProcessOptions {
-  /** The agent's directory. */
-  readonly directory: string;
-  readonly nodeId: string;
+export interface CopierProcessOptions extends Pick<SharedParts, 'directory' | 'nodeId' | 'log'> {
   readonly place: Pick<Place, 'lend'>;
   readonly handlers: AgentCalls;
   /** `problem`: undefined if it was not needed any more. */
   readonly onExit: (problem: string | undefined) => void;
-  readonly log: Log;
 }
 
 interface Running {

@@ -1,15 +1,12 @@
 // Derives from the orders and the disk which volumes the copier sends and holds, and which others need to be measured.
 
 import type { VolumeEpoch } from '../../../src/model/services/volume-schema.ts';
-import type { CredentialFile } from '../../../src/platform/pki/credentials.ts';
 import type { Members } from '../../../src/platform/pki/members.ts';
+import type { SharedParts } from '../../shared-parts.ts';
 import type { VolumeParts } from './parts.ts';
 
-export interface CopierIdentity {
-  readonly nodeId: string;
-  readonly credentials: CredentialFile;
+interface CopierIdentity extends Pick<SharedParts, 'nodeId' | 'credentials' | 'insecure'> {
   readonly members: () => Members | undefined;
-  readonly insecure: boolean;
 }
 
 /** Returns whether the copier must run. */

@@ -9,16 +9,13 @@ import { mountsVolume } from '../../../src/model/services/volumes.ts';
 import type { VolumeMarker } from '../../../src/protocol/agent/agent-directory.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { GroupOrder, VolumeState } from '../../../src/protocol/agent/volume-orders.ts';
+import type { ModuleHost } from '../../module.ts';
 import { hasProc } from '../../runtimes/process/process-table.ts';
-import type { DesiredSet } from '../../session/desired.ts';
 import { collapseNotices } from '../history/collapses.ts';
 import type { ExtensionState } from './extension.ts';
 import type { VolumeParts } from './parts.ts';
 
-export interface StateOptions {
-  readonly desired: DesiredSet;
-  /** All replicas on this node, running or not. */
-  readonly assigned: () => readonly Assigned[];
+interface StateOptions extends Pick<ModuleHost, 'desired' | 'assigned'> {
   /** Whether the peer of the last session records places. */
   readonly recordsPlaces: () => boolean;
 }

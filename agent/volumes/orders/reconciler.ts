@@ -11,20 +11,23 @@ import { dirname } from 'node:path';
 import { messageOf } from '../../../src/lib/errors.ts';
 import type { VolumeEpoch, VolumeId } from '../../../src/model/services/volume-schema.ts';
 import { defaultPlace } from '../../../src/model/volumes/places.ts';
+import type { Members } from '../../../src/platform/pki/members.ts';
 import type { AgentDown, Assigned } from '../../../src/protocol/agent/agent.ts';
-import type { VolumeOrders, VolumeState, Witness } from '../../../src/protocol/agent/volume-orders.ts';
-import type { AgentTiming } from '../../timing.ts';
+import type { VolumeOrders, Witness } from '../../../src/protocol/agent/volume-orders.ts';
+import type { ModuleHost } from '../../module.ts';
+import { clockReading } from '../clocks.ts';
 import { removeAll, VolumeDirectories } from '../directories.ts';
 import { VolumeLayout } from '../layout.ts';
 import { volumesDirectoryOf } from '../paths.ts';
+import type { Pausing } from '../pausing/pausing.ts';
 import { Faults } from '../places/faults.ts';
 import { memoryDirectoryOf } from '../places/memory.ts';
 import { Place } from '../places/place.ts';
 import type { JobInput, JobName, JobOutput, Work } from '../replication/jobs.ts';
-import { CopierClient, type CopierClientOptions } from './copier-client.ts';
-import { configureCopier, type CopierIdentity } from './copier-settings.ts';
+import { CopierClient } from './copier-client.ts';
+import { configureCopier } from './copier-settings.ts';
 import type { VolumeExtension, VolumeHost } from './extension.ts';
-import { buildNodeState, type StateOptions } from './node-state.ts';
+import { buildNodeState } from './node-state.ts';
 import { type TaskContext, tasksOf } from './ordered-tasks.ts';
 import { Ownership } from './ownership.ts';
 import type { VolumeParts } from './parts.ts';
@@ -38,14 +41,15 @@ import { Tasks } from './tasks.ts';
 
 const retryMs = 1_000;
 
-export interface ReconcilerOptions
-  extends Omit<CopierClientOptions, 'onChange' | 'place'>, CopierIdentity, StateOptions {
+interface ReconcilerOptions extends ModuleHost {
+  readonly pausing: Pausing;
+  readonly members: () => Members | undefined;
+  /** Whether the peer of the last session records places. */
+  readonly recordsPlaces: () => boolean;
   /** Whether a program runs on the volume of this name, or is about to. */
   readonly isUsed: (name: string) => boolean;
   /** The place may have become usable. */
   readonly onPlace: () => void;
-  readonly send: (state: VolumeState) => void;
-  readonly timing: AgentTiming;
 }
 
 export class VolumeReconciler implements VolumeHost {
@@ -75,7 +79,7 @@ export class VolumeReconciler implements VolumeHost {
 
   /** Throws CONFIG_INVALID if the saved orders are damaged. */
   constructor(options: ReconcilerOptions) {
-    const { directory, nodeId, isUsed, log } = options;
+    const { directory, nodeId, isUsed, send, log } = options;
     const onChange = (): void => this.onChange();
     this.#options = options;
     const place = (this.place = new Place({
@@ -90,7 +94,9 @@ export class VolumeReconciler implements VolumeHost {
     this.#copier = new CopierClient({ ...options, place, onChange });
     this.#tasks = new Tasks(onChange, log);
     this.#sizes = new Sizes(this.directories, onChange);
-    this.#reporter = new Reporter(options.send);
+    this.#reporter = new Reporter((state) =>
+      send({ type: 'volumes.state', ...state, clock: clockReading() }),
+    );
     this.#ownership = new Ownership({
       nodeId,
       layout: this.layout,
@@ -121,6 +127,7 @@ export class VolumeReconciler implements VolumeHost {
       this.run(name, input, work),
     );
     options.credentials.onChange(onChange);
+    options.on('volumes.orders', (message) => this.#onOrders(message));
     for (const entry of this.layout.entriesOf('scratch'))
       this.#inBackground(removeAll(this.layout.pathOf('scratch', entry)));
   }
@@ -180,14 +187,15 @@ export class VolumeReconciler implements VolumeHost {
     if (this.#source === 'session') this.#source = 'earlier';
   }
 
-  /** Assignments have come from a leader that sends orders. */
   onAssignments(): void {
+    if (!this.#options.session.capabilities.has('level3')) return; // An older leader sends no orders.
     this.#assignmentsMs = performance.now();
     if (this.#ownership.owned.length > 0) this.onChange();
   }
 
   /** Returns a reason to close the session, if any. */
-  onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>, clusterId: string): string | undefined {
+  #onOrders(message: Extract<AgentDown, { type: 'volumes.orders' }>): string | undefined {
+    const clusterId = this.#options.clusterId() ?? '';
     const { type: _type, version, wallMs, places, witnesses = [], ...orders } = message;
     if (!this.#orders.accept({ clusterId, version, orders }))
       return 'the orders about volumes are older than those already accepted';
@@ -200,11 +208,6 @@ export class VolumeReconciler implements VolumeHost {
     if (isFirst) this.#options.onPlace();
     for (const extension of this.#extensions) extension.onOrders?.(orders);
     return undefined;
-  }
-
-  /** A replica with volumes has ended. */
-  onUsers(): void {
-    this.onChange();
   }
 
   onChange(): void {

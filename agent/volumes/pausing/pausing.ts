@@ -11,9 +11,9 @@ import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import type { PausedTime } from '../../checks/repeated-check.ts';
 import type { Lifecycle } from '../../lifecycle.ts';
 import type { ReplicaStep } from '../../replicas/step.ts';
-import type { Cgroups } from '../../runtimes/process/cgroups.ts';
 import { isAlive, markOf } from '../../runtimes/process/process-table.ts';
 import type { Handle } from '../../runtimes/runtime.ts';
+import type { SharedParts } from '../../shared-parts.ts';
 import type { Pause, Writers } from '../copier/writers.ts';
 import { Freeze } from './freeze.ts';
 import { thawLeftovers } from './guard.ts';
@@ -23,11 +23,7 @@ import { mappedInodesOf, ProcessSearch } from './processes.ts';
 const startWaitMs = 30_000;
 const pollMs = 10;
 
-export interface PausingOptions {
-  /** The agent's directory. */
-  readonly directory: string;
-  readonly agentId: string;
-  readonly cgroups: Cgroups;
+export interface PausingOptions extends Pick<SharedParts, 'directory' | 'agentId' | 'cgroups'> {
   /** All replicas on this node, running or not. */
   readonly assigned: () => readonly Assigned[];
   readonly running: () => readonly { readonly assigned: Assigned; readonly process: Handle }[];

@@ -1,4 +1,4 @@
-// Which of the images that an agent has pulled it may remove (agent/runtimes/containers/image-cleanup.ts).
+// Which of the images that an agent has pulled it may remove (agent/images/cleanup.ts).
 
 import { fullImageName } from '../../model/services/image-name.ts';
 import type { ImageId } from '../../model/services/image-pin.ts';
