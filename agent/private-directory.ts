@@ -16,3 +16,9 @@ export function makePrivate(...directories: readonly string[]): void {
     if (!isOwn) throw new Error(`${path} belongs to another user, or is not private: remove it`);
   }
 }
+
+/** Any user can create a directory in a shared location, so its name proves nothing. */
+export function isOwnDirectory(path: string): boolean {
+  const found = fs.lstatSync(path, { throwIfNoEntry: false });
+  return found?.isDirectory() === true && found.uid === process.getuid?.();
+}

@@ -5,7 +5,7 @@
 
 import { quickTool, tryRun } from '../../src/platform/process/run.ts';
 import { findJetson, jetsonId } from './jetson.ts';
-import { type MeasuredGpu, usageOf } from './measured-gpu.ts';
+import { type MeasuredGpu, numberOf, usageOf } from './measured-gpu.ts';
 import { findRenderers } from './renderers.ts';
 
 /** A sleeping driver takes seconds to wake up. */
@@ -57,9 +57,7 @@ export class Gpus {
 function parseGpu(line: string): readonly MeasuredGpu[] {
   const [id = '', model = '', ...stats] = line.split(', ').map((text) => text.trim());
   if (!id.startsWith('GPU-')) return [];
-  const [total = 0, load, used, celsius] = stats.map((text) =>
-    /^\d+$/.test(text) ? Number(text) : undefined,
-  );
+  const [total = 0, load, used, celsius] = stats.map(numberOf);
   const gpu = {
     id: id.slice(0, 128),
     vendor: 'nvidia' as const,

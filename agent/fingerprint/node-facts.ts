@@ -1,10 +1,10 @@
 // The machine's capacity, address and load.
 
-import * as fs from 'node:fs';
 import * as os from 'node:os';
 import { isLoopback } from '../../src/lib/address.ts';
 import type { Resources } from '../../src/model/objects.ts';
 import { isSharedHere, ownInterfaces } from '../../src/platform/net/interfaces.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
 
 /**
  * The address at which other machines reach this one: the local address of the connection to the leader. If that is loopback
@@ -56,11 +56,6 @@ function cpuTimes(): { readonly busy: number; readonly total: number } {
 
 /** Reclaimable caches count as free, if the kernel reports them. */
 function memoryInUse(): number {
-  try {
-    const available = /^MemAvailable:\s+(\d+) kB$/m.exec(fs.readFileSync('/proc/meminfo', 'utf8'))?.[1];
-    if (available !== undefined) return os.totalmem() - Number(available) * 1_024;
-  } catch {
-    // No /proc here.
-  }
-  return os.totalmem() - os.freemem();
+  const available = /^MemAvailable:\s+(\d+) kB$/m.exec(readOr('/proc/meminfo'))?.[1];
+  return os.totalmem() - (available === undefined ? os.freemem() : Number(available) * 1_024);
 }

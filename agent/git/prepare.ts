@@ -14,8 +14,8 @@ import { type CommitPlan, commitPlanSchema, machineFaultStatus } from '../../src
 import type { Commit } from '../../src/model/commit.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import type { GitCall, Preparation } from '../../src/protocol/agent/git.ts';
+import { within } from '../deadline.ts';
 import { commandAs } from '../users/users.ts';
-import { withDeadline } from './deadline.ts';
 import { gitLimits } from './limits.ts';
 import { askRemote, type CallContext, type RemoteResult } from './remote.ts';
 import { withWorkDirectory } from './work-directory.ts';
@@ -70,7 +70,7 @@ async function runPlanner(
   const argv = commandAs(sandbox.user, [...node, helperPath('commitPlanner'), join(inside, 'plan')]);
   const input = { ...request, root: join(inside, 'checkout') };
   const problem = new OrionError('INVALID', `evaluating the commit took more than ${planMs / 1_000} s`);
-  const { status, stderr } = await withDeadline({ ms: planMs, signal, problem }, (bounded) =>
+  const { status, stderr } = await within(signal, planMs, problem, (bounded) =>
     sandbox.run({ argv, input, directory: work, hasNetwork: false, signal: bounded }),
   );
   if (status === 0) return;

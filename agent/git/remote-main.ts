@@ -4,11 +4,12 @@
 import { readFileSync } from 'node:fs';
 import { unreachable } from '../../src/lib/assert.ts';
 import { isOrionError, messageOf } from '../../src/lib/errors.ts';
+import { gitIn } from '../../src/platform/git/git.ts';
 import type { Credentials } from '../../src/platform/pki/credentials.ts';
 import { openSecret } from '../../src/platform/pki/secrets.ts';
 import { serveHelper } from '../../src/platform/process/serve-helper.ts';
+import { gitCallLimits, type ListResult } from '../../src/protocol/agent/git.ts';
 import { readKnownHosts, setUpAccess, withHint } from './access.ts';
-import { listBranches } from './branches.ts';
 import { type GitCredentials, masked, parseGitCredentials } from './credentials.ts';
 import { reportStatus } from './forges.ts';
 import type { RemoteRequest, RemoteResult } from './remote.ts';
@@ -60,4 +61,20 @@ async function perform({ call, url, keyFile, user, checkout }: RemoteRequest): P
     default:
       return unreachable(call);
   }
+}
+
+/** Lists the branches of a remote repository, without a local one. */
+async function listBranches(url: string): Promise<Extract<ListResult, { kind: 'listed' }>> {
+  const { branchesMax, branchCharsMax } = gitCallLimits;
+  const output = await gitIn('/')('ls-remote', '--symref', '--', url, 'HEAD', 'refs/heads/*');
+  const refs = output.split('\n').map((line) => line.split('\t'));
+  const branches = refs
+    .filter(([value = '', ref = '']) => ref.startsWith('refs/heads/') && !value.startsWith('ref: '))
+    .map(([commit = '', ref = '']) => ({ name: ref.slice('refs/heads/'.length), commit }))
+    .filter(({ name }) => name.length <= branchCharsMax);
+  if (branches.length > branchesMax) throw new Error(`the repository has more than ${branchesMax} branches`);
+  // The name comes first. Old servers send only the commit.
+  const [head] = refs.find(([, ref]) => ref === 'HEAD') ?? [];
+  const current = branches.find(({ name, commit }) => head === `ref: refs/heads/${name}` || head === commit);
+  return { kind: 'listed', branches, defaultBranch: current?.name };
 }

@@ -9,7 +9,7 @@ import {
   type GitResponse,
   gitResultSchemas,
 } from '../../src/protocol/agent/git.ts';
-import { withDeadline } from './deadline.ts';
+import { within } from '../deadline.ts';
 import { gitLimits } from './limits.ts';
 import { prepareCommit } from './prepare.ts';
 import { askRemote, type CallContext, type RemoteResult } from './remote.ts';
@@ -37,10 +37,7 @@ export class GitWorker {
     const ms = gitCallLimits.timeoutMs[call.type];
     const problem = new Error(`${call.remote.url} timed out after ${ms / 1_000} s`);
     try {
-      return responseTo(
-        call,
-        await withDeadline({ ms, signal: session, problem }, (signal) => this.#run(call, signal)),
-      );
+      return responseTo(call, await within(session, ms, problem, (signal) => this.#run(call, signal)));
     } catch (error) {
       return responseTo(call, { kind: 'failed', message: messageOf(error) });
     }

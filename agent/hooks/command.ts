@@ -10,6 +10,7 @@ import * as fs from 'node:fs';
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../src/lib/errors.ts';
 import { limits } from '../../src/lib/limits.ts';
+import { signalGroup } from '../../src/platform/process/signals.ts';
 
 export interface Answer {
   readonly hasPassed: boolean;
@@ -103,13 +104,4 @@ function collect(stream: Readable | null, onData: () => void = () => {}): () => 
     onData();
   });
   return () => Buffer.concat(pieces).toString();
-}
-
-function signalGroup({ pid }: ChildProcess, signal: NodeJS.Signals): void {
-  if (pid === undefined) return;
-  try {
-    process.kill(-pid, signal);
-  } catch {
-    // The group is already gone.
-  }
 }

@@ -7,6 +7,7 @@
 import { messageOf } from '../../src/lib/errors.ts';
 import type { HookAction, HookEnd, HookName } from '../../src/model/services/hooks.ts';
 import type { AgentDown, AgentUp, Assigned } from '../../src/protocol/agent/agent.ts';
+import { whileWanted } from '../deadline.ts';
 import type { Lifecycle } from '../lifecycle.ts';
 import type { ModuleHost } from '../module.ts';
 import type { Place } from '../replicas/supervisor.ts';
@@ -34,8 +35,6 @@ interface Occasion {
   readonly reason?: string | undefined;
 }
 
-/** Interval for checking that a replica is still wanted while its hook runs. */
-const wantedMs = 100;
 /** Results of `beforeStart` queued for a leader. Further ones appear only in the replica's log. */
 const waitingMax = 100;
 
@@ -58,13 +57,12 @@ export class Hooks implements Lifecycle {
     const { assigned } = place;
     const actions = assigned.hooks?.beforeStart;
     if (actions === undefined) return undefined;
-    const unwanted = new AbortController();
-    const poll = setInterval(() => {
-      if (!isWanted()) unwanted.abort();
-    }, wantedMs);
     const occasion = { hook: 'beforeStart', revision: assigned.revision } as const;
-    const end = await this.#run(place, occasion, actions, unwanted.signal).finally(() => clearInterval(poll));
-    if (!unwanted.signal.aborted) this.#reportStart(assigned, end);
+    const end = await whileWanted(isWanted, async (unwanted) => {
+      const ended = await this.#run(place, occasion, actions, unwanted);
+      if (!unwanted.aborted) this.#reportStart(assigned, ended);
+      return ended;
+    });
     if (end.hasPassed) return undefined;
     return `beforeStart failed: ${end.words}${end.output === '' ? '' : `; it wrote last:\n${end.output}`}`;
   }

@@ -1,8 +1,15 @@
 // Kills hooks and builds that a killed agent left behind, since nothing enforces their timeouts any more. They are identified by their
 // environment, which names the agent and the program but no assignment (command.ts, C2).
 
-import * as fs from 'node:fs';
-import { agentVariable, assignmentVariable, identify, isAlive } from '../runtimes/process/process-table.ts';
+import { namesIn } from '../../src/platform/fs/directories.ts';
+import { trySignal } from '../../src/platform/process/signals.ts';
+import {
+  agentVariable,
+  assignmentVariable,
+  environmentOf,
+  identify,
+  isAlive,
+} from '../runtimes/process/process-table.ts';
 
 /** Set only for hooks. */
 export const hookVariable = 'ORION_HOOK';
@@ -26,39 +33,19 @@ type Matcher = (variables: readonly string[], pid: number) => boolean;
 /** Kills this agent's processes that `matches` selects by their variables (`NAME=value`) and pid. */
 export function endLeftIf(agentId: string, matches: Matcher): void {
   const isLeft = (pid: number): boolean => {
-    const variables = variablesOf(pid);
+    const variables = environmentOf(pid);
     return variables.includes(`${agentVariable}=${agentId}`) && matches(variables, pid);
   };
   for (let pass = 0; pass < passesMax; pass += 1) {
     let hasFound = false;
-    for (const name of namesOfProcesses()) {
+    for (const name of namesIn('/proc')) {
       const pid = Number(name);
       if (!Number.isInteger(pid)) continue;
       const process_ = isLeft(pid) ? identify(pid) : undefined;
       if (process_ === undefined || !isLeft(pid) || !isAlive(process_)) continue;
       hasFound = true;
-      try {
-        process.kill(pid, 'SIGKILL');
-      } catch {
-        // It has already exited.
-      }
+      trySignal(pid, 'SIGKILL');
     }
     if (!hasFound) return;
-  }
-}
-
-function variablesOf(pid: number): readonly string[] {
-  try {
-    return fs.readFileSync(`/proc/${pid}/environ`, 'latin1').split('\0');
-  } catch {
-    return []; // It has exited, or belongs to another user.
-  }
-}
-
-function namesOfProcesses(): readonly string[] {
-  try {
-    return fs.readdirSync('/proc');
-  } catch {
-    return []; // Not Linux.
   }
 }

@@ -21,8 +21,7 @@ import { fileLimits, type FileTiming } from './limits.ts';
 import { filesDirectoryOf } from './paths.ts';
 import { createFileServer } from './server.ts';
 import { FileStore } from './store.ts';
-import { Transfer } from './transfer.ts';
-import { receiveUpload, type Upload } from './upload.ts';
+import { receiveUpload, Transfer, type Upload } from './transfer.ts';
 
 interface NamedFilesOptions extends Pick<
   ModuleHost,

@@ -1,8 +1,10 @@
 // Writes one named file into the store, from any source, and tracks the progress.
 
 import { mkdirSync, statSync } from 'node:fs';
+import { addAbortSignal, type Readable } from 'node:stream';
 import { OrionError } from '../../src/lib/errors.ts';
 import { PartialFile } from '../../src/platform/fs/partial-file.ts';
+import type { FrameSocket } from '../../src/platform/tunnels/frame-socket.ts';
 import { formatBytes } from '../../src/views/text.ts';
 import { isErrno } from '../files.ts';
 import { withinFreeSpace } from '../sources/disk-space.ts';
@@ -115,4 +117,22 @@ export class Transfer {
     this.progress = undefined;
     return file.discard();
   }
+}
+
+export interface Upload {
+  readonly bytes: number;
+  readonly frames: Pick<FrameSocket, 'send'>;
+  readonly input: Readable;
+}
+
+/** Runs the node's end of an upload (T6 of src/protocol/agent/tunnel.ts). */
+export async function receiveUpload(transfer: Transfer, { bytes, frames, input }: Upload): Promise<void> {
+  async function* chunks(): AsyncGenerator<Buffer, void, undefined> {
+    await frames.send('output', String(transfer.offset));
+    await frames.send('output');
+    yield* addAbortSignal(transfer.signal, input);
+  }
+  await transfer.append('receiving the upload', { chunks: chunks(), totalBytes: bytes });
+  if ((await transfer.finish()) !== transfer.sha256)
+    throw new Error('the content does not match its digest; the file may have changed, so try again');
 }

@@ -29,13 +29,14 @@ import type { Lifecycle } from '../lifecycle.ts';
 import { agentLimits } from '../limits.ts';
 import type { ModuleHost } from '../module.ts';
 import type { Otel } from '../otel/otel.ts';
+import { isOwnDirectory } from '../private-directory.ts';
 import type { Status } from '../replicas/status.ts';
 import { Isolation } from './isolation.ts';
 import { KnownRows } from './known-rows.ts';
 import { KnownSecrets } from './known-secrets.ts';
 import { chooseProxyPorts, type ProxyPorts } from './ports.ts';
 import { ProxyLink, proxyProgram } from './proxy-link.ts';
-import { isOwnDirectory, proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
+import { proxyLogOf, proxySocket, releasedSocketOf } from './proxy-socket.ts';
 
 type NetworkMessage = Extract<AgentDown, { type: 'network' | 'network.secrets' }>;
 

@@ -7,6 +7,7 @@ import type { Log } from '../../src/lib/log.ts';
 import { namesIn } from '../../src/platform/fs/directories.ts';
 import { soleSocketOf } from '../../src/platform/net/sole-socket.ts';
 import { findProxies, type ProxyProcess } from '../../src/platform/process/proxy-processes.ts';
+import { trySignal } from '../../src/platform/process/signals.ts';
 import type { Users } from '../users/users.ts';
 import { isInRunDirectory, ownUid } from './proxy-socket.ts';
 
@@ -31,11 +32,7 @@ export async function killProxies(proxies: readonly ProxyProcess[], log: Log): P
   const pids = new Set(proxies.map(({ pid }) => pid));
   for (const pid of pids) {
     log({ pid }, 'killing a proxy that this agent cannot use');
-    try {
-      process.kill(pid, 'SIGKILL');
-    } catch {
-      // It has exited.
-    }
+    trySignal(pid, 'SIGKILL');
   }
   for (let waitedMs = 0; waitedMs < exitMs && [...pids].some(isAlive); waitedMs += pollMs)
     await sleep(pollMs);

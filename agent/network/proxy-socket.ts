@@ -12,7 +12,8 @@ import { basename, dirname, join } from 'node:path';
 import { hash128 } from '../../src/lib/hash.ts';
 import { makeDirectories } from '../../src/platform/fs/directories.ts';
 import { connectPaused } from '../../src/platform/net/sockets.ts';
-import { makePrivate } from '../private-directory.ts';
+import { linkOr } from '../../src/platform/process/proc-files.ts';
+import { isOwnDirectory, makePrivate } from '../private-directory.ts';
 import { hasProc } from '../runtimes/process/process-table.ts';
 import type { SystemUser } from '../users/users.ts';
 
@@ -59,11 +60,6 @@ export const releasedSocketOf = (socket: string): string =>
 
 export const isInRunDirectory = (socket: string): boolean => socket.startsWith(`${runDirectory}/`);
 
-export function isOwnDirectory(path: string): boolean {
-  const found = fs.lstatSync(path, { throwIfNoEntry: false });
-  return found?.isDirectory() === true && found.uid === ownUid;
-}
-
 /** The proxy's log. It is in no agent's directory, since all agents of the machine share the proxy. */
 export const proxyLogOf = (socket: string): string =>
   `${isInRunDirectory(socket) ? join(runDirectory, basename(socket)) : socket}.log`; // X3
@@ -106,10 +102,4 @@ function makeBelow(base: string, relative: string, name: string): string {
   return directory;
 }
 
-function networkNamespace(): string {
-  try {
-    return fs.readlinkSync('/proc/self/ns/net').replaceAll(/\D/g, '');
-  } catch {
-    return '0';
-  }
-}
+const networkNamespace = (): string => linkOr('/proc/self/ns/net').replaceAll(/\D/g, '') || '0';

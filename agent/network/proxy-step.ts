@@ -1,10 +1,16 @@
-// Waits until the machine has the names of services, and the node's proxy serves those that a replica depends on.
+// Waits until the machine has the names of services, and the node's proxy serves those that a replica depends on. On a new node,
+// the proxy may be starting at the same time.
 
+import { setTimeout as sleep } from 'node:timers/promises';
 import { routedUrl } from '../../src/model/network/service-address.ts';
+import { isListening } from '../../src/platform/net/sockets.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { ReplicaStep } from '../replicas/step.ts';
 import type { ServiceNames } from './names/service-names.ts';
-import { untilReached, untilReady } from './reaching.ts';
+
+/** After this long the replica starts anyway. The proxy reports what it cannot serve. */
+const patienceMs = 15_000;
+const pauseMs = 20;
 
 /**
  * Whether this replica proves that its cluster uses names. Its assignment may arrive before the row that says so. Attempts of
@@ -37,3 +43,26 @@ export const proxyStep = (
     );
   },
 });
+
+/**
+ * Resolves when the proxy listens at all `urls`, `isWanted` returns false, or on timeout. `urls` is called again for each
+ * attempt.
+ */
+const untilReached = (urls: () => readonly string[], isWanted: () => boolean): Promise<void> =>
+  untilReady(() => areReached(urls()), isWanted);
+
+/** Resolves when `isReady` returns true, `isWanted` returns false, or on timeout. */
+async function untilReady(isReady: () => boolean | Promise<boolean>, isWanted: () => boolean): Promise<void> {
+  const endMs = performance.now() + patienceMs;
+  while (isWanted() && !(await isReady()) && performance.now() < endMs) await sleep(pauseMs);
+}
+
+async function areReached(urls: readonly string[]): Promise<boolean> {
+  const listening = await Promise.all(
+    urls.map(async (url) => {
+      const { protocol, hostname, port } = new URL(url);
+      return protocol === 'udp:' || isListening({ host: hostname, port: Number(port || 80) });
+    }),
+  );
+  return listening.every(Boolean);
+}

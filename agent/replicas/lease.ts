@@ -13,6 +13,7 @@ import { join } from 'node:path';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Log } from '../../src/lib/log.ts';
 import { replaceFile } from '../../src/platform/fs/durable-file.ts';
+import { readOr } from '../../src/platform/process/proc-files.ts';
 import type { AgentTiming } from '../timing.ts';
 
 /** Seconds since boot. */
@@ -69,10 +70,4 @@ export class Lease {
 }
 
 /** In seconds since boot; 0 if there is none. */
-function readKillTime(file: string): number {
-  try {
-    return Number.parseInt(fs.readFileSync(file, 'utf8'), 10) / 100 || 0;
-  } catch {
-    return 0;
-  }
-}
+const readKillTime = (file: string): number => Number.parseInt(readOr(file), 10) / 100 || 0;

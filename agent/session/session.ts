@@ -13,6 +13,7 @@ import type { RawData, WebSocket } from 'ws';
 import { assert } from '../../src/lib/assert.ts';
 import type { Security } from '../../src/lib/endpoint.ts';
 import { messageOf } from '../../src/lib/errors.ts';
+import type { StreamResponse } from '../../src/lib/http.ts';
 import { limits } from '../../src/lib/limits.ts';
 import type { Log } from '../../src/lib/log.ts';
 import {
@@ -34,12 +35,12 @@ import {
   type AgentUp,
   reportCapabilities,
 } from '../../src/protocol/agent/agent.ts';
+import { problemSchema } from '../../src/protocol/api/problem-schema.ts';
 import { agentLimits } from '../limits.ts';
 import { bootSeconds } from '../replicas/lease.ts';
 import { MessageHandlers } from './handlers.ts';
 import { LeaderSearch } from './leader-search.ts';
 import type { PeerBook } from './peers.ts';
-import { describeRefusal } from './refusal.ts';
 
 /** Interval before a session that ends for the same reason is logged again. */
 const logAgainMs = 60_000;
@@ -332,5 +333,22 @@ function parse(data: RawData): AgentDown | 'unknown' | undefined {
     return parseTolerant(agentDownSchema, JSON.parse(text));
   } catch {
     return undefined;
+  }
+}
+
+/** Describes a peer's refusal by its problem details, or else by its status. It reads the body up to a limit, and never rejects. */
+async function describeRefusal({ status: code, body }: StreamResponse): Promise<string> {
+  const status = `responded with status ${code}`;
+  try {
+    const decoder = new TextDecoder();
+    let text = '';
+    for await (const chunk of body) {
+      text += decoder.decode(chunk, { stream: true });
+      if (text.length > agentLimits.agentReportChars) return status;
+    }
+    const { detail, help } = problemSchema.parse(JSON.parse(text));
+    return `${status}: ${detail} ${help}`;
+  } catch {
+    return status; // Not an orion problem document: a proxy or another program responded.
   }
 }

@@ -5,10 +5,12 @@
 // S3. A version that is present needs no peer.
 // S4. Unused versions are kept for a while, so that `orion rollout undo` needs no build. They are evicted when space is needed.
 
-import { createReadStream, mkdirSync, rmSync } from 'node:fs';
+import { once } from 'node:events';
+import { createReadStream, mkdirSync, rmSync, statSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { messageOf } from '../../src/lib/errors.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
+import { whileWanted } from '../deadline.ts';
 import { isErrno } from '../files.ts';
 import { buildVariable, endLeft } from '../hooks/left-programs.ts';
 import type { Lifecycle } from '../lifecycle.ts';
@@ -18,7 +20,6 @@ import { resultAs } from '../users/user-files.ts';
 import { runBuild } from './building.ts';
 import { diskFull, freeBytesIn, withinFreeSpace } from './disk-space.ts';
 import { fetchArchive } from './fetching.ts';
-import { watchGrowth } from './growth.ts';
 import { sourceLimits } from './limits.ts';
 import { type Version, Versions } from './versions.ts';
 
@@ -31,8 +32,10 @@ interface Job {
   readonly waiting: Set<() => void>;
 }
 
-/** Interval for checking whether a replica is still wanted, and whether a queued job may start. */
+/** Interval for checking whether a queued job may start. */
 const pollMs = 100;
+/** The progress of a download or build shows in the sizes of the files that it writes. */
+const growthPollMs = 500;
 
 export class Sources implements Lifecycle {
   readonly #host: ModuleHost;
@@ -94,14 +97,11 @@ export class Sources implements Lifecycle {
 
   async #waitFor(job: Job, isWanted: () => boolean, onProgress: () => void): Promise<string | undefined> {
     job.waiting.add(onProgress);
-    let poll: NodeJS.Timeout | undefined;
-    const unwanted = new Promise<undefined>((resolve) => {
-      poll = setInterval(() => void (isWanted() || resolve(undefined)), pollMs);
-    });
     try {
-      return await Promise.race([job.end, unwanted]);
+      return await whileWanted(isWanted, (unwanted) =>
+        Promise.race([job.end, once(unwanted, 'abort').then(() => undefined)]),
+      );
     } finally {
-      clearInterval(poll);
       job.waiting.delete(onProgress);
       if (job.waiting.size === 0) job.unwanted.abort();
     }
@@ -237,5 +237,25 @@ export class Sources implements Lifecycle {
     const bytes = unused.reduce((sum, one) => sum + one.bytes, 0);
     const isTooMuch = unused.length > sourceLimits.keptMax || bytes > sourceLimits.keptBytesMax;
     return isTooMuch ? unused.at(-1) : undefined;
+  }
+}
+
+/** Calls `onGrowth` whenever one of `files` has changed its size, until the returned function is called. */
+function watchGrowth(files: readonly string[], onGrowth: () => void): () => void {
+  const sizes = (): string => files.map(sizeOf).join();
+  let last = sizes();
+  const timer = setInterval(() => {
+    const now = sizes();
+    if (now !== last) onGrowth();
+    last = now;
+  }, growthPollMs);
+  return () => clearInterval(timer);
+}
+
+function sizeOf(file: string): number {
+  try {
+    return statSync(file).size;
+  } catch {
+    return 0;
   }
 }

@@ -7,9 +7,10 @@
 // A3. Its own pid is in its environment, so the next agent can kill programs that were connected to a killed agent (tunnels.ts,
 //     N2).
 
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { constants } from 'node:os';
 import { messageOf } from '../../src/lib/errors.ts';
+import { signalLiveGroup } from '../../src/platform/process/signals.ts';
 import { attachedVariable } from '../runtimes/process/process-table.ts';
 import type { Attached } from '../runtimes/runtime.ts';
 
@@ -38,22 +39,11 @@ export function attachProgram({ argv, cwd, environment }: ProgramOptions): Attac
     output: stdout,
     errorOutput: stderr,
     resize: () => {},
-    signal: (name) => signalGroup(child, name),
-    close: () => signalGroup(child, 'SIGKILL'),
+    signal: (name) => signalLiveGroup(child, name),
+    close: () => signalLiveGroup(child, 'SIGKILL'),
     ended: new Promise((resolve) => {
       child.once('error', (error) => resolve({ failure: messageOf(error) }));
       child.once('exit', (code, signal) => resolve({ code: codeOf(code, signal) }));
     }),
   };
-}
-
-/** Signals the program and its process group. */
-function signalGroup({ pid, exitCode, signalCode }: ChildProcess, name: NodeJS.Signals): void {
-  // Its pid cannot be reused until its exit has been noticed.
-  if (pid === undefined || exitCode !== null || signalCode !== null) return;
-  try {
-    process.kill(-pid, name);
-  } catch {
-    // It runs as another user.
-  }
 }

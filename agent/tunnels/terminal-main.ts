@@ -6,6 +6,7 @@
 import { createRequire } from 'node:module';
 import { ReadStream } from 'node:tty';
 import { messageOf } from '../../src/lib/errors.ts';
+import { trySignal } from '../../src/platform/process/signals.ts';
 import type { TerminalSize } from '../../src/protocol/agent/tunnel.ts';
 import { agentLimits } from '../limits.ts';
 import type { ProgramOptions } from './program.ts';
@@ -88,13 +89,7 @@ function start({
   resize = (size) => {
     if (!terminal.destroyed) native.resize(fd, size.columns, size.rows);
   };
-  signal = (name) => {
-    try {
-      process.kill(-pid, name);
-    } catch {
-      // It has just exited, or runs as another user.
-    }
-  };
+  signal = (name) => trySignal(-pid, name);
   const end = async (code: number): Promise<void> => {
     signal = () => {};
     // Its processes in the background may have the terminal open for ever.

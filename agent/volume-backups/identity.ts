@@ -5,9 +5,9 @@ import { z } from 'zod';
 import { messageOf } from '../../src/lib/errors.ts';
 import { isPath } from '../../src/model/volumes/targets.ts';
 import type { Repository, Sighting, TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
+import { within } from '../deadline.ts';
 import { ownMountPoints } from '../mounts/mount-points.ts';
-import { openMs, within } from './deadline.ts';
-import { type Restic, ResticFailure, resticFor } from './restic.ts';
+import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 
 const configSchema = z.object({ id: z.string().max(64) });
 const late = 'the target did not respond in time';

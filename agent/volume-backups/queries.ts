@@ -8,8 +8,9 @@ import {
   snapshotsMax,
 } from '../../src/protocol/agent/backup-orders.ts';
 import type { BodyOf, ResultOf } from '../../src/protocol/agent/declare.ts';
-import { openMs, within } from './deadline.ts';
+import { within } from '../deadline.ts';
 import { listSnapshots, openRepository } from './repository.ts';
+import { openMs } from './restic.ts';
 
 type Node = Parameters<typeof openRepository>[0];
 

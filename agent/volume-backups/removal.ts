@@ -4,7 +4,7 @@ import { messageOf } from '../../src/lib/errors.ts';
 import { hasCollapsed } from '../../src/model/volumes/backups.ts';
 import { surplusOfBackups } from '../../src/model/volumes/retention.ts';
 import type { BackupOrder, BackupOutcome } from '../../src/protocol/agent/backup-orders.ts';
-import { within } from './deadline.ts';
+import { within } from '../deadline.ts';
 import { type Listed, listSnapshots, type OpenRepository } from './repository.ts';
 import { ResticFailure } from './restic.ts';
 

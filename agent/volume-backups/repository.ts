@@ -24,15 +24,15 @@ import type {
   Repository,
   Snapshot,
 } from '../../src/protocol/agent/backup-orders.ts';
+import { deadlineOf, within } from '../deadline.ts';
 import { freeBytesIn } from '../sources/disk-space.ts';
 import type { LeaderClock } from '../volumes/clocks.ts';
 import { removeDeviceFiles } from '../volumes/device-files.ts';
 import { isDirectory, removeAll } from '../volumes/directories.ts';
 import { dataName } from '../volumes/paths.ts';
 import type { Work } from '../volumes/replication/jobs.ts';
-import { deadlineOf, openMs, within } from './deadline.ts';
 import { verifyTarget } from './identity.ts';
-import { type Restic, ResticFailure, resticFor } from './restic.ts';
+import { openMs, type Restic, ResticFailure, resticFor } from './restic.ts';
 
 const host = 'orion';
 const uidTag = 'uid:';

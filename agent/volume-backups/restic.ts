@@ -8,8 +8,12 @@ import { present, unreachable } from '../../src/lib/assert.ts';
 import { messageOf } from '../../src/lib/errors.ts';
 import { helperPath } from '../../src/platform/helper-programs.ts';
 import { fileNameOfCredentials } from '../../src/platform/pki/credentials.ts';
+import { signalGroup } from '../../src/platform/process/signals.ts';
 import type { Repository, TargetPlace } from '../../src/protocol/agent/backup-orders.ts';
 import type { Failure } from './failures.ts';
+
+/** The time to open a repository, and to list its snapshots. restic itself retries an unreachable target for up to 15 minutes. */
+export const openMs = 25_000;
 
 /** Without a password, it is the identity of a target. */
 type Place = TargetPlace & Partial<Pick<Repository, 'password'>>;
@@ -83,7 +87,7 @@ export const resticFor =
       // Current versions retry a missing bucket for 15 minutes, except in `init`, which creates it.
       if (report.failure.cause === 'missing' && args[0] !== 'init') stop();
     });
-    helper.once('exit', () => killGroup(helper.pid));
+    helper.once('exit', () => signalGroup(helper, 'SIGKILL')); // A helper that was killed must not leave restic behind.
     const lines = createInterface(present(helper.stdout ?? undefined, 'its output is a pipe'));
     lines.on('line', (line) => onLine?.(line));
     signal.addEventListener('abort', stop);
@@ -103,15 +107,6 @@ export const resticFor =
     const failure = last?.failure ?? { cause: undefined, detail: '' };
     throw new ResticFailure(explain(repository, summary, failure), failure.cause, signal.aborted);
   };
-
-/** A helper that was killed must not leave restic behind. */
-function killGroup(pid: number | undefined): void {
-  try {
-    if (pid !== undefined) process.kill(-pid, 'SIGKILL');
-  } catch {
-    // No process is left.
-  }
-}
 
 function explain({ location, password }: Place, summary: string, { cause, detail }: Failure): string {
   switch (cause) {

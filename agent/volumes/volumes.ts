@@ -26,6 +26,7 @@ import { mountsVolume } from '../../src/model/services/volumes.ts';
 import type { Assigned } from '../../src/protocol/agent/agent.ts';
 import type { ModuleHost } from '../module.ts';
 import { type Failure, failureIf, type Launch, type ReplicaStep } from '../replicas/step.ts';
+import { Turns } from '../turns.ts';
 import { isEmpty, markerName, type VolumeDirectories } from './directories.ts';
 import type { VolumeReconciler } from './orders/reconciler.ts';
 import { seed, type Seeder, seedLate } from './seeding.ts';
@@ -44,8 +45,8 @@ export class Volumes {
   readonly #created = new Set<VolumeEpoch>();
   /** V3, by uid: the deletions that the leader sent last. */
   #deleted = new Map<string, { readonly volume: VolumeId; state: 'waiting' | 'removing' | 'removed' }>();
-  /** V4, by name: the last operation. */
-  readonly #turns = new Map<string, Promise<unknown>>();
+  /** Runs the operations on one name one at a time (V4). */
+  readonly #turns = new Turns();
 
   /** The replicas that have passed the wait for their volumes, by assignment id (V6). */
   readonly #admitted = new Map<string, Assigned>();
@@ -195,11 +196,12 @@ export class Volumes {
       const { isNew, ...volume } = claim;
       if (isNew === undefined)
         return (
-          this.#options.orders.startError(volume) ?? this.#inTurn(name, () => this.#open(volume, seeder))
+          this.#options.orders.startError(volume) ??
+          this.#turns.take([name], () => this.#open(volume, seeder))
         );
       await waitWhile(() => this.#options.orders.place.isUndecided);
       await waitWhile(() => this.#deleted.has(this.#directories.markerOf(name)?.uid ?? ''));
-      const problem = await this.#inTurn(name, () => this.#create(volume, seeder));
+      const problem = await this.#turns.take([name], () => this.#create(volume, seeder));
       if (problem !== undefined) return problem;
       this.#created.add(volume);
       this.report();
@@ -281,7 +283,7 @@ export class Volumes {
   async #remove(volume: VolumeId): Promise<boolean> {
     const fields = { volume: volume.name, uid: volume.uid };
     try {
-      await this.#inTurn(volume.name, () => this.#directories.retire(volume));
+      await this.#turns.take([volume.name], () => this.#directories.retire(volume));
       await this.#directories.purge(volume);
       await this.#options.orders.remove(volume);
       this.#options.log(fields, 'volume removed');
@@ -289,17 +291,6 @@ export class Volumes {
     } catch (error) {
       this.#options.log({ ...fields, error: messageOf(error) }, 'failed to remove a deleted volume');
       return false;
-    }
-  }
-
-  /** Runs the operations on one name one at a time (V4). */
-  async #inTurn<Result>(name: string, work: () => Result | Promise<Result>): Promise<Result> {
-    const turn = (this.#turns.get(name) ?? Promise.resolve()).then(work, work);
-    this.#turns.set(name, turn);
-    try {
-      return await turn;
-    } finally {
-      if (this.#turns.get(name) === turn) this.#turns.delete(name);
     }
   }
 

@@ -1,9 +1,10 @@
 // A container's run file, which records the replica's last start for this agent and later ones.
 
-import * as fs from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
+import { parseJson } from '../../../src/lib/json.ts';
 import type { ImageId } from '../../../src/model/services/image-pin.ts';
 import { replaceFile, writeDurably } from '../../../src/platform/fs/durable-file.ts';
+import { readOr } from '../../../src/platform/process/proc-files.ts';
 import type { Handle, ImageCheck } from '../runtime.ts';
 import type { VolumeNames } from './container-body.ts';
 
@@ -57,10 +58,5 @@ export function writeImageUse(path: string, use: ImageUse): void {
   if (!isDeepStrictEqual(readImageUse(path), use)) writeDurably(path, `${JSON.stringify(use)}\n`);
 }
 
-function readJson(path: string): unknown {
-  try {
-    return JSON.parse(fs.readFileSync(path, 'utf8'));
-  } catch {
-    return undefined; // The file is missing, or was torn by a power cut.
-  }
-}
+/** Undefined if the file is missing, or was torn by a power cut. */
+const readJson = (path: string): unknown => parseJson(readOr(path));

@@ -53,7 +53,6 @@ import { hasTerminal } from './container-body.ts';
 import { type ContainerRun, type NamespaceOwner, readRun, writeRun } from './container-run.ts';
 import { Containers } from './containers.ts';
 import { EngineChoice } from './engine-choice.ts';
-import { killerOf } from './engine-kill.ts';
 import { attachInContainer, outputOf, runInContainer } from './exec.ts';
 import { imageCheckOf } from './image-defaults.ts';
 import type { ImageCopy } from './image-files.ts';
@@ -252,7 +251,7 @@ export class ContainerRuntime implements Runtime {
     const { agentId, leaseFile } = this.#options;
     const container = this.#containerOf(assigned);
     const { socket } = this.#choice; // The container runs on without its engine.
-    const killer = container === undefined || socket === undefined ? [] : killerOf(socket, container);
+    const killer = container === undefined || socket === undefined ? [] : killCommand(socket, container);
     startGuard({ process: handle, leaseFile, mark: markOf(agentId, assignmentId), assignmentId, killer });
   }
 
@@ -453,3 +452,18 @@ export class ContainerRuntime implements Runtime {
     return this.#options.logFileOf(assignmentId);
   }
 }
+
+const killScript = `
+const [socketPath, container] = process.argv.slice(1);
+const path = '/containers/' + container + '/kill?signal=SIGKILL';
+require('node:http').request({ socketPath, method: 'POST', path }, (response) => response.resume()).on('error', () => {}).end();
+`;
+
+/** Builds a command that kills a container through its engine, for the guard of an agent that is not root but may use the engine. */
+const killCommand = (socket: string, container: string): readonly string[] => [
+  process.execPath,
+  '-e',
+  killScript,
+  socket,
+  container,
+];

@@ -4,6 +4,7 @@
 //     serve other layers under any id. An image that is found by its id counts only if it has, or once had, a name from the expected source.
 //     Podman refuses to pull the real image while a forged one has its id, so that one never gets such a name.
 
+import { once } from 'node:events';
 import type { Readable } from 'node:stream';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { parseImageName } from '../../../src/model/services/image-name.ts';
@@ -18,6 +19,7 @@ import {
 } from '../../../src/platform/engine/image-references.ts';
 import type { Assigned } from '../../../src/protocol/agent/agent.ts';
 import { formatBytes } from '../../../src/views/text.ts';
+import { whileWanted } from '../../deadline.ts';
 import type { FetchOptions } from '../../images/fetch-image.ts';
 import { agentLimits } from '../../limits.ts';
 import type { SecretOpening } from '../../secrets/opening.ts';
@@ -54,9 +56,6 @@ interface Pull {
   readonly done: Promise<string | undefined>;
   readonly cancel: AbortController;
 }
-
-/** Interval for checking whether any replica still waits. */
-const wantedMs = 200;
 
 /** How `explain` begins if a registry has responded that it does not serve an image. */
 export const notServed = /^(there is no image|the registry does not give out)/;
@@ -231,16 +230,12 @@ export class Images {
     const pull = this.#pulls.get(key) ?? this.#begin(key, replica.assigned, image);
     replica.note(`${pull.waiting.size === 0 ? 'fetches' : 'waits for'} the image ${image}`);
     pull.waiting.add(replica);
-    let poll: NodeJS.Timeout | undefined;
-    const unwanted = new Promise<string>((resolve) => {
-      poll = setInterval(() => {
-        if (!replica.isWanted()) resolve(`the image ${image} is not needed any more`);
-      }, wantedMs);
-    });
+    const unneeded = `the image ${image} is not needed any more`;
     try {
-      return await Promise.race([pull.done, unwanted]);
+      return await whileWanted(replica.isWanted, (unwanted) =>
+        Promise.race([pull.done, once(unwanted, 'abort').then(() => unneeded)]),
+      );
     } finally {
-      clearInterval(poll);
       pull.waiting.delete(replica);
       if (pull.waiting.size === 0) pull.cancel.abort();
     }

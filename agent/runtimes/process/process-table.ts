@@ -15,7 +15,9 @@
 import * as fs from 'node:fs';
 import { digest128 } from '../../../src/lib/hash.ts';
 import { namesIn } from '../../../src/platform/fs/directories.ts';
+import { linkOr } from '../../../src/platform/process/proc-files.ts';
 import { quickTool, tryRunSync } from '../../../src/platform/process/run.ts';
+import { trySignal } from '../../../src/platform/process/signals.ts';
 import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
 
 /** Set for every process that an agent starts, and inherited by its descendants. */
@@ -92,10 +94,9 @@ export function signalFamily(family: Family, signal: NodeJS.Signals): readonly P
       ({ pid, startTime }) => !signalled.has(`${pid} ${startTime}`),
     );
     if (fresh.length === 0) break;
-    for (const member of fresh) {
-      const { pid, startTime } = member;
+    for (const { pid, startTime } of fresh) {
       signalled.set(`${pid} ${startTime}`, { pid, startTime, bootId });
-      signalOne(member, signal);
+      if (readStat(pid)?.startTime === startTime) trySignal(pid, signal); // T1
     }
   }
   return [...signalled.values()];
@@ -159,11 +160,7 @@ function membersOf(family: Family, all: readonly Listed[]): Listed[] {
 /** True if the process has `path`, whose name is gone, open for writing. */
 function canWriteTo(pid: number, path: string): boolean {
   return namesIn(`/proc/${pid}/fd`).some((descriptor) => {
-    try {
-      if (fs.readlinkSync(`/proc/${pid}/fd/${descriptor}`) !== `${path} (deleted)`) return false;
-    } catch {
-      return false;
-    }
+    if (linkOr(`/proc/${pid}/fd/${descriptor}`) !== `${path} (deleted)`) return false;
     // proc(5): the flags of open(2) in octal; the lowest two bits are the access mode, 0 for reading only.
     const flags = /^flags:\s+([0-7]+)/m.exec(readOr(`/proc/${pid}/fdinfo/${descriptor}`))?.[1] ?? '0';
     return Number.parseInt(flags, 8) % 4 !== 0;
@@ -176,15 +173,6 @@ function hasVariables(pid: number, { agentId, assignmentId }: Family): boolean {
     environment.includes(`${agentVariable}=${agentId}`) &&
     environment.includes(`${assignmentVariable}=${assignmentId}`)
   );
-}
-
-/** Signals the process, unless its pid was reused (T1). */
-function signalOne({ pid, startTime }: Listed, signal: NodeJS.Signals): void {
-  try {
-    if (readStat(pid)?.startTime === startTime) process.kill(pid, signal);
-  } catch {
-    // It has exited, or belongs to another user. `isFamilyAlive` finds out.
-  }
 }
 
 /** Without /proc, the process group stands for the family (T6). */

@@ -7,6 +7,7 @@
 import * as fs from 'node:fs';
 import { uptime } from 'node:os';
 import type { ProcessIdentity } from '../../../src/protocol/agent/agent-directory.ts';
+import { readBeginning } from '../../files.ts';
 import { hasProc, readMark } from './process-table.ts';
 
 export interface Used {
@@ -54,7 +55,7 @@ export function exactMemoryOf(mark: number): number | undefined {
   let sum = 0;
   for (const [pid, known] of marked) {
     if (known.mark !== String(mark)) continue;
-    const kibibytes = /^Pss:\s+(\d+) kB$/m.exec(readText(`/proc/${pid}/smaps_rollup`))?.[1];
+    const kibibytes = /^Pss:\s+(\d+) kB$/m.exec(readBeginning(`/proc/${pid}/smaps_rollup`))?.[1];
     if (kibibytes !== undefined) sum += Number(kibibytes) * 1_024;
     else if ((readUsage(String(pid))?.memory ?? 0) > 0) return undefined; // One that has ended uses nothing.
   }
@@ -93,25 +94,9 @@ function markOf(pid: number, startTime: string): string | undefined {
   return mark;
 }
 
-const buffer = Buffer.allocUnsafe(4_096);
-
-/** Faster than `readFileSync` by five. */
-function readText(path: string): string {
-  try {
-    const file = fs.openSync(path, 'r');
-    try {
-      return buffer.toString('latin1', 0, fs.readSync(file, buffer, 0, buffer.length, null));
-    } finally {
-      fs.closeSync(file);
-    }
-  } catch {
-    return ''; // It has exited.
-  }
-}
-
 /** proc(5), `/proc/PID/stat`: fields 14 to 17 are times of the process and of its children, 22 is its start, 24 its resident pages. */
 function readUsage(pid: string): (Used & { readonly startTime: string }) | undefined {
-  const text = readText(`/proc/${pid}/stat`);
+  const text = readBeginning(`/proc/${pid}/stat`);
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ', 22);
   const startTime = fields[19];
   if (startTime === undefined) return undefined;

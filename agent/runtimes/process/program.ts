@@ -3,6 +3,7 @@
 
 import { spawn, type ChildProcess } from 'node:child_process';
 import { messageOf } from '../../../src/lib/errors.ts';
+import { signalLiveGroup } from '../../../src/platform/process/signals.ts';
 import { isErrno } from '../../files.ts';
 import type { BesideEnd } from '../runtime.ts';
 
@@ -62,13 +63,6 @@ export function runProgram(
   });
   return () => {
     isOver = true;
-    // Its pid cannot be reused until its exit has been noticed.
-    const { pid, exitCode, signalCode } = child;
-    if (pid === undefined || exitCode !== null || signalCode !== null) return;
-    try {
-      process.kill(-pid, 'SIGKILL');
-    } catch {
-      // It runs as another user.
-    }
+    signalLiveGroup(child, 'SIGKILL');
   };
 }

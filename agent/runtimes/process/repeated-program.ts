@@ -6,6 +6,7 @@
 // Q3. A shell exits when its input closes, so none outlives the agent.
 
 import { spawn, type ChildProcess } from 'node:child_process';
+import { signalLiveGroup } from '../../../src/platform/process/signals.ts';
 import type { BesideEnd } from '../runtime.ts';
 
 /**
@@ -52,13 +53,7 @@ export class RepeatedProgram {
     const shell = this.#shell;
     this.#shell = undefined;
     this.#onEnd = undefined;
-    // Its pid cannot be reused until its exit has been noticed.
-    if (shell?.pid === undefined || shell.exitCode !== null || shell.signalCode !== null) return;
-    try {
-      process.kill(-shell.pid, 'SIGKILL');
-    } catch {
-      shell.stdin?.destroy(); // Q3: it runs as another user.
-    }
+    if (shell !== undefined && !signalLiveGroup(shell, 'SIGKILL')) shell.stdin?.destroy(); // Q3: it may run as another user.
   }
 
   #start(): ChildProcess {

@@ -22,10 +22,9 @@ import {
 import type { Generation } from '../../../src/model/volumes/status-schema.ts';
 import { lineageSchema, type Witness } from '../../../src/protocol/agent/volume-orders.ts';
 import { readWhole, writeWhole } from '../../files.ts';
-import { makePrivate } from '../../private-directory.ts';
+import { isOwnDirectory, makePrivate } from '../../private-directory.ts';
 import { unlessUnreadable } from '../directories.ts';
 import { writeEvenIfFull } from '../places/disk-errors.ts';
-import { isOwnDirectory } from '../places/memory.ts';
 import type { Offer } from './channel.ts';
 
 const recordSchema = lineageSchema.extend({ epoch: z.int() });

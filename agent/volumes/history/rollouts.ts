@@ -14,8 +14,10 @@ import type { RolloutKeep } from '../../../src/model/volumes/keep-schema.ts';
 import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
+import { whileWanted } from '../../deadline.ts';
 import type { Records } from '../../replicas/records.ts';
 import { type Failure, failure, type Launch, type ReplicaStep } from '../../replicas/step.ts';
+import { Turns } from '../../turns.ts';
 import type { ExtensionState, VolumeExtension, VolumeHost } from '../orders/extension.ts';
 import type { KeptRemoval } from './removal.ts';
 import { surplusOfRollouts } from './retention.ts';
@@ -24,8 +26,6 @@ import { surplusOfRollouts } from './retention.ts';
 const quickMs = 2_000;
 /** R3: a slower copy is made again once its age is this many times its duration. */
 const staleFactor = 30;
-/** Interval for checking that the replica is still wanted. */
-const wantedMs = 100;
 
 type Stage = 'early' | 'final';
 type Host = Pick<VolumeHost, 'layout' | 'orders' | 'run' | 'onChange'>;
@@ -44,8 +44,8 @@ export class RolloutKeeper implements VolumeExtension {
   /** By uid. */
   readonly #progress = new Map<string, Progress & Pick<VolumeId, 'uid'>>();
   readonly #warnings = new Map<string, string>();
-  /** By uid: the last work. The replicas of a group take turns. */
-  readonly #turns = new Map<string, Promise<unknown>>();
+  /** The replicas of a group take turns, by the uids of its volumes. */
+  readonly #turns = new Turns();
 
   readonly earlyStep: ReplicaStep = {
     name: 'early keep',
@@ -70,9 +70,8 @@ export class RolloutKeeper implements VolumeExtension {
   #run(launch: Launch, stage: Stage): Promise<Failure | undefined> | undefined {
     const { keep, assignmentId } = launch.replica.assigned;
     if (keep === undefined || this.#options.records.hasStarted(assignmentId)) return undefined;
-    const earlier = keep.volumes.flatMap(({ uid }) => this.#turns.get(uid) ?? []);
-    const turn = Promise.allSettled(earlier).then(() => this.#keep(launch, keep, stage));
-    for (const { uid } of keep.volumes) this.#turns.set(uid, turn);
+    const uids = keep.volumes.map(({ uid }) => uid);
+    const turn = this.#turns.take(uids, () => this.#keep(launch, keep, stage));
     return launch.waitFor('a copy of its volumes from before the rollout', turn);
   }
 
@@ -104,7 +103,7 @@ export class RolloutKeeper implements VolumeExtension {
   ): Promise<Failure | undefined> {
     const beganMs = performance.now();
     try {
-      await this.#copy(launch, volumes, rollout);
+      await whileWanted(launch.isWanted, (unwanted) => this.#copy(launch, volumes, rollout, unwanted));
       const tookMs = performance.now() - beganMs;
       this.#note(volumes, rollout, tookMs <= quickMs ? 0 : beganMs + tookMs * staleFactor);
       return undefined;
@@ -120,10 +119,13 @@ export class RolloutKeeper implements VolumeExtension {
     }
   }
 
-  async #copy(launch: Launch, volumes: readonly VolumeId[], rollout: string): Promise<void> {
+  async #copy(
+    launch: Launch,
+    volumes: readonly VolumeId[],
+    rollout: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const host = this.#host;
-    const unwanted = new AbortController();
-    const poll = setInterval(() => launch.isWanted() || unwanted.abort(), wantedMs);
     const onProgress = (progress: Progress): void => {
       launch.onProgress();
       for (const { uid } of volumes)
@@ -132,7 +134,7 @@ export class RolloutKeeper implements VolumeExtension {
     };
     try {
       await host.layout.withScratch(async (directory) => {
-        const work = { signal: unwanted.signal, onProgress };
+        const work = { signal, onProgress };
         const { time } = await host.run('copyLocally', { volumes, directory }, work);
         for (const { name, uid } of volumes) {
           const earlier = host.layout.kept().filter((one) => one.uid === uid && one.rollout === rollout);
@@ -148,7 +150,6 @@ export class RolloutKeeper implements VolumeExtension {
         }
       });
     } finally {
-      clearInterval(poll);
       for (const { uid } of volumes) this.#progress.delete(uid);
       host.onChange();
     }

@@ -11,6 +11,7 @@ import { backoffMs } from '../../../src/lib/backoff.ts';
 import { messageOf } from '../../../src/lib/errors.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
 import { helperPath } from '../../../src/platform/helper-programs.ts';
+import { trySignal } from '../../../src/platform/process/signals.ts';
 import { readLock } from '../../lock.ts';
 import { identify, isAlive } from '../../runtimes/process/process-table.ts';
 import type { SharedParts } from '../../shared-parts.ts';
@@ -189,11 +190,7 @@ export class CopierProcess {
   async #killPrevious(): Promise<void> {
     const previous = readLock(this.#identityFile);
     if (previous === undefined || !isAlive(previous)) return;
-    try {
-      process.kill(previous.pid, 'SIGKILL');
-    } catch {
-      // It has just exited.
-    }
+    trySignal(previous.pid, 'SIGKILL');
     while (isAlive(previous)) await sleep(exitPollMs);
   }
 }

@@ -13,6 +13,7 @@ import type { Readable, Writable } from 'node:stream';
 import { randomHex } from '../../../src/lib/hash.ts';
 import { makeDirectories, namesIn } from '../../../src/platform/fs/directories.ts';
 import { replaceFile } from '../../../src/platform/fs/durable-file.ts';
+import { signalGroup } from '../../../src/platform/process/signals.ts';
 import type { Cgroups } from '../../runtimes/process/cgroups.ts';
 import { readOr } from '../../runtimes/process/process-table.ts';
 import { cgroupTarget, processTarget, type Target } from './targets.ts';
@@ -64,12 +65,7 @@ export class Guard {
 
   /** Call after thawing. Never throws. */
   dismiss(): void {
-    const { pid } = this.#shell;
-    try {
-      if (pid !== undefined) process.kill(-pid, 'SIGKILL');
-    } catch {
-      // It was killed.
-    }
+    signalGroup(this.#shell, 'SIGKILL');
     try {
       fs.unlinkSync(this.#record);
     } catch {

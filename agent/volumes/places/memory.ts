@@ -1,14 +1,7 @@
 // A directory in memory, for what an owner must record while its disks take nothing. The agent and its copier share it until a reboot.
 
-import * as fs from 'node:fs';
 import { hash128 } from '../../../src/lib/hash.ts';
 
 /** Create it with `makePrivate`. */
 export const memoryDirectoryOf = (agentDirectory: string): string =>
   `/dev/shm/orion-volumes-${hash128(agentDirectory)}`;
-
-/** Any user can create a directory of that name. */
-export function isOwnDirectory(path: string): boolean {
-  const found = fs.lstatSync(path, { throwIfNoEntry: false });
-  return found?.isDirectory() === true && found.uid === process.getuid?.();
-}

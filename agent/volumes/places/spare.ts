@@ -3,14 +3,14 @@
 import * as fs from 'node:fs';
 import { dirname, join } from 'node:path';
 import { readDiskSpaceSync } from '../../../src/platform/fs/disk-space.ts';
-import { makePrivate } from '../../private-directory.ts';
+import { isOwnDirectory, makePrivate } from '../../private-directory.ts';
 import { copierLimits } from '../copier/limits.ts';
 import { readSent } from '../copier/lineage.ts';
 import { Sender } from '../copier/sender.ts';
 import { removeAll, unlessUnreadable } from '../directories.ts';
 import { findFailure } from './disk-errors.ts';
 import { identityFileOf } from './identity.ts';
-import { isOwnDirectory, memoryDirectoryOf } from './memory.ts';
+import { memoryDirectoryOf } from './memory.ts';
 
 export class Senders {
   readonly #own: Sender;

@@ -15,6 +15,7 @@ import { policyOf } from '../../../src/model/volumes/policy.ts';
 import type { Progress } from '../../../src/model/volumes/status-schema.ts';
 import type { GroupOrder } from '../../../src/protocol/agent/volume-orders.ts';
 import type { NodeTransport } from '../../network/node-transport.ts';
+import { Turns } from '../../turns.ts';
 import { copyGeneration } from '../copier/local-copy.ts';
 import type { OpenCopy } from '../copier/records.ts';
 import type { Push, Pushed, Sender } from '../copier/sender.ts';
@@ -87,8 +88,8 @@ export class Owning {
   readonly #groups = new Map<string, Group>();
   /** By uid and epoch. */
   #figures = new Map<string, Figures>();
-  /** U1, by uid: the last work. */
-  readonly #turns = new Map<string, Promise<unknown>>();
+  /** Keeps each volume in one push at a time (U1). */
+  readonly #turns = new Turns();
   readonly #events = new EventEmitter().setMaxListeners(0);
   readonly #scrubber: Scrubber;
   /** U3: the uids of copies that are becoming volumes. */
@@ -157,7 +158,7 @@ export class Owning {
   verify(volumes: readonly VolumeId[], work: Work): Promise<void> {
     return this.#requested(volumes, work, async (group, own) => {
       const ordered = group.order.volumes;
-      await this.#inTurn(uidsOf(ordered), () => this.#scrubber.check(ordered, own));
+      await this.#turns.take(uidsOf(ordered), () => this.#scrubber.check(ordered, own));
       const problems: string[] = [];
       const unread = new Set(group.order.holders.map(({ node }) => node));
       const onVerified: Terms['onVerified'] = ({ node, uid, damage }) => {
@@ -220,9 +221,14 @@ export class Owning {
     for (const { uid } of copies) this.#inheriting.add(uid);
     try {
       for (const copy of copies) {
-        await this.#inTurn([copy.uid], () => sender.inherit(copy, copy)).catch((error: unknown) =>
-          log({ volume: copy.name, error: messageOf(error) }, 'failed to take over the checksums of a copy'),
-        );
+        await this.#turns
+          .take([copy.uid], () => sender.inherit(copy, copy))
+          .catch((error: unknown) =>
+            log(
+              { volume: copy.name, error: messageOf(error) },
+              'failed to take over the checksums of a copy',
+            ),
+          );
       }
       await promote();
     } finally {
@@ -331,7 +337,7 @@ export class Owning {
 
   /** Records the outcome, unless it was aborted. */
   #push(group: Group, plan: Plan, work: Work, { isFinal = false, ...terms }: Terms = {}): Promise<Pushed> {
-    return this.#inTurn(uidsOf(plan.volumes), async () => {
+    return this.#turns.take(uidsOf(plan.volumes), async () => {
       if (!isFinal) await this.#scrubber.awaitFirstResult(plan.volumes);
       work.signal.throwIfAborted();
       const { order } = group;
@@ -418,20 +424,11 @@ export class Owning {
   #forgetAllBut(needed: readonly string[]): void {
     const { layout, senders, log, onChange } = this.#options;
     for (const uid of layout.entriesOf('sending').filter((entry) => !needed.includes(entry)))
-      this.#inTurn([uid], () => senders.forget(uid)).then(onChange, (error: unknown) =>
-        log({ uid, error: messageOf(error) }, 'failed to remove an index'),
-      );
-  }
-
-  /** Keeps each volume in one push at a time (U1). */
-  async #inTurn<Result>(uids: readonly string[], work: () => Promise<Result>): Promise<Result> {
-    const turn = Promise.allSettled(uids.map(async (uid) => this.#turns.get(uid))).then(work);
-    for (const uid of uids) this.#turns.set(uid, turn);
-    try {
-      return await turn;
-    } finally {
-      for (const uid of uids) if (this.#turns.get(uid) === turn) this.#turns.delete(uid);
-    }
+      this.#turns
+        .take([uid], () => senders.forget(uid))
+        .then(onChange, (error: unknown) =>
+          log({ uid, error: messageOf(error) }, 'failed to remove an index'),
+        );
   }
 }
 
